@@ -1,7 +1,8 @@
 //! What a node is fit for at the moment, as its owner measures it: a node whose clock is wrong must
 //! not lead, one whose disk is full must not take entries either.
 //!
-//! Both still vote and answer heartbeats: an election or a read must not fail because of them.
+//! Both still vote and answer heartbeats: an election or a read must not fail because of them. With the disks of
+//! a majority full, reads go on under the present leader alone: a new one has to commit something first.
 
 use raft::StateRole;
 
@@ -38,9 +39,7 @@ const HAND_OVER_EVERY: u64 = ELECTION_TICKS as u64;
 impl<L: LogStore> Replica<L> {
     pub(crate) fn set_fitness(&mut self, fitness: Fitness) {
         self.fitness = fitness;
-        if !self.may_lead() && self.raw.raft.state == StateRole::Leader {
-            self.transfer_leadership();
-        }
+        self.hand_over_if_unfit();
     }
 
     pub(crate) fn may_lead(&self) -> bool {
@@ -58,11 +57,18 @@ impl<L: LogStore> Replica<L> {
         self.fitness > Fitness::Serve
     }
 
-    /// With every tick. A leader that no other voter can follow stays one, and proposes nothing.
-    pub(crate) fn hand_over_if_unfit(&mut self) {
+    /// A leader that no other voter can follow stays one, and proposes nothing.
+    fn hand_over_if_unfit(&mut self) {
         let leads = self.raw.raft.state == StateRole::Leader;
-        if leads && !self.may_lead() && self.ticks.is_multiple_of(HAND_OVER_EVERY) {
+        if leads && !self.may_lead() {
             self.transfer_leadership();
+        }
+    }
+
+    /// With every tick.
+    pub(crate) fn keep_handing_over(&mut self) {
+        if self.ticks.is_multiple_of(HAND_OVER_EVERY) {
+            self.hand_over_if_unfit();
         }
     }
 

@@ -1,9 +1,10 @@
 //! What only a leader does: propose blocks, hand over, give up.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace},
+    identity::NodeId,
     limits::MAX_BLOCK_BYTES,
 };
 use raft::{INVALID_ID, StateRole};
@@ -15,10 +16,13 @@ use crate::{
     mutated::mutated,
     replica::Replica,
     settings::{
-        ABSTAIN_TICKS, EMPTY_BLOCK_AFTER_MS, MAX_PROPOSALS_IN_FLIGHT, MAX_UNAPPLIED_ENTRIES,
-        MAX_UNCOMMITTED_BYTES, STALL_TICKS,
+        ABSTAIN_TICKS, ELECTION_TICKS, EMPTY_BLOCK_AFTER_MS, MAX_PROPOSALS_IN_FLIGHT,
+        MAX_UNAPPLIED_ENTRIES, MAX_UNCOMMITTED_BYTES, STALL_TICKS,
     },
 };
+
+/// Ticks for which a voter counts as one with room after it said so.
+const ROOM_TICKS: u64 = 2 * ELECTION_TICKS as u64;
 
 /// A leader whose entries are not committed although a quorum answers it.
 #[derive(Default)]
@@ -28,6 +32,8 @@ pub(crate) struct Stall {
     ticks: u64,
     /// Ticks left without a campaign of its own.
     abstain: u64,
+    /// When a voter said last that it takes entries, unless it has said since that its disk is full.
+    has_room: BTreeMap<NodeId, u64>,
 }
 
 impl<L: LogStore> Replica<L> {
@@ -83,8 +89,12 @@ impl<L: LogStore> Replica<L> {
 
     /// Hands leadership to the voter with the longest log among those that answer. A failed
     /// transfer is given up by raft after an election timeout; the next attempt takes the next
-    /// voter, because the first may be unfit to lead as well.
+    /// voter, because the first may be unfit to lead as well. Where a majority has no room this node
+    /// goes on: a successor could commit nothing, and answer no read before it has.
     pub(crate) fn transfer_leadership(&mut self) {
+        if !self.a_majority_has_room() {
+            return;
+        }
         let mut successors = self.status().peers;
         successors.retain(|peer| peer.active && self.membership.voters.contains(&peer.node));
         successors.sort_by_key(|peer| Reverse(peer.matched));
@@ -104,16 +114,36 @@ impl<L: LogStore> Replica<L> {
         self.stall.abstain == 0 && !self.stands_still()
     }
 
+    /// Notes whether a node that answers takes entries.
+    pub(crate) fn note_room(&mut self, node: NodeId, takes_entries: bool) {
+        match takes_entries {
+            true => self.stall.has_room.insert(node, self.ticks),
+            false => self.stall.has_room.remove(&node),
+        };
+    }
+
+    /// Whether entries could be committed: more than half of the voters answer, and have room.
+    fn a_majority_has_room(&self) -> bool {
+        let lately = |told: &u64| self.ticks - told <= ROOM_TICKS;
+        let has_room = |node: &&NodeId| match **node == self.node {
+            true => self.takes_entries(),
+            false => self.stall.has_room.get(node).is_some_and(lately),
+        };
+        let voters = &self.membership.voters;
+        2 * voters.iter().filter(has_room).count() > voters.len()
+    }
+
     /// Steps down where nothing was committed, or nothing written here, for [`STALL_TICKS`].
     /// Check-quorum does not see this: the followers answer heartbeats, but refuse the blocks (this
     /// node's clock is wrong), or commit them while this node's disk hangs, which then executes
-    /// nothing. Without it such a leader would stay for ever.
+    /// nothing. Without it such a leader would stay for ever. Where a majority has no room it stays: another
+    /// one could commit nothing either, and could answer no read before it has.
     pub(crate) fn check_stall(&mut self) {
+        let may_commit = self.membership.voters.len() > 1 && self.a_majority_has_room();
         let raft = &mut self.raw.raft;
         let done = raft.raft_log.committed.min(raft.raft_log.persisted);
         let uncommitted = raft.raft_log.last_index() - done;
-        let waits =
-            raft.state == StateRole::Leader && self.membership.voters.len() > 1 && uncommitted > 0;
+        let waits = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;
         if !waits || done != self.stall.done {
             self.stall.done = done;
             self.stall.ticks = 0;

@@ -136,10 +136,17 @@ impl<L: LogStore> Replica<L> {
         self.send(messages);
     }
 
-    fn send(&mut self, messages: Vec<Message>) {
-        for offer in messages.iter().filter(|it| it.msg_type() == MessageType::MsgSnapshot) {
-            let mark = offer.get_snapshot().get_metadata().index;
-            self.snapshots.offered_to(offer.to, mark, self.ticks);
+    fn send(&mut self, mut messages: Vec<Message>) {
+        for message in &mut messages {
+            match message.msg_type() {
+                MessageType::MsgSnapshot => {
+                    let mark = message.get_snapshot().get_metadata().index;
+                    self.snapshots.offered_to(message.to, mark, self.ticks);
+                }
+                // Raft leaves this field alone there; the leader hears by it who has no room.
+                MessageType::MsgHeartbeatResponse => message.reject = !self.takes_entries(),
+                _ => {}
+            }
         }
         self.output.messages.extend(messages.iter().map(|m| (m.to, wire::encode(m))));
     }

@@ -197,7 +197,7 @@ impl<L: LogStore> Replica<L> {
             self.raw.tick();
         }
         self.check_stall();
-        self.hand_over_if_unfit();
+        self.keep_handing_over();
         self.retry_snapshots();
         self.check_returning();
         self.expire_reads();

@@ -26,12 +26,12 @@ pub const MAX_UNCOMMITTED_BYTES: usize = 16 * 1024 * 1024;
 /// Committed entries taken out of raft in one step, in bytes.
 pub const MAX_COMMITTED_BYTES_PER_READY: u64 = 4 * 1024 * 1024;
 
-/// An encoded message, in bytes: one block and its envelope; appends of several entries are
-/// smaller, see [`MAX_APPEND_BYTES`].
-pub const MAX_MESSAGE_BYTES: usize = MAX_BLOCK_BYTES + 64 * 1024;
+/// An encoded message, in bytes: a snapshot manifest and its envelope. One block is smaller, and so are
+/// appends of several entries, see [`MAX_APPEND_BYTES`].
+pub const MAX_MESSAGE_BYTES: usize = MAX_MANIFEST_BYTES + 64 * 1024;
 
-/// A snapshot manifest, in bytes: a hash per 1 MiB chunk lets it describe some 30 GB of state.
-pub const MAX_MANIFEST_BYTES: usize = MAX_BLOCK_BYTES;
+/// A snapshot manifest, in bytes: what the largest snapshot has that storage makes (`core` compares them).
+pub const MAX_MANIFEST_BYTES: usize = 3 * MAX_BLOCK_BYTES;
 
 /// Transactions waiting for a block. Above it a submission is returned as busy; at the target of
 /// 6,000 a second the queue is some three seconds deep.
@@ -94,7 +94,7 @@ pub const READ_TIMEOUT_TICKS: u64 = 40;
 /// Forwarded reads a leader holds for its followers.
 pub const MAX_FORWARDED_READS: usize = 1_024;
 
-/// Ticks without any commit, while entries wait for one and a quorum answers heartbeats, after
+/// Ticks without any commit, while entries wait for one and a quorum answers and has room, after
 /// which a leader steps down (3 s): the voters refuse its blocks (a wrong clock) or its disk hangs.
 pub const STALL_TICKS: u64 = 60;
 

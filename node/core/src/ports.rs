@@ -1,9 +1,12 @@
 //! Storage behind the ports of consensus and execution.
 
-use precinto_consensus::{HardState, LogEntry, LogError, LogStore};
+use precinto_consensus::{HardState, LogEntry, LogError, LogStore, settings};
 use precinto_execution::{StateView, ViewError};
 use precinto_protocol::{cbor, log::Frontier, state::StateKey};
-use precinto_storage::{LedgerView, RaftLog, StorageError};
+use precinto_storage::{LedgerView, RaftLog, StorageError, snapshot};
+
+// Whatever snapshot storage makes can be offered to a follower.
+const _: () = assert!(snapshot::MAX_MANIFEST_BYTES <= settings::MAX_MANIFEST_BYTES);
 
 /// The Raft log as the replica reads it.
 pub struct LogPort(pub RaftLog);

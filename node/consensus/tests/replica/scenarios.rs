@@ -52,6 +52,7 @@ scenarios! {
     forged_block
     four_voters
     full_disk
+    full_disk_of_a_majority
     full_disk_of_the_leader
     lagging_apply
     leader_crash
