@@ -10,7 +10,7 @@ use precinto_protocol::{
     aeo,
     commitment::Disclosure,
     hash::Hash,
-    proof::ProofBundle,
+    proof::{MAX_BUNDLE_BYTES, ProofBundle},
     records::{HISTORY, RecordId},
 };
 use serde::Deserialize;
@@ -51,14 +51,25 @@ pub(crate) async fn bundle_with(
     disclosure: Disclosure,
 ) -> Result<Response, ApiError> {
     let bundle = ProofBundle::decode(&node.prove(what).await?);
-    let mut bundle = bundle.map_err(|error| ApiError::undecodable("a proof", error))?;
+    let bundle = bundle.map_err(|error| ApiError::undecodable("a proof", error))?;
+    Ok(download(name, with_fields(bundle, disclosure)?))
+}
+
+fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8>, ApiError> {
     bundle.disclosure = Some(disclosure);
+    let file = bundle.encode();
+    // The node has made sure of that for what is on the ledger alone.
+    if file.len() > MAX_BUNDLE_BYTES {
+        let message =
+            format!("with these fields, the proof has more than {MAX_BUNDLE_BYTES} bytes");
+        return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
+    }
     if bundle.disclosed().is_err() {
         // An older state has to do while members do not sign.
         let message = "too few members have signed a state with this version of the record";
         return Err(ApiError::new(codes::NOT_ATTESTED, message).retryable());
     }
-    Ok(download(name, bundle.encode()))
+    Ok(file)
 }
 
 /// Answers with a `.precinto` file.
@@ -108,5 +119,30 @@ fn of_aeo<const N: usize>(components: [&[u8]; N]) -> ProofOf {
     ProofOf::Records {
         contract: aeo::CONTRACT.into(),
         components: components.map(<[u8]>::to_vec).into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use base64ct::{Base64, Encoding};
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn fields_that_a_verifier_would_not_read_are_not_put_into_a_proof() {
+        let vectors = include_str!("../../../schemas/vectors/proof.json");
+        let vectors: Value = serde_json::from_str(vectors).unwrap();
+        let bundle = |vector: &Value| {
+            let file = Base64::decode_vec(vector["bundle"].as_str().unwrap()).unwrap();
+            ProofBundle::decode(&file).unwrap()
+        };
+        let mut accepted = vectors["accepted"].as_array().unwrap().iter().map(bundle);
+        let bundle = accepted.find(|it| it.disclosure.is_some()).unwrap();
+        let shown = bundle.disclosure.clone().unwrap();
+        assert!(with_fields(bundle.clone(), shown.clone()).is_ok());
+        let hashes = vec![Hash::ZERO; MAX_BUNDLE_BYTES / 32];
+        let refused = with_fields(bundle, Disclosure { hashes, ..shown }).unwrap_err();
+        assert_eq!(refused.problem().code, codes::PROOF_TOO_LARGE);
     }
 }

@@ -285,6 +285,9 @@ def test_a_pin_refuses_what_is_older_and_what_forked() -> None:
         verify(bundle_of(older), replace(trust, pin=replace(early, size=early.size + 1)))
     with pytest.raises(ProofError, match="does not know the pinned signer set"):
         verify(bundle_of(newer), replace(trust, pin=replace(pin, signers=early.signers)))
+    with pytest.raises(ProofError, match="contradicts the pin"):
+        verify(bundle_of(newer), replace(trust, pin=replace(pin, root=early.root)))
+    assert verify(bundle_of(newer), replace(trust, pin=replace(pin, root=None))).pin == pin
 
 
 # --- The command --------------------------------------------------------------------------------------

@@ -67,7 +67,7 @@ export const REFUSALS: Record<Reason, [meaning: string, advice: string]> = {
     "The administrations you trust did not sign it, or too few of them did.",
     "Do not rely on it. Ask an administration of the network for the proof.",
   ],
-  outdated: ["It is older than what your trust file already knows.", "Ask for a new proof."],
+  outdated: ["It is older than what your trust file knows, or contradicts it.", "Ask for a new proof."],
   unproven: [
     "What it claims is not what the administrations signed.",
     "Do not rely on it. Ask an administration of the network for the proof.",

@@ -72,9 +72,12 @@ export function verify(file: Uint8Array, trust: Trust): Proven {
   const { seals, head, claims, disclosure } = decode(readFile(file), "the bundle", readBundle);
   const signers = checkSeals(seals, trust);
   const { root, signedBy } = checkHead(head, signers, trust);
-  const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size };
+  const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
   if (trust.pin !== null && head.size < trust.pin.size) {
     throw new Refused("outdated", `its log has ${head.size} leaves, but ${trust.pin.size} are known`);
+  }
+  if (trust.pin?.root && head.size === trust.pin.size && !equal(root, trust.pin.root)) {
+    throw new Refused("outdated", "its log has as many leaves as the known one, and others");
   }
   const { block } = head;
   const proven = claims.map((claim) =>

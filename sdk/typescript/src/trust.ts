@@ -21,7 +21,8 @@ export interface Trust {
 }
 
 /**
- * What is known from an earlier bundle: with it, one that is older, or that leads to other signers, is refused.
+ * What is known from an earlier bundle: with it, one that is older, has another log of the same size, or leads to
+ * other signers, is refused.
  * `Proven` has the next one.
  */
 export interface Pin {
@@ -30,6 +31,8 @@ export interface Pin {
   signers: Uint8Array;
   /** Of the log. */
   size: bigint;
+  /** Of the log; null in a trust file of before it was kept. */
+  root: Uint8Array | null;
 }
 
 /** Reads a trust file or a network's genesis (`genesis.cbor`), whichever it is. */
@@ -53,7 +56,7 @@ function fromJson(text: string): Trust {
     return { node: signer.number("node"), member: signer.text("member"), key: signer.hash("key") };
   });
   const contracts = file.has("contracts") ? file.fields("contracts") : null;
-  const pin = file.has("pin") ? file.fields("pin", ["version", "signers", "size"]) : null;
+  const pin = file.has("pin") ? file.fields("pin", ["version", "signers", "size", "root"]) : null;
   return {
     channel: file.hash("channel"),
     signers: {
@@ -63,7 +66,12 @@ function fromJson(text: string): Trust {
     },
     members: file.has("members") ? Number(file.number("members")) : null,
     contracts: new Map(contracts?.names().map((name) => [name, Number(contracts.number(name))])),
-    pin: pin && { version: pin.number("version"), signers: pin.hash("signers"), size: pin.number("size") },
+    pin: pin && {
+      version: pin.number("version"),
+      signers: pin.hash("signers"),
+      size: pin.number("size"),
+      root: pin.has("root") ? pin.hash("root") : null,
+    },
   };
 }
 

@@ -19,6 +19,8 @@ test("a pin refuses what is older, and what leads to other signers", () => {
   assert.throws(() => verify(early.bytes, withPin(last)), outdated);
   assert.throws(() => verify(early.bytes, withPin({ ...first, size: first.size + 1n })), outdated);
   assert.throws(() => verify(late.bytes, withPin({ ...last, signers: first.signers })), outdated);
+  assert.throws(() => verify(late.bytes, withPin({ ...last, root: first.root })), outdated);
+  assert.ok(verify(late.bytes, withPin({ ...last, root: null })));
 });
 
 test("the same signers under another version are not those in force", () => {
@@ -30,7 +32,7 @@ test("a trust file says what is wrong with it", () => {
   const good: Json = JSON.parse(new TextDecoder().decode(early.trustFile));
   const read = (changes: Json) => () => readTrust(utf8(JSON.stringify({ ...good, ...changes })));
   const { pin } = read({ pin: { version: 2, signers: "0a".repeat(32), size: 7 } })();
-  assert.deepEqual(pin, { version: 2n, signers: new Uint8Array(32).fill(10), size: 7n });
+  assert.deepEqual(pin, { version: 2n, signers: new Uint8Array(32).fill(10), size: 7n, root: null });
   assert.equal(read({ members: 4 })().members, 4);
 
   const [signer] = good.signers;

@@ -1,12 +1,23 @@
 //! Proofs as files.
 
-use std::path::PathBuf;
+use std::{
+    path::PathBuf,
+    time::{Duration, Instant},
+};
 
 use anyhow::Context;
 use clap::Args;
 use precinto_client::{Client, ProofOf};
+use precinto_protocol::proof::ProofBundle;
+use tokio::time::sleep;
 
 use super::{output, qr};
+
+/// How long members may take to sign what the node has answered, before an older state has to do.
+const SIGNED_WITHIN: Duration = Duration::from_secs(5);
+
+/// Pause before the node is asked again.
+const PAUSE: Duration = Duration::from_millis(250);
 
 /// Where a proof of the answer goes.
 #[derive(Debug, Args)]
@@ -20,13 +31,29 @@ pub struct ProofArgs {
 }
 
 impl ProofArgs {
-    /// Writes it, if that was asked for.
+    /// Writes it, if that was asked for, after the answer that it is to prove.
     pub async fn write(&self, client: &Client, of: ProofOf<'_>) -> anyhow::Result<()> {
         let Some(file) = &self.proof else { return Ok(()) };
-        let bundle = client.proof(of).await?;
+        // The answer came before, so it is of no later state.
+        let answered = client.status().await?.as_of.height;
+        let asked = Instant::now();
+        let (bundle, proven) = loop {
+            let bundle = client.proof(of).await?;
+            let proven = ProofBundle::decode(&bundle)?.head.block.height;
+            if proven >= answered || asked.elapsed() > SIGNED_WITHIN {
+                break (bundle, proven);
+            }
+            sleep(PAUSE).await;
+        };
         let name = file.display();
         std::fs::write(file, &bundle).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!("{name}: {} bytes; see precinto verify {name}", bundle.len()));
+        if proven < answered {
+            output::notice(format_args!(
+                "{name} proves how things stood at height {proven}, not {answered}: too few members have signed what \
+                 came since"
+            ));
+        }
         self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
     }
 }

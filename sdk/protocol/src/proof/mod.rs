@@ -83,6 +83,8 @@ pub struct Pin {
     pub signers: Hash,
     /// Size of the log.
     pub size: u64,
+    /// Root of the log at that size; `None` in a pin of before it was kept.
+    pub root: Option<Hash>,
 }
 
 impl Trust {
@@ -134,6 +136,7 @@ impl Proven {
             version: self.signers.version,
             signers: self.signers.digest(),
             size: self.checkpoint.size,
+            root: Some(self.checkpoint.root),
         }
     }
 }
@@ -262,7 +265,7 @@ impl ProofBundle {
         }
         let needed = trust.needed(&signers);
         let checkpoint = self.head.verify(&trust.channel, &signers, needed, check)?;
-        if !pinned || trust.pin.is_some_and(|pin| checkpoint.size < pin.size) {
+        if !pinned || trust.pin.is_some_and(|pin| pin.refuses(&checkpoint)) {
             return Err(ProofError::BehindPin);
         }
         self.check_order()?;
@@ -296,5 +299,12 @@ impl ProofBundle {
 impl Pin {
     fn fits(&self, signers: &SignerSet) -> bool {
         self.version == signers.version && self.signers == signers.digest()
+    }
+
+    /// Whether a log is older than the known one, or another one of the same size. Of a longer one nobody can tell without
+    /// the leaves.
+    fn refuses(&self, checkpoint: &Checkpoint) -> bool {
+        let is_other = self.root.is_some_and(|root| root != checkpoint.root);
+        checkpoint.size < self.size || (checkpoint.size == self.size && is_other)
     }
 }

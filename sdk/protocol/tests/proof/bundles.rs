@@ -4,7 +4,7 @@ use precinto_protocol::{
     aeo::{self, AsOf, DAY_MS, Standing, standing::Recorded},
     cbor,
     outcome::Outcome,
-    proof::{Claim, ProofBundle, ProofError, Proven, RecordValue, Trust},
+    proof::{Claim, Pin, ProofBundle, ProofError, Proven, RecordValue, Trust},
     state::StateKey,
 };
 
@@ -127,4 +127,23 @@ fn what_is_known_already_cannot_be_contradicted() {
     other.replace(5, 8, &[1, 2, 3]);
     other.replace(8, 9, &[1, 2, 3]);
     assert_eq!(other.bundle(&[1, 2, 3], vec![]).verify(&trust), Err(ProofError::BehindPin));
+}
+
+#[test]
+fn another_log_of_the_size_that_is_known_is_refused() {
+    let after = |method| {
+        let mut world = World::with_operators();
+        world.execute(aeo::CONTRACT, method, Outcome::Committed);
+        world.close();
+        world.bundle(&[1, 2, 3], vec![])
+    };
+    let (known, other) = (after("amend"), after("annul"));
+    let genesis = Trust::in_genesis(&World::new().genesis);
+    let pin = known.verify(&genesis).unwrap().pin();
+    let verify = |bundle: &ProofBundle, pin| {
+        bundle.verify(&Trust { pin: Some(pin), ..genesis.clone() }).map(|_| ())
+    };
+    assert_eq!(verify(&known, pin), Ok(()));
+    assert_eq!(verify(&other, pin), Err(ProofError::BehindPin));
+    assert_eq!(verify(&other, Pin { root: None, ..pin }), Ok(()), "an older pin has none");
 }

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_cluster_tests::{LEARNER, Network, eventually};
+use precinto_cluster_tests::{LEARNER, Network, VOTERS, eventually};
 use precinto_protocol::proof::{ProofBundle, Trust};
 use serde_json::Value;
 
@@ -110,6 +110,28 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     bytes[middle] ^= 1;
     std::fs::write(&operator, bytes).unwrap();
     refused(&network, &operator, &[], "proof-refused");
+}
+
+#[tokio::test]
+async fn a_proof_says_that_it_is_older_than_the_answer() {
+    let mut network = Network::start().await;
+    // There is nothing to sign before the first block.
+    let certify = ["aeo", "certify", "uy-rut", UNKNOWN, "UY-0", "--types", "AEOS"];
+    let terms = ["--roles", "exporter", "--from", "2026-01-01"];
+    json(&network, "uy-dna", &[&certify[..], &terms].concat());
+    let (before, path) = file(&network, "before");
+    let show = ["aeo", "show", "uy-rut", RUT, "--linearizable", "--proof", &path];
+    prove(&network, "uy-dna", &show).await;
+    // Two members are enough to write, and too few for a proof.
+    network.kill(VOTERS[2]);
+    network.kill(LEARNER);
+    network.leader_among(&VOTERS[..2]).await;
+    withdrawn(&network);
+    let shown = run(&network, "uy-dna", &show);
+    let notices = String::from_utf8_lossy(&shown.stderr);
+    assert!(shown.status.success() && notices.contains("proves how things stood"), "{notices}");
+    let said = verified(&network, &before, &[]);
+    assert_eq!(said["proves"][0]["authorizations"], serde_json::json!([]));
 }
 
 /// A member's node is replaced: its signature counts once the others have sealed it, and old

@@ -67,6 +67,9 @@ pub(super) struct ShownTransaction {
 pub(super) struct ShownAuthorizations {
     /// The operator's lookup tag.
     pub(super) operator: String,
+    /// The one member whose authorizations are proven, if not those of all are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by: Option<String>,
     /// The one authorization that the proof is about, if it is not about all of the operator's.
     #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<String>,
@@ -164,6 +167,7 @@ fn of_aeo(listing: &Listing, as_of: AsOf) -> Option<Shown> {
         let histories = listing.records().iter().map(|record| history(&record.value, as_of));
         return Some(Shown::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
+            by: text(2),
             number: text(3),
             recorded: listing.records().len(),
             authorizations: histories.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect(),
@@ -262,17 +266,15 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
 fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
     let operator = name.map_or_else(|| format!("operator {}", short(&all.operator)), str::to_owned);
     if all.authorizations.is_empty() {
-        let what = all.number.as_ref().map_or_else(
-            || "no authorization by any member".to_owned(),
-            |number| format!("no authorization {number}"),
-        );
+        let what = format!("no {}", covered(all));
         if all.recorded > 0 {
             let count = all.recorded;
             return output::line(format_args!("{operator} had {what} then; {count} came later"));
         }
         return output::line(format_args!("{operator} has {what}"));
     }
-    output::line(format_args!("Of {operator}:"));
+    let by = all.by.as_ref().map(|member| format!(", by {member} alone")).unwrap_or_default();
+    output::line(format_args!("Of {operator}{by}:"));
     let headings = ["MEMBER", "NUMBER", "TYPES", "ROLES", "STANDS", "SINCE (UTC)", "HISTORY"];
     let mut table = Table::new(headings);
     for it in &all.authorizations {
@@ -289,4 +291,27 @@ fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
         ]);
     }
     output::table(&table);
+}
+
+/// Of what there would be one more, if there was one: a bundle may list less than all of an operator's authorizations.
+fn covered(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
+    let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
+    format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn that_one_member_granted_nothing_says_nothing_of_the_others() {
+        let covered = |by: Option<&str>, number: Option<&str>| {
+            let [by, number] = [by, number].map(|it| it.map(str::to_owned));
+            let (operator, authorizations) = (String::new(), Vec::new());
+            covered(&ShownAuthorizations { operator, by, number, recorded: 0, authorizations })
+        };
+        assert_eq!(covered(None, None), "authorization by any member");
+        assert_eq!(covered(Some("uy-dna"), None), "authorization by uy-dna");
+        assert_eq!(covered(Some("uy-dna"), Some("UY-1")), "authorization UY-1 by uy-dna");
+    }
 }

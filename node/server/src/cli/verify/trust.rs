@@ -48,6 +48,9 @@ struct PinEntry {
     version: u64,
     signers: String,
     size: u64,
+    /// Files of before do not have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    root: Option<String>,
 }
 
 impl From<&Genesis> for TrustFile {
@@ -77,8 +80,9 @@ impl TrustFile {
 
     /// Writes it, with what was proven now.
     pub(super) fn remember(&self, pin: &Pin, file: &Path) -> anyhow::Result<()> {
-        let Pin { version, signers, size } = *pin;
-        let pin = Some(PinEntry { version, signers: signers.to_hex(), size });
+        let Pin { version, signers, size, root } = *pin;
+        let root = root.map(|root| root.to_hex());
+        let pin = Some(PinEntry { version, signers: signers.to_hex(), size, root });
         let text = serde_json::to_string_pretty(&TrustFile { pin, ..self.clone() })?;
         std::fs::write(file, text + "\n")
             .with_context(|| format!("cannot write {}", file.display()))
@@ -92,8 +96,9 @@ impl TrustFile {
         };
         let signers = self.signers.iter().map(signer).collect::<anyhow::Result<_>>();
         let pin = |pin: &PinEntry| {
-            let PinEntry { version, signers, size } = pin;
-            anyhow::Ok(Pin { version: *version, signers: signers.parse()?, size: *size })
+            let PinEntry { version, signers, size, root } = pin;
+            let root = root.as_deref().map(str::parse::<Hash>).transpose()?;
+            anyhow::Ok(Pin { version: *version, signers: signers.parse()?, size: *size, root })
         };
         Ok(Trust {
             channel: self.channel.parse().context("channel")?,

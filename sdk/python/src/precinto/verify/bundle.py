@@ -88,7 +88,7 @@ def _read_body(reader: Reader, trust: Trust) -> Proof:
         signed_by=head.signed_by,
         size=head.size,
         root=head.root.hex(),
-        pin=Pin(in_force[-1].version, in_force[-1].hash, head.size),
+        pin=Pin(in_force[-1].version, in_force[-1].hash, head.size, head.root),
         transactions=tuple(it for it in claims if isinstance(it, ProvenTransaction)),
         listings=listings,
         disclosed=_read_disclosed(reader, listings) if fields > 3 else None,  # noqa: PLR2004
@@ -125,6 +125,8 @@ def _check_pin(pin: Pin | None, in_force: list[SignerSet], head: Head) -> None:
         raise ProofError(f"it does not know the pinned signer set of version {pin.version}")
     if head.size < pin.size:
         raise ProofError(f"it is older than the pin: its log has {head.size} leaves, not {pin.size}")
+    if head.size == pin.size and pin.root not in (None, head.root):
+        raise ProofError("it contradicts the pin: its log has as many leaves, and others")
 
 
 def _read_claim(reader: Reader, head: Head, trust: Trust) -> ProvenTransaction | Listing:

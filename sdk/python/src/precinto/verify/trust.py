@@ -63,6 +63,8 @@ class Pin:
     """Its hash."""
     size: int
     """Size of the log."""
+    root: bytes | None = None
+    """Its root; trust files of before do not have it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
