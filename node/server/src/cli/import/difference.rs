@@ -19,6 +19,8 @@ pub struct Recorded {
     pub valid_from: Date,
     /// What is granted.
     pub terms: ListedTerms,
+    /// What will be granted by the last amendment, if that is still to begin.
+    pub later: Option<ListedTerms>,
     /// Commitment of the private record, which no list has.
     pub record: Option<String>,
     /// How it stands.
@@ -99,7 +101,9 @@ impl Verdict {
                             authorization and grant it under a new number";
                 Verdict::conflict(reason, hint)
             }
-            _ if changes.is_empty() => Verdict::Unchanged,
+            _ if changes.is_empty() || recorded.later.as_ref() == Some(&row.terms) => {
+                Verdict::Unchanged
+            }
             Standing::Expired => {
                 let hint = "what expired cannot be amended: grant it under a new number";
                 Verdict::conflict("it is expired", hint)
@@ -107,6 +111,11 @@ impl Verdict {
             _ if row.identifier.is_none() => {
                 let hint = "add scheme and identifier to amend it";
                 Verdict::conflict(format!("{} differs", fields(&changes)), hint)
+            }
+            // From now on an amendment would count in its place: a renewal would be lost.
+            _ if recorded.later.is_some() => {
+                let hint = "see `aeo history`; correct the list, or amend it with `aeo amend`";
+                Verdict::conflict("other terms are recorded that are still to begin", hint)
             }
             _ => Verdict::Amend(changes),
         }
@@ -169,7 +178,7 @@ mod tests {
 
     fn recorded(row: &Row, standing: Standing) -> Recorded {
         let (terms, valid_from) = (row.terms.clone(), row.valid_from);
-        Recorded { operator: TAG, valid_from, terms, record: None, standing }
+        Recorded { operator: TAG, valid_from, terms, later: None, record: None, standing }
     }
 
     fn verdict(row: &Row, recorded: Recorded) -> Verdict {
@@ -219,6 +228,18 @@ mod tests {
         assert_eq!(reason(&row, expired), "it is expired");
         row.operator = Some(Hash([9; 32]));
         assert!(reason(&row, valid).contains("different"));
+    }
+
+    #[test]
+    fn an_amendment_does_not_undo_a_renewal_that_is_still_to_begin() {
+        let row = row();
+        let until = |day| ListedTerms { valid_until: Date::parse(day), ..row.terms.clone() };
+        let renewed = |later| {
+            let present = recorded(&row, Standing::Valid);
+            verdict(&row, Recorded { terms: until("2027-01-01"), later: Some(later), ..present })
+        };
+        assert!(matches!(renewed(until("2031-12-31")), Verdict::Conflict { .. }));
+        assert_eq!(renewed(row.terms.clone()), Verdict::Unchanged, "it is what the list has");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use precinto_client::{
     Client, ClientError, Consistency, Problem,
     types::{
-        AmendRequest, BatchMode, BatchRow, CertifyRequest, ItemAnswer, ListFilter,
+        AmendRequest, Asked, BatchMode, BatchRow, CertifyRequest, ItemAnswer, ListFilter,
         StandingAuthorization, WrittenIdentifier,
     },
 };
@@ -34,12 +34,22 @@ pub struct Write<'a> {
 /// # Errors
 /// If the node cannot be asked, or answers what this program does not know.
 pub async fn read(client: &Client, member: &str) -> Result<Ledger, ClientError> {
+    let mut ledger = read_at(client, member, None).await?;
+    for (number, last) in read_at(client, member, Some(Date::LAST)).await? {
+        let present = ledger.get_mut(&number).filter(|it| it.terms != last.terms);
+        if let Some(present) = present {
+            present.later = Some(last.terms);
+        }
+    }
+    Ok(ledger)
+}
+
+/// How they stand by what is recorded now: today, or on another day.
+async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Ledger, ClientError> {
     let mut ledger = Ledger::new();
-    let filter = ListFilter {
-        member: Some(member.to_owned()),
-        asked: Consistency::Linearizable.into(),
-        ..ListFilter::default()
-    };
+    let effective = day.map(|day| day.to_string());
+    let asked = Asked { effective, consistency: Consistency::Linearizable, ..Asked::default() };
+    let filter = ListFilter { member: Some(member.to_owned()), asked, ..ListFilter::default() };
     let mut cursor: Option<String> = None;
     loop {
         let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
@@ -76,6 +86,7 @@ impl Recorded {
                 consent: terms.consent,
                 publish: terms.identifier.is_some(),
             },
+            later: None,
             record: terms.record.clone(),
             standing: standing.standing.parse().ok()?,
         })
