@@ -12,8 +12,8 @@
 //! have told others otherwise; nothing that the peer signs counts from then on. With a second checkpoint of its
 //! own, or those of a majority, it becomes [evidence](crate::evidence) that convinces anybody. What more
 //! follows is decided by members: contradicted by fewer than half at
-//! any one size, this node goes on; by half, it signs nothing until a majority backs it again; by
-//! more, it halts.
+//! any one size, this node goes on; by half, it signs nothing until a majority backs it again, or fewer than
+//! half contradict it because a node was replaced; by more, it halts.
 
 use std::{mem, sync::Arc};
 
@@ -90,7 +90,7 @@ pub enum Notice {
         /// Leaves in the log.
         size: u64,
     },
-    /// A majority backs this node again.
+    /// The dispute is over: a majority backs this node again, or fewer than half contradict it.
     Upheld,
     /// This node must halt, for this reason.
     Halt(String),
@@ -144,10 +144,11 @@ impl Attestation {
         Ok(Attestation { parts, nodes, compare, newest, suspended, halted, notices })
     }
 
-    /// These are the registry's nodes from now on.
+    /// These are the registry's nodes from now on. A dispute may be over when a node is replaced.
     pub fn set_nodes(&mut self, nodes: Arc<Vec<Node>>) {
         self.compare.set_nodes(&nodes);
         self.nodes = nodes;
+        self.judge();
     }
 
     /// What this node signed last and may tell at any time.
@@ -241,7 +242,7 @@ impl Attestation {
     /// # Errors
     /// Those of storage, after which the node must end.
     pub fn hear_block(&self, theirs: &SignedHeader) -> Result<(), StorageError> {
-        evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes)
+        written(evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes)).map(drop)
     }
 
     /// What to send to others when a checkpoint of `size` contradicts this node: its own block there.

@@ -23,9 +23,9 @@ use crate::{
     world::{ATTESTER, NODE, START_MS, STEP_MS, STRANGER, UY, genesis, key, new_tools},
 };
 
-fn new_ledger() -> Ledger {
+fn new_ledger(disk: &MemoryDisk) -> Ledger {
     let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: genesis().hash() };
-    Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap()
+    Ledger::create_in_memory(disk, identity).unwrap()
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
         (by(UY, channel), false),
     ] {
         let tools = new_tools(&engine, compiled.path());
-        let mut applier = start(new_ledger(), &tools);
+        let mut applier = start(new_ledger(&MemoryDisk::new()), &tools);
         let mut previous = Hash::ZERO;
         for height in 1..=2 {
             let origin = Origin { channel, epoch: 0 };
@@ -78,37 +78,39 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
     }
 }
 
-#[test]
-fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_them() {
+/// A node whose leader made the second of three blocks, and what follows it, `lie` milliseconds later than it told
+/// others; its ledger on `disk`, and the log's size after each block.
+fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
     let (channel, nodes) = (genesis().hash(), Arc::new(genesis().nodes));
     let compiled = tempfile::tempdir().unwrap();
-    let engine = Arc::new(Engine::new().unwrap());
-    // The leader's blocks are the same but for the second, and what it makes of those after it.
-    let [one, other] = [0, 1].map(|lie| {
-        let tools = new_tools(&engine, compiled.path());
-        let mut applier = start(new_ledger(), &tools);
-        let (mut previous, mut sizes) = (Hash::ZERO, Vec::new());
-        for height in 1..=3 {
-            let origin = Origin { channel, epoch: 0 };
-            let place = BlockPlace { origin, term: 1, raft_index: height, previous };
-            let time_ms = START_MS + height * STEP_MS + if height == 2 { lie } else { 0 };
-            let content = BlockContent::new(time_ms, vec![vec![1]]);
-            let block = Block::sign(&content, place, &key(NODE));
-            previous = block.header.content;
-            sizes.push(execute(&mut applier, &block, (&tools, 1)).log.size());
-        }
-        let attester = Attester {
-            node: 1,
-            member: "uy".into(),
-            origin: Origin { channel, epoch: 0 },
-            key: key(ATTESTER),
-            ledger: LedgerCell::new(applier.ledger()),
-            provable: Provable::default(),
-        };
-        (Attestation::new(attester, nodes.clone()).unwrap(), applier.ledger(), sizes)
-    });
-    let (node, ledger, _) = one;
-    let (peer, _, sizes) = other;
+    let tools = new_tools(&Arc::new(Engine::new().unwrap()), compiled.path());
+    let mut applier = start(new_ledger(disk), &tools);
+    let (mut previous, mut sizes) = (Hash::ZERO, Vec::new());
+    let origin = Origin { channel, epoch: 0 };
+    for height in 1..=3 {
+        let place = BlockPlace { origin, term: 1, raft_index: height, previous };
+        let time_ms = START_MS + height * STEP_MS + if height == 2 { lie } else { 0 };
+        let content = BlockContent::new(time_ms, vec![vec![1]]);
+        let block = Block::sign(&content, place, &key(NODE));
+        previous = block.header.content;
+        sizes.push(execute(&mut applier, &block, (&tools, 1)).log.size());
+    }
+    let attester = Attester {
+        node: 1,
+        member: "uy".into(),
+        origin,
+        key: key(ATTESTER),
+        ledger: LedgerCell::new(applier.ledger()),
+        provable: Provable::default(),
+    };
+    (Attestation::new(attester, nodes).unwrap(), applier.ledger(), sizes)
+}
+
+#[test]
+fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_them() {
+    let (channel, nodes) = (genesis().hash(), genesis().nodes);
+    let (node, ledger, _) = led(0, &MemoryDisk::new());
+    let (peer, _, sizes) = led(1, &MemoryDisk::new());
     for (size, convicted) in [(sizes[0], 0), (sizes[1], 1), (sizes[2], 1)] {
         let theirs = peer.block_around(size).unwrap().unwrap();
         node.hear_block(&theirs).unwrap();
@@ -117,4 +119,16 @@ fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_the
         assert!(kept.iter().all(|it| it.verify(&channel, &nodes) == Ok(Some(&nodes[0]))));
     }
     assert!(peer.block_around(sizes[2] + 1).unwrap().is_none());
+}
+
+#[test]
+fn two_blocks_are_no_failure_while_a_snapshot_takes_the_ledgers_place() {
+    let disk = MemoryDisk::new();
+    let (node, ledger, _) = led(0, &disk);
+    let (peer, _, sizes) = led(1, &MemoryDisk::new());
+    // The ledger takes no more writes, as one that is being replaced.
+    disk.fail_writes();
+    assert!(ledger.sync().is_err());
+    node.hear_block(&peer.block_around(sizes[1]).unwrap().unwrap()).unwrap();
+    assert_eq!(evidence::kept(&ledger.view()).unwrap(), []);
 }

@@ -197,7 +197,7 @@ impl Task {
             }
             Notice::Upheld => {
                 self.around.halt.dispute(false);
-                tracing::info!("a majority backs this node again: attestation goes on");
+                tracing::info!("the dispute is over: attestation and writes go on");
             }
             Notice::Halt(reason) => {
                 if self.around.halt.reason().is_none() {

@@ -14,6 +14,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use precinto_consensus::Fitness;
+use precinto_protocol::{governance, transaction::Transaction};
 
 use super::boot::HALTED_FILE as FILE;
 
@@ -116,10 +117,18 @@ impl Halt {
         if self.reason().is_some() {
             return Some(WritesStopped::Halted);
         }
-        if self.disputed.load(Ordering::Relaxed) {
-            return Some(WritesStopped::Disputed);
+        if self.disk_full() {
+            return Some(WritesStopped::DiskFull);
         }
-        self.disk_full().then_some(WritesStopped::DiskFull)
+        self.disputed.load(Ordering::Relaxed).then_some(WritesStopped::Disputed)
+    }
+
+    /// Why this node must not take this transaction in, if so. In a dispute, nodes are still replaced: one
+    /// that is wrong for good would keep it up for ever.
+    pub(super) fn refusal(&self, transaction: &[u8]) -> Option<WritesStopped> {
+        let stopped = self.writes_stopped()?;
+        let taken = stopped == WritesStopped::Disputed && replaces_node(transaction);
+        (!taken).then_some(stopped)
     }
 
     /// Halts execution and attestation. The node goes on answering what it knows. The first reason
@@ -143,8 +152,22 @@ impl Halt {
     }
 }
 
+fn replaces_node(transaction: &[u8]) -> bool {
+    Transaction::decode(transaction).is_ok_and(|transaction| {
+        let call = transaction.statement.call();
+        call.contract == governance::CONTRACT
+            && ["replace-node", "promote-node"].contains(&call.method.as_str())
+    })
+}
+
 #[cfg(test)]
 mod tests {
+    use precinto_protocol::{
+        hash::Hash,
+        keys::SigningKey,
+        statement::{Call, Statement},
+    };
+
     use super::*;
 
     #[test]
@@ -159,6 +182,35 @@ mod tests {
         halt.set("roots differ".into());
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Halted));
         assert_eq!(halt.fitness(), Fitness::Halted);
+    }
+
+    #[test]
+    fn in_a_dispute_only_nodes_are_replaced() {
+        let call = |contract: &str, method: &str| {
+            let call = Call {
+                channel: Hash::ZERO,
+                contract: contract.into(),
+                contract_version: 1,
+                method: method.into(),
+                args: Vec::new(),
+                nonce: [0; 16],
+                expires_ms: 1,
+                on_behalf: None,
+            };
+            Transaction::new(Statement::sign(call, &SigningKey::from_seed(&[1; 32]))).encode()
+        };
+        let (replace, promote) =
+            (call("governance", "replace-node"), call("governance", "promote-node"));
+        let others = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
+        let dir = tempfile::tempdir().unwrap();
+        let halt = Halt::open(dir.path()).unwrap();
+        halt.dispute(true);
+        assert_eq!([&replace, &promote].map(|it| halt.refusal(it)), [None, None]);
+        assert_eq!(others.map(|it| halt.refusal(&it)), [Some(WritesStopped::Disputed); 3]);
+        halt.set_disk_full(true);
+        assert_eq!(halt.refusal(&replace), Some(WritesStopped::DiskFull));
+        halt.set("roots differ".into());
+        assert_eq!(halt.refusal(&replace), Some(WritesStopped::Halted));
     }
 
     #[test]

@@ -99,7 +99,7 @@ impl Submitter {
     }
 
     fn submit(&self, transactions: Vec<Vec<u8>>) -> Vec<Result<TransactionId, SubmitError>> {
-        if let Some(stopped) = self.inner.halt.writes_stopped() {
+        if let Some(stopped) = transactions.iter().find_map(|it| self.inner.halt.refusal(it)) {
             return transactions.iter().map(|_| Err(stopped.into())).collect();
         }
         let answers = self.inner.intake.accept(transactions, now());
@@ -132,10 +132,9 @@ impl Submitter {
 
     /// Serves a peer's forwarded transactions.
     pub(super) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardAnswer {
-        let transactions: Vec<Vec<u8>> = transactions.into_iter().map(Vec::from).collect();
-        if self.inner.halt.writes_stopped().is_some() {
-            return ForwardAnswer::default();
-        }
+        // What is left out comes again; that it shifts the places in the answer changes only when.
+        let taken = transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
+        let transactions: Vec<Vec<u8>> = taken.map(Vec::from).collect();
         let status = self.inner.raft.status();
         let answer = self.inner.intake.take_forwarded(transactions, &status, now());
         self.send(Due::New);

@@ -2,6 +2,8 @@
 
 mod world;
 
+use std::sync::Arc;
+
 use precinto_protocol::{
     cbor,
     checkpoint::{Checkpoint, SignedCheckpoint},
@@ -289,6 +291,20 @@ async fn with_half_of_the_members_against_it_nothing_is_signed_until_a_majority_
     assert_eq!(world.hear(4, after.size).await.checkpoint, after);
     assert_eq!(world.alarms("split"), 1);
     assert_eq!(world.halt.writes_stopped(), None);
+}
+
+#[tokio::test]
+async fn a_dispute_is_over_when_a_node_that_contradicts_is_replaced() {
+    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
+    let size = world.grow();
+    world.hear(4, size.size).await;
+    world.say(2, false_root(size, 9));
+    world.say(3, false_root(size, 9));
+    until(|| world.halt.writes_stopped() == Some(WritesStopped::Disputed)).await;
+    let mut nodes = nodes();
+    nodes[1].retired_ms = Some(1);
+    world.nodes.send_replace(Arc::new(nodes));
+    until(|| world.halt.writes_stopped().is_none()).await;
 }
 
 #[tokio::test]

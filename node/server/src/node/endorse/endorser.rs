@@ -71,7 +71,8 @@ impl Endorser {
         request: EndorseRequest,
     ) -> Option<Vec<EndorseAnswer>> {
         let EndorseRequest { height, transactions } = request;
-        if self.halt.writes_stopped().is_some() || transactions.len() > MAX_TRANSACTIONS {
+        let refused = |it: &ByteVec| self.halt.refusal(it).is_some();
+        if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(refused) {
             return None;
         }
         let mut heights = self.heights.clone();

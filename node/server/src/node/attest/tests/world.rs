@@ -291,6 +291,7 @@ pub(super) struct World {
     pub(super) halt: Halt,
     pub(super) peers: BTreeMap<NodeId, Peering>,
     pub(super) provable: Provable,
+    pub(super) nodes: watch::Sender<Arc<Vec<Node>>>,
     metrics: Arc<Metrics>,
     network: NetworkHandle,
     gossip: Option<mpsc::Receiver<Frame>>,
@@ -323,6 +324,7 @@ impl World {
             place,
             peers: all,
             provable: Provable::default(),
+            nodes: watch::Sender::new(Arc::new(nodes())),
             network: subject.handle,
             gossip: Some(subject.inbox.gossip),
             running: None,
@@ -347,7 +349,7 @@ impl World {
         };
         let around = Surroundings {
             newest_at_genesis: 4,
-            nodes: watch::channel(Arc::new(nodes())).1,
+            nodes: self.nodes.subscribe(),
             heard: mpsc::channel(1).0,
             network: self.network.clone(),
             signed: watch::Sender::default(),
