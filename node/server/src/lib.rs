@@ -16,6 +16,7 @@ pub mod audit;
 pub mod cli;
 pub mod delimited;
 pub mod fields;
+mod files;
 pub mod fsck;
 pub mod keyfile;
 pub mod logging;

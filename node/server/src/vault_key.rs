@@ -107,6 +107,7 @@ impl VaultKey {
             return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
         }
         let [file, before, next] = [FILE, FILE_BEFORE, FILE_NEXT].map(|name| self.keys.join(name));
+        ensure!(!before.exists(), "{FILE_BEFORE} may still be needed: start the node again first");
         remove(&next)?;
         let key = Zeroizing::new(keyfile::random());
         keyfile::create(&next, &key)?;
@@ -114,12 +115,23 @@ impl VaultKey {
         fs::rename(&file, &before)?;
         fs::rename(&next, &file)?;
         self.sync()?;
-        if let Err(error) = vault.rotate(&key) {
-            fs::rename(&before, &file)?;
-            self.sync()?;
-            return Err(error.into());
+        self.settle(vault.rotate(&key))
+    }
+
+    /// Removes the key that the vault does not have after a rotation.
+    fn settle(&self, rotated: Result<(), VaultError>) -> anyhow::Result<()> {
+        match rotated {
+            Ok(()) => self.forget_before(),
+            // What a disk refused may be on it all the same. The next start finds out.
+            Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
+                "the vault has either of two keys, {FILE} and {FILE_BEFORE}: keep both, and start the node again"
+            )),
+            Err(error) => {
+                fs::rename(self.keys.join(FILE_BEFORE), self.keys.join(FILE))?;
+                self.sync()?;
+                Err(error.into())
+            }
         }
-        self.forget_before()
     }
 
     /// The key that a vault is to have. A new vault gets a new one, where the node makes it.
@@ -240,6 +252,25 @@ mod tests {
         fs::remove_file(key.keys.join(FILE)).unwrap();
         let refused = key.open(&directory).map(drop).unwrap_err().to_string();
         assert!(refused.contains("restore"), "{refused}");
+    }
+
+    #[test]
+    fn both_keys_are_kept_when_nobody_knows_which_one_the_vault_has() {
+        let (_node, key, directory) = place("file");
+        let files = || [FILE, FILE_BEFORE].map(|name| fs::read(key.keys.join(name)).ok());
+        let vault = key.open(&directory).unwrap();
+        fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
+        keyfile::create(&key.keys.join(FILE), &[7; 32]).unwrap();
+        let both = files();
+        // A failure of the disk as well as any: the database is in use.
+        let failed = Vault::open(&directory, &[7; 32]).map(drop);
+        let told = key.settle(failed).unwrap_err().to_string();
+        assert!(told.contains("start the node again"), "{told}");
+        assert!(key.rotate(&vault).is_err(), "not before that");
+        assert_eq!(files(), both);
+        drop(vault);
+        drop(key.open(&directory).unwrap());
+        assert_eq!(files(), [both[0].clone(), None]);
     }
 
     #[test]

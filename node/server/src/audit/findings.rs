@@ -9,6 +9,8 @@ use anyhow::Context;
 use precinto_protocol::hash::sha256;
 use serde::{Deserialize, Serialize};
 
+use crate::files;
+
 /// Findings that are kept: whoever lies in every block is known by then, and a summary stays a short text.
 const MAX_FINDINGS: usize = 100;
 
@@ -115,7 +117,7 @@ fn write(directory: &Path, name: &str, text: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let unfinished = directory.join(name).with_extension("tmp");
     fs::write(&unfinished, text)?;
-    fs::rename(&unfinished, unfinished.with_extension("json"))
+    files::publish(&unfinished, &unfinished.with_extension("json"))
 }
 
 #[cfg(test)]

@@ -21,6 +21,7 @@ use super::{
     roster::Registered,
     steward::{Due, Duty, GovernanceCall},
 };
+use crate::files;
 
 /// What evidence shows that convicts nobody, or not yet.
 const CONTRADICTION: &str = "contradiction";
@@ -151,5 +152,5 @@ fn write(directory: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let draft = file.with_extension("draft");
     fs::write(&draft, bytes)?;
-    fs::rename(draft, file)
+    files::publish(&draft, file)
 }

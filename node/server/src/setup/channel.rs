@@ -36,7 +36,7 @@ use super::{
 };
 use crate::{
     fields::Problems,
-    keyfile,
+    files, keyfile,
     node::{
         ChannelFiles,
         boot::{self, CodeDirectory},
@@ -171,7 +171,7 @@ impl Draft {
             return Ok(Joined::Awaiting(lacking));
         }
         self.make(node, &unfinished)?;
-        fs::rename(&unfinished, &place)?;
+        files::publish(&unfinished, &place)?;
         Ok(Joined::Open(self.genesis.hash()))
     }
 

@@ -28,7 +28,7 @@ use super::{
     init::new_key,
 };
 use crate::{
-    keyfile,
+    files, keyfile,
     node::boot,
     node_config::{NODE_FILE, NodeConfig},
 };
@@ -79,7 +79,7 @@ pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
     };
     boot::create_storage(&config.data, identity)?;
     fs::write(unfinished.join(REQUEST_FILE), cbor::encode(&request))?;
-    fs::rename(&unfinished, dir)?;
+    files::publish(&unfinished, dir)?;
     Ok(())
 }
 

@@ -238,9 +238,14 @@ impl Findings {
 
     fn keep(&mut self, finding: Finding) {
         self.count += 1;
-        if self.kept.len() < MAX_FINDINGS {
-            self.kept.push(finding);
+        if self.kept.len() == MAX_FINDINGS {
+            if self.kept.iter().any(|kept| kept.severity >= finding.severity) {
+                return;
+            }
+            // By the gravest it is decided what can be repaired.
+            self.kept.pop();
         }
+        self.kept.push(finding);
     }
 
     pub(super) fn into_parts(self) -> (u64, Vec<Finding>) {
@@ -275,4 +280,21 @@ fn describe(table: Table, key: &[u8]) -> String {
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_gravest_finding_is_kept_however_many_came_before_it() {
+        let mut found = Findings::default();
+        for number in 0..=MAX_FINDINGS as u64 {
+            found.add(Problem::Missing, Table::Transactions, &number.to_be_bytes(), "");
+        }
+        found.add(Problem::Missing, Table::RaftEntries, &keys::number(1), "");
+        let (count, kept) = found.into_parts();
+        assert_eq!((count, kept.len()), (MAX_FINDINGS as u64 + 2, MAX_FINDINGS));
+        assert_eq!(kept.iter().map(|it| it.severity).max(), Some(Severity::Promise));
+    }
 }

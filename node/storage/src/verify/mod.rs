@@ -15,7 +15,7 @@
 //!
 //! # Invariants
 //! * Memory is bounded by one page per table, except for the state tree.
-//! * At most [`MAX_FINDINGS`] findings are kept per check; all are counted.
+//! * At most [`MAX_FINDINGS`] findings are kept per check, one of the gravest among them; all are counted.
 
 mod blocks;
 mod checkpoints;
