@@ -97,9 +97,10 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// must be asked for in order.
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>>;
 
-    /// A chunk of a file that is published as a reference table: from here, or else from the owner of a record that is here
-    /// and describes it. Empty after the last one.
-    fn published_chunk(&self, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>>;
+    /// A chunk of a file that is published as a reference table since a ledger time: from here, or else from the owner of a
+    /// record that is here and describes it. Empty after the last one.
+    fn published_chunk(&self, file: Hash, published_ms: u64, index: u32)
+    -> PortFuture<'_, Vec<u8>>;
 
     /// Notes that somebody of these roles has read records, each once. Owners other than the node's member are told.
     fn note_reads(

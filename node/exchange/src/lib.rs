@@ -45,5 +45,5 @@ pub use release::{
 pub use round::{Answered, Round};
 pub use vault::{
     Arrival, CHUNK_BYTES, Entry, FileState, Found, Heard, MAX_FILE_BYTES, MAX_FOUND, MAX_TERMS,
-    Opening, Place, Proposal, ReadBy, Search, Teller, Vault, VaultError,
+    Opening, Place, Proposal, ReadBy, Reference, Search, Teller, Vault, VaultError,
 };

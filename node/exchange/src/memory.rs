@@ -95,6 +95,7 @@ impl Store for MemoryStore {
             let key = (record.record_type, record.id, member.clone(), *node);
             let before = noted.get(&key).filter(|it| it.record == *record);
             let answer = before.and_then(|it| it.answer.clone());
+            let answer = answer.or_else(|| release.answer.clone());
             noted.insert(key, Release { answer, ..release.clone() });
         }
         Ok(())
@@ -105,16 +106,20 @@ impl Store for MemoryStore {
         (member, node): (&MemberId, NodeId),
         receipts: Vec<Receipt>,
         heard_ms: u64,
-    ) -> Result<(), VaultError> {
+    ) -> Result<Vec<Receipt>, VaultError> {
         let Disk { contents, unsynced } = &mut *self.disk();
+        let mut others = Vec::new();
         for Receipt { record, fault } in receipts {
             let key = (record.record_type, record.id, member.clone(), node);
             let noted = contents.releases.get_mut(&key).filter(|it| it.record == record);
-            let Some(release) = noted else { continue };
+            let Some(release) = noted else {
+                others.push(Receipt { record, fault });
+                continue;
+            };
             unsynced.push(Undo::Release(key, release.clone()));
             release.answer = Some(Answer { fault, heard_ms });
         }
-        Ok(())
+        Ok(others)
     }
 
     fn take(

@@ -53,7 +53,7 @@ pub trait Store {
         node: (&MemberId, NodeId),
         receipts: Vec<Receipt>,
         heard_ms: u64,
-    ) -> Result<(), VaultError>;
+    ) -> Result<Vec<Receipt>, VaultError>;
 
     /// See [`Vault::take`].
     fn take(
@@ -90,7 +90,7 @@ impl Store for Vault {
         node: (&MemberId, NodeId),
         receipts: Vec<Receipt>,
         heard_ms: u64,
-    ) -> Result<(), VaultError> {
+    ) -> Result<Vec<Receipt>, VaultError> {
         Vault::note_answers(self, node, receipts, heard_ms)
     }
 

@@ -276,7 +276,8 @@ pub(crate) async fn read(
         let detail = format!("{sha256} is no version of {owner}/{name}");
         return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
     }
-    let content = keeper.published_chunk(digest, chunk).await?;
+    let published_ms = found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX);
+    let content = keeper.published_chunk(digest, published_ms, chunk).await?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 

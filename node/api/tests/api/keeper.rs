@@ -234,7 +234,7 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async move { Ok(vec![index as u8]) })
     }
 
-    fn published_chunk(&self, _: Hash, index: u32) -> PortFuture<'_, Vec<u8>> {
+    fn published_chunk(&self, _: Hash, _: u64, index: u32) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move { Ok(vec![index as u8]) })
     }
 

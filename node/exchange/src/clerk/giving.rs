@@ -12,7 +12,8 @@ use precinto_protocol::{
 
 use super::Clerk;
 use crate::{
-    Ask, Given, LATER, Ledger, NOT_HELD, Opening, Receipt, Release, Store, VaultError, Wanted,
+    Answer, Ask, Given, LATER, Ledger, NOT_HELD, Opening, Receipt, Release, Store, VaultError,
+    Wanted,
     release::{OVER_QUOTA, SUPERSEDED},
 };
 
@@ -47,7 +48,7 @@ impl Confirmed {
 pub struct Delivery {
     /// In the order of the question.
     pub given: Vec<Given>,
-    /// How many records are given.
+    /// How many records are given; one that goes in chunks is none yet.
     pub records: usize,
     /// Their size, in bytes.
     pub bytes: usize,
@@ -70,12 +71,12 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         // Texts of any length would fill this disk.
         let is_noted = |it: &Receipt| it.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
         let receipts = ask.receipts.into_iter().filter(is_noted).collect();
-        self.store.note_answers((member, node), receipts, self.now_ms)?;
+        let others = self.store.note_answers((member, node), receipts, self.now_ms)?;
         let mut delivery =
             Delivery { given: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
-        let mut releases = Vec::new();
+        let (mut releases, mut made) = (self.told((member, node), others)?, 0);
         for record in ask.records {
-            if !may_have_more || delivery.bytes >= ANSWER_BYTES {
+            if !may_have_more || made >= ANSWER_BYTES {
                 let reason = if may_have_more { LATER } else { OVER_QUOTA };
                 delivery.given.push(Given::Nothing(reason.into()));
                 continue;
@@ -98,11 +99,33 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
             releases.push(self.release(record, (member, node), grant));
             let size = cbor::encode(&given).len();
             // The next one must wait, also after one that goes another way: it takes time to make.
+            made += size;
+            if size > MAX_ANSWERED_BYTES {
+                delivery.given.push(Given::InChunks);
+                continue;
+            }
             delivery.bytes += size;
-            delivery.given.push(if size > MAX_ANSWERED_BYTES { Given::InChunks } else { given });
+            delivery.records += 1;
+            delivery.given.push(given);
         }
         self.store.note_given(&releases)?;
-        Ok(Delivery { records: releases.len(), ..delivery })
+        Ok(delivery)
+    }
+
+    /// What is noted of records that a node says it got, and not from this one: another node of the owner gave them, or they came
+    /// with the vault of the node before it. Only of what it may have now, or it could fill this disk.
+    fn told(
+        &self,
+        (member, node): (&MemberId, NodeId),
+        receipts: Vec<Receipt>,
+    ) -> Result<Vec<Release>, L::Error> {
+        let mut releases = Vec::new();
+        for Receipt { record, fault } in receipts {
+            let Ok(grant) = self.choose(member, &record)? else { continue };
+            let answer = Some(Answer { fault, heard_ms: self.now_ms });
+            releases.push(Release { answer, ..self.release(record, (member, node), grant) });
+        }
+        Ok(releases)
     }
 
     /// What is noted of a record that is given.

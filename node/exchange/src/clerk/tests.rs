@@ -166,6 +166,26 @@ fn an_owner_hears_of_each_version_that_has_come() {
 }
 
 #[test]
+fn a_node_that_did_not_give_a_record_hears_who_has_it_if_that_is_agreed() {
+    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    book.agree(&[]);
+    let wanted = book.file(&uy, r#"{"a":1}"#);
+    travel(vec![wanted], (&book, &book), (&uy, &br));
+    let (uy_member, br_member) = ("uy".into(), "br".into());
+    let told = |book: &Book| {
+        let second = MemoryStore::default();
+        let clerk = clerk(&uy_member, book, &second);
+        let delivery = clerk.give((&br_member, 2), ask(Vec::new(), &br), true).unwrap();
+        assert_eq!(delivery.records, 0);
+        second.holders(TYPE, &wanted.id)
+    };
+    let holders = told(&book);
+    assert!(holders.len() == 1 && holders[0].is_verified(), "{holders:?}");
+    book.agreements.clear();
+    assert_eq!(told(&book), []);
+}
+
+#[test]
 fn what_not_all_nodes_of_an_owner_have_heard_is_still_owed() {
     let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
     book.agree(&[]);
@@ -303,8 +323,8 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<Re
     let said = |record| store.note_answers((&member, 2), vec![receipt(record)], 5).unwrap();
 
     store.note_given(&[release(version(1))]).unwrap();
-    said(version(2));
-    assert_eq!(answers(), [None], "of another version");
+    assert_eq!(said(version(2)), [receipt(version(2))], "of another version");
+    assert_eq!(answers(), [None]);
     said(version(1));
     store.note_given(&[release(version(1))]).unwrap();
     assert_eq!(answers(), [Some(Answer { fault: None, heard_ms: 5 })], "the same, given again");

@@ -17,7 +17,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
 
 use super::{
-    FILES, KEYS, REFERENCES, Vault, VaultError,
+    FILES, KEYS, REFERENCES, Vault, VaultError, reference,
     seal::{OVERHEAD_BYTES, Sealer, random},
     synced,
 };
@@ -28,6 +28,9 @@ pub const CHUNK_BYTES: usize = 256 * 1024;
 
 /// The largest file, in bytes: a tomography of a container.
 pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
+
+/// A file that a record has the digest of, and the record's commitment.
+pub type Reference = (Hash, Hash);
 
 /// What is here of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -194,18 +197,41 @@ impl Vault {
 
     /// Whether any record but these refers to a file.
     pub(super) fn is_referred_to(&self, file: &Hash, but: &[Hash]) -> Result<bool, VaultError> {
-        let prefix = file.as_bytes();
-        let mode = IteratorMode::From(prefix, Direction::Forward);
-        for item in self.db.iterator_cf(self.table(REFERENCES), mode) {
-            let (key, _) = item?;
-            if !key.starts_with(prefix) {
-                break;
-            }
-            if !but.iter().any(|it| key.ends_with(it.as_bytes())) {
+        for commitment in self.referring(file) {
+            if !but.contains(&commitment?) {
                 return Ok(true);
             }
         }
         Ok(false)
+    }
+
+    /// Commitments of the records that refer to a file, or [`VaultError::Storage`].
+    pub fn referring(&self, file: &Hash) -> impl Iterator<Item = Result<Hash, VaultError>> {
+        let file = *file;
+        let of_file = move |it: &Result<Reference, _>| it.as_ref().map_or(true, |it| it.0 == file);
+        self.references_from(file.as_bytes()).take_while(of_file).map(|it| it.map(|it| it.1))
+    }
+
+    /// What records refer to, from the first reference on that is greater than `after`, ascending; or
+    /// [`VaultError::Storage`].
+    pub fn references(
+        &self,
+        (file, commitment): &Reference,
+    ) -> impl Iterator<Item = Result<Reference, VaultError>> {
+        self.references_from(&[&reference(file, commitment)[..], &[0]].concat())
+    }
+
+    fn references_from(
+        &self,
+        key: &[u8],
+    ) -> impl Iterator<Item = Result<Reference, VaultError>> + use<'_> {
+        let mode = IteratorMode::From(key, Direction::Forward);
+        self.db.iterator_cf(self.table(REFERENCES), mode).map(|item| {
+            let (key, _) = item?;
+            let (file, commitment) = key.split_at(key.len() / 2);
+            let hash = |bytes: &[u8]| Hash(bytes.try_into().expect("a key is of two hashes"));
+            Ok((hash(file), hash(commitment)))
+        })
     }
 
     /// Removes the content of a file that has no row any more; whoever writes it begins anew.

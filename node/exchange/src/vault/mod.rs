@@ -32,7 +32,7 @@ use zeroize::Zeroize;
 pub use self::{
     arrivals::Arrival,
     entry::{Entry, Opening},
-    files::{CHUNK_BYTES, FileState, MAX_FILE_BYTES},
+    files::{CHUNK_BYTES, FileState, MAX_FILE_BYTES, Reference},
     index::Place,
     proposals::Proposal,
     readers::{Heard, ReadBy, Teller},

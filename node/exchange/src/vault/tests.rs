@@ -250,6 +250,23 @@ fn receipts_are_kept_until_their_owner_has_heard_them() {
     assert_eq!(Vault::open(directory.path(), &KEY).unwrap().newest_arrival(), 2);
 }
 
+#[test]
+fn a_node_that_was_given_a_vault_says_that_it_has_what_is_in_it() {
+    let (_directory, vault) = new_vault();
+    let owner = "br-rfb".to_owned();
+    let receipts = [1, 2].map(|it| Receipt { record: wanted(it), fault: None });
+    vault.take(&owner, &[entry(1, 5, &[])], &receipts, 7).unwrap();
+    let told = |node| {
+        vault.owe_receipts(node).unwrap();
+        let owed = vault.receipts(&owner, 9).unwrap();
+        vault.forget_receipts(&owner, &owed).unwrap();
+        owed
+    };
+    assert_eq!(told(2), receipts);
+    assert_eq!(told(2), []);
+    assert_eq!(told(5), receipts[..1], "the other record is not here any more");
+}
+
 /// A file of a little more than two chunks.
 fn image() -> (Hash, Vec<u8>) {
     let content: Vec<u8> = (0..2 * CHUNK_BYTES + 5).map(|at| (at / 7) as u8).collect();
@@ -318,6 +335,24 @@ fn a_file_goes_with_the_last_record_that_has_it() {
     vault.destroy(&Hash([2; 32])).unwrap();
     assert_eq!(vault.file(&digest).unwrap(), None);
     assert!(!directory.path().join("files").join(digest.to_hex()).exists());
+}
+
+#[test]
+fn references_to_files_are_listed_one_after_the_other() {
+    let (_directory, vault) = new_vault();
+    let [first, second] = [Hash([3; 32]), Hash([4; 32])];
+    let with = |number, files: &[Hash]| Entry { files: files.into(), ..entry(number, 5, &[]) };
+    vault.put(&[with(1, &[second]), with(2, &[first, second]), with(5, &[])]).unwrap();
+    let mut all = Vec::new();
+    let mut after = (Hash::ZERO, Hash::ZERO);
+    while let Some(next) = vault.references(&after).next() {
+        after = next.unwrap();
+        all.push(after);
+    }
+    let [one, two] = [Hash([1; 32]), Hash([2; 32])];
+    assert_eq!(all, [(first, two), (second, one), (second, two)]);
+    let of_second: Result<Vec<Hash>, _> = vault.referring(&second).collect();
+    assert_eq!(of_second.unwrap(), [one, two]);
 }
 
 fn reads(record: u8, count: u32) -> Reads {

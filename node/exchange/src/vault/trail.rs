@@ -11,8 +11,14 @@ use precinto_protocol::{
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{DESTROYED, Entry, RECEIPTS, RELEASES, Vault, VaultError, synced};
+use super::{Arrival, DESTROYED, Entry, RECEIPTS, RELEASES, Vault, VaultError, synced};
 use crate::release::{Answer, Receipt, Release, Wanted};
+
+/// In the default table: the node that owners were told about.
+const NODE: &[u8] = b"node";
+
+/// Receipts that are made at once: some hundred kilobytes.
+const OWED_AT_ONCE: usize = 1000;
 
 impl Vault {
     /// Notes that records were given, in place of what was noted about older versions; what was said of the same version
@@ -26,14 +32,15 @@ impl Vault {
             let Release { record, member, node, .. } = release;
             let key = release_key(record.record_type, &record.id, (member, *node));
             let answer = self.release(&key, record)?.and_then(|before| before.answer);
+            let answer = answer.or_else(|| release.answer.clone());
             let release = Release { answer, ..release.clone() };
             batch.put_cf(self.table(RELEASES), key, cbor::encode(&release));
         }
         Ok(self.db.write_opt(batch, &synced())?)
     }
 
-    /// Notes what a member's node said about records that were given to it. About others, nothing is noted. It is on disk
-    /// after the next [`Vault::note_given`].
+    /// Notes what a member's node said about records that were given to it, and gives back what it said about others. It is on
+    /// disk after the next [`Vault::note_given`].
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -42,15 +49,19 @@ impl Vault {
         node: (&MemberId, NodeId),
         receipts: Vec<Receipt>,
         heard_ms: u64,
-    ) -> Result<(), VaultError> {
-        let mut batch = WriteBatch::default();
+    ) -> Result<Vec<Receipt>, VaultError> {
+        let (mut batch, mut others) = (WriteBatch::default(), Vec::new());
         for Receipt { record, fault } in receipts {
             let key = release_key(record.record_type, &record.id, node);
-            let Some(release) = self.release(&key, &record)? else { continue };
+            let Some(release) = self.release(&key, &record)? else {
+                others.push(Receipt { record, fault });
+                continue;
+            };
             let release = Release { answer: Some(Answer { fault, heard_ms }), ..release };
             batch.put_cf(self.table(RELEASES), key, cbor::encode(&release));
         }
-        Ok(self.db.write(batch)?)
+        self.db.write(batch)?;
+        Ok(others)
     }
 
     /// What is noted under a key, if it is about this version.
@@ -101,6 +112,33 @@ impl Vault {
     /// [`VaultError::Storage`].
     pub fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError> {
         self.noted(RECEIPTS, &owner_key(owner), limit)
+    }
+
+    /// Owes the owners of all that is here a receipt of this node, unless the last ones were its own: each node speaks for its own
+    /// copy, and a successor may have been given the vault of the one before it.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn owe_receipts(&self, node: NodeId) -> Result<(), VaultError> {
+        let (own, mut from) = (node.to_be_bytes(), 1);
+        if self.db.get(NODE)?.is_some_and(|last| last == own) {
+            return Ok(());
+        }
+        loop {
+            let arrivals = self.arrivals(from, OWED_AT_ONCE)?;
+            let Some(last) = arrivals.last() else { break };
+            from = last.number + 1;
+            let mut batch = WriteBatch::default();
+            for Arrival { owner, record, .. } in arrivals {
+                if self.has(&record.commitment)? {
+                    let receipt = Receipt { record, fault: None };
+                    let key = receipt_key(&owner, &receipt);
+                    batch.put_cf(self.table(RECEIPTS), key, cbor::encode(&receipt));
+                }
+            }
+            self.db.write(batch)?;
+        }
+        Ok(self.db.put_opt(NODE, own, &synced())?)
     }
 
     /// Forgets receipts that their owner has heard.

@@ -20,12 +20,13 @@ use self::{
 };
 
 /// Kinds of alarms, there from the start so that the first one is seen as an increase.
-const ALARMS: [&str; 14] = [
+const ALARMS: [&str; 15] = [
     "raft-message",
     "block",
     "two-blocks",
     "stalled",
     "snapshot",
+    "no-snapshot",
     "contradiction",
     "misconduct",
     "split",

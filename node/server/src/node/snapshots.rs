@@ -110,6 +110,7 @@ impl Snapshots {
                 true
             }
             Err(error) => {
+                self.metrics.alarms.with_label_values(&["no-snapshot"]).inc();
                 tracing::error!(%error, "no snapshot was made");
                 false
             }

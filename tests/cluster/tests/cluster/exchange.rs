@@ -1,18 +1,21 @@
 //! Records that travel to partners, and come to an end there.
 
-use std::time::Duration;
+use std::{fs, time::Duration};
 
 use futures::StreamExt;
 use precinto_client::{
     CHUNK_BYTES, Client, ClientError, EventFilter,
     types::{BatchMode, CertifyRequest, KeptRecord, NewAgreement, RecordFilter, Share},
 };
-use precinto_cluster_tests::{NODES, Network, eventually, terms};
+use precinto_cluster_tests::{NODES, Network, can_make_small_disks, eventually, terms};
 use precinto_protocol::hash::sha256;
 use serde_json::{Value, value::RawValue};
 use tokio::time::timeout;
 
-use crate::commands::assert_fails;
+use crate::{
+    commands::assert_fails,
+    disk::{DISK_MIB, RESERVE},
+};
 
 pub(crate) const WAIT: Duration = Duration::from_secs(20);
 pub(crate) const TYPE: &str = "control-result";
@@ -223,6 +226,51 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
         (public.facts["annotation"] == "agreed").then_some(public.endorsed_by)
     };
     assert_eq!(eventually("their agreement", WAIT, agreed).await, ["br-rfb"]);
+}
+
+#[tokio::test]
+async fn images_are_copied_to_the_other_node_of_their_owner() {
+    // Nodes 1 and 6 are Brazil's.
+    let mut network = Network::make_of("bconnect").await;
+    network.boot_all().await;
+    let images = [1_u8, 2].map(|seed| vec![seed; 3 * CHUNK_BYTES / 2]);
+    let id = file_images(&network.client(1), &images).await;
+    let second = network.client(6);
+    let record = async || second.record("reference-data", &id, None).await.ok()?.record;
+    eventually("the record at the second node", WAIT, record).await;
+    let files = network.node(6).directory().join("vault/files");
+    let is_there = |image: &Vec<u8>| {
+        let file = fs::metadata(files.join(sha256(&[image]).to_hex()));
+        file.is_ok_and(|file| file.len() > image.len() as u64)
+    };
+    let copied = async || images.iter().all(is_there).then_some(());
+    eventually("its images", WAIT, copied).await;
+}
+
+#[tokio::test]
+async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
+    if !can_make_small_disks() {
+        eprintln!("skipped: this machine lets users mount no file systems (unshare, tmpfs)");
+        return;
+    }
+    let mut network = Network::make().await;
+    network.use_small_disk(2, DISK_MIB);
+    // So much is free, and not twice as much.
+    network.node(2).configure(RESERVE.0, "reserve_mib = 190");
+    network.boot_all().await;
+    let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
+    chief.propose_agreement(&agreement(), Some(WAIT)).await.unwrap();
+    partners_chief.change_agreement("drugs", "sign", Some(WAIT)).await.unwrap();
+    file(&network.client(1), finding("A-1", "Routine.")).await;
+    let partner = network.client(2);
+    let lacking = async || {
+        let partners = partner.exchange().await.ok()?.partners;
+        partners.into_iter().find(|it| it.member == "uy-dna" && it.lacking == 1)
+    };
+    eventually("the finding is lacking", WAIT, async || lacking().await).await;
+    // A delivery takes a fraction of this.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    assert!(lacking().await.is_some() && partner.readiness().await.unwrap().ready);
 }
 
 #[tokio::test]

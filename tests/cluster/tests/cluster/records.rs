@@ -93,31 +93,29 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
 }
 
 #[tokio::test]
-async fn records_are_written_under_the_schema_that_the_members_put_in_force() {
+async fn a_schema_that_nobody_knows_stops_no_filing() {
     let network = Network::start().await;
     let (client, supervisor) = (network.client(1), network.node(1).client("supervisor"));
-    let publish = async |digest: Hash, label: &str| {
-        let request = PublishRequest {
-            name: "schema-control-result".into(),
-            kind: "schema".into(),
-            label: label.into(),
-            effective: "2026-01-01".into(),
-            digest,
-            rows: 0,
-            source: String::new(),
-            common: true,
-        };
-        // Another member endorses it, and cannot while its node lags behind.
-        eventually("the schema is published", WAIT, async || {
-            supervisor.publish_table(&request, Some(WAIT)).await.ok()
-        })
-        .await;
+    let request = PublishRequest {
+        name: "schema-control-result".into(),
+        kind: "schema".into(),
+        label: "of the future".into(),
+        effective: "2026-01-01".into(),
+        digest: Hash::ZERO,
+        rows: 0,
+        source: String::new(),
+        common: true,
     };
-    publish(Hash::ZERO, "of the future").await;
-    let refused = file(&client, COCAINE).await;
-    assert_eq!(refused.error.map(|it| it.code).as_deref(), Some("unknown-schema"));
-    publish(sha256(&[SCHEMA.as_bytes()]), "1").await;
-    assert_eq!(file(&client, COCAINE).await.outcome, "filed");
+    // Another member endorses it, and cannot while its node lags behind.
+    eventually("the schema is published", WAIT, async || {
+        supervisor.publish_table(&request, Some(WAIT)).await.ok()
+    })
+    .await;
+    let filed = file(&client, COCAINE).await;
+    assert_eq!(filed.outcome, "filed", "{filed:?}");
+    let record = client.record(TYPE, &filed.id.unwrap(), None).await.unwrap();
+    assert_eq!(record.public.schema, sha256(&[SCHEMA.as_bytes()]).to_hex());
+    assert!(network.node(1).log().contains("unknown-schema"));
 }
 
 #[tokio::test]

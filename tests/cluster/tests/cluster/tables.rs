@@ -2,12 +2,15 @@
 
 use std::{env, fs, path::PathBuf, time::Duration};
 
+use precinto_client::types::PublishRequest;
 use precinto_cluster_tests::{NODES, Network, eventually};
+use precinto_protocol::hash::sha256;
 use serde_json::json;
 
 use crate::{
     commands::{assert_fails, json, run},
     documents::file,
+    exchange::file_images,
 };
 
 const WAIT: Duration = Duration::from_secs(20);
@@ -103,6 +106,28 @@ async fn labels_are_those_of_the_published_taxonomy() {
     let right = annotated.replace("narcotics.brick", "narcotics.bricks");
     refused(&right.replace("2026-1", "2026-9"), &["/taxonomy/version", "there are 2026-1"]);
     assert_eq!(json(&network, &["record", "file", "reference-data", &scan(&right)])["filed"], 1);
+}
+
+#[tokio::test]
+async fn an_image_is_no_table_though_somebody_publishes_its_digest() {
+    let network = Network::start().await;
+    let owner = network.client(1);
+    let images = [1_u8, 2].map(|seed| vec![seed; 9]);
+    file_images(&owner, &images).await;
+    let request = PublishRequest {
+        name: "codes".into(),
+        kind: "codes".into(),
+        label: "1".into(),
+        effective: "2026-01-01".into(),
+        digest: sha256(&[&images[0]]),
+        rows: 1,
+        source: String::new(),
+        common: false,
+    };
+    owner.publish_table(&request, Some(WAIT)).await.unwrap();
+    let auditor = network.node(1).client("auditor");
+    let refused = auditor.table_file("uy-dna", "codes", &request.digest).await.unwrap_err();
+    assert_eq!(refused.code(), Some("unknown-file"));
 }
 
 /// The lists that members really use. `PRECINTO_DATA` names their folder.

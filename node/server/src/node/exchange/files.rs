@@ -66,17 +66,24 @@ impl Exchange {
             Some(file) => self.file_chunk(&asked.record, share, (file, asked.index))?,
         };
         if let Some(GivenChunk { content, .. }) = &given {
-            self.note_chunk(clerk.release(asked.record, (member, node), grant), content.len())?;
+            let begins_record = asked.file.is_none() && asked.index == 0;
+            let release = clerk.release(asked.record, (member, node), grant);
+            self.note_chunk(release, begins_record, content.len())?;
         }
         Ok(given)
     }
 
     /// Who has a part of something has been given the record, whatever else he asked for.
-    fn note_chunk(&self, release: Release, bytes: usize) -> Result<(), NodeError> {
+    fn note_chunk(
+        &self,
+        release: Release,
+        begins_record: bool,
+        bytes: usize,
+    ) -> Result<(), NodeError> {
         let Release { record, member, node, .. } = &release;
         let noted = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
         let is_noted = noted.iter().any(|it| (it.record, it.node) == (*record, *node));
-        self.charge(member, usize::from(!is_noted), bytes);
+        self.charge(member, usize::from(begins_record || !is_noted), bytes);
         if !is_noted {
             self.vault.note_given(&[release]).map_err(vault_error)?;
         }
@@ -143,7 +150,7 @@ impl Exchange {
             Ok(content) => return Ok(content),
             Err(wanted) => wanted,
         };
-        self.check_room()?;
+        self.check_room_for(&owner)?;
         for node in self.nodes_of(&owner) {
             let Some(given) = self.ask_chunk(node, wanted).await else { continue };
             let this = self.clone();

@@ -7,8 +7,8 @@
 //! commitment on the ledger is of, and a valid record ([`opened`]), and its owner is told so. What an owner has taken back is
 //! destroyed wherever it lies, and every holder declares it on the ledger ([`erasure`]).
 //!
-//! The files that a record has the digests of, such as images, are fetched when somebody asks for them ([`files`]). Who reads
-//! what came is told to its owner, after it was notarized ([`reading`]).
+//! The files that a record has the digests of, such as images, are fetched when somebody asks for them, and copied between the
+//! nodes of one member ([`copying`]). Who reads what came is told to its owner, after it was notarized ([`reading`]).
 //!
 //! What is given, taken and asked again decides `precinto-exchange`; here it gets its threads, time-outs and network.
 //!
@@ -17,6 +17,7 @@
 
 mod agreed;
 mod arrivals;
+mod copying;
 mod erasure;
 mod files;
 mod giver;
@@ -46,12 +47,13 @@ use precinto_network::NetworkHandle;
 use precinto_protocol::identity::{MemberId, NodeId};
 use precinto_records::Checker;
 use tokio::{
-    sync::{Mutex, watch},
+    sync::{Mutex, Notify, watch},
     time::sleep,
 };
 
 use self::agreed::Agreed;
 use super::{
+    disk::Disk,
     halt::Halt,
     metrics::Metrics,
     own_calls::OwnCalls,
@@ -66,6 +68,10 @@ const CONFIRMED_WITHIN: Duration = Duration::from_secs(5);
 
 /// Pause before a node that starts asks again whether it is.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(250);
+
+/// How many reserves must be free on the disk while records and files of others are taken, and files copied: without anybody at this
+/// node it must not fill so far that it takes no writes.
+const RESERVES: u64 = 2;
 
 /// Both sides of the exchange at one node.
 pub(super) struct Exchange {
@@ -93,10 +99,16 @@ pub(super) struct Exchange {
     pub checker: Checker,
     /// Number of the newest record of others that has come.
     pub arrived: watch::Sender<u64>,
+    /// Told when records of this member have come from another node.
+    pub own_arrived: Notify,
     /// What others fetch here.
     pub quotas: Quotas,
     /// Tells whether there is room for more.
     pub halt: Halt,
+    /// The disk.
+    pub disk: Arc<Disk>,
+    /// What this node keeps free on it, in bytes.
+    pub reserve: u64,
     /// Figures.
     pub metrics: Arc<Metrics>,
     /// When the ledger was last known to be up to date.
@@ -114,6 +126,19 @@ impl Exchange {
     /// Refuses what would need room on a full disk.
     pub(super) fn check_room(&self) -> Result<(), NodeError> {
         if self.halt.disk_full() { Err(disk_full()) } else { Ok(()) }
+    }
+
+    /// Refuses records and files of an owner that need room. What others own is refused while there is still room for what this
+    /// member's people write.
+    fn check_room_for(&self, owner: &MemberId) -> Result<(), NodeError> {
+        if *owner == self.member { self.check_room() } else { self.check_spare_room() }
+    }
+
+    /// Refuses what nobody at this node has asked for while there is little room.
+    fn check_spare_room(&self) -> Result<(), NodeError> {
+        // One reserve the disk counts by itself.
+        let has_room = self.disk.has_room_for((RESERVES - 1) * self.reserve);
+        if has_room { Ok(()) } else { Err(disk_full()) }
     }
 
     /// Refuses to show private records before this node has caught up with the ledger once: what was taken back while it was

@@ -29,7 +29,7 @@ use tokio::{
 use super::{
     Exchange,
     agreed::{Agreed, undecided},
-    opened, vault_error,
+    copying, opened, vault_error,
 };
 use crate::node::{messages::PeerRequest, owner, port::internal, records::Notarized};
 
@@ -89,6 +89,11 @@ impl Waiting {
 /// Gets what is lacking, for the life of the node.
 pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
     exchange.caught_up().await;
+    let this = exchange.clone();
+    if let Err(error) = owner::blocking(move || this.vault.owe_receipts(this.node)).await {
+        tracing::error!(%error, "owners may not hear that this node has records of theirs");
+    }
+    owner::spawn_task("files", copying::copy(exchange.clone()));
     let mut heights = exchange.heights.clone();
     let mut lines: BTreeMap<MemberId, Arc<Waiting>> = BTreeMap::new();
     let mut next = Position { height: *heights.borrow() + 1, index: 0 };
@@ -211,7 +216,7 @@ impl Exchange {
         // All receipts that the owner is to hear, once they are known: the vault looks for them among those heard lately.
         let mut owed = None;
         loop {
-            if self.check_room().is_err() {
+            if self.check_room_for(&owner).is_err() {
                 sleep(LONGEST_PAUSE).await;
                 continue;
             }
@@ -314,6 +319,9 @@ impl Exchange {
             self.metrics.received.with_label_values(&[verdict]).inc();
         }
         self.arrived.send_replace(self.vault.newest_arrival());
+        if *owner == self.member && !taken.checked.is_empty() {
+            self.own_arrived.notify_one();
+        }
         line.done(&taken.done);
         Ok(taken)
     }

@@ -150,7 +150,7 @@ impl RecordsPort for Keeper {
     ) -> BoxFuture<'_, Vec<Checked>> {
         Box::pin(self.blocking(move |parts| {
             let now_ms = wall_clock_ms();
-            // If the one in force is not known here, filing says so.
+            // If the ledger cannot be read, filing says so.
             let schema = parts.schema(record_type).unwrap_or(Schema::newest(record_type));
             let checker = parts.checker();
             let check = |it: &String| checker.check(schema, it.as_bytes(), now_ms).map(drop);
@@ -272,8 +272,17 @@ impl RecordsPort for Keeper {
         })
     }
 
-    fn published_chunk(&self, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>> {
+    fn published_chunk(
+        &self,
+        file: Hash,
+        published_ms: u64,
+        index: u32,
+    ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
+            if self.blocking(move |it| it.had_before(file, published_ms)).await? {
+                let message = format!("the file {file} is a private record's, and no table");
+                return Err(NodeError::new(codes::UNKNOWN_FILE, message));
+            }
             let here = self.file_state(file).await?;
             if here.is_some_and(|it| it.complete) {
                 let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
@@ -343,21 +352,6 @@ impl RecordsPort for Keeper {
 }
 
 impl Parts {
-    /// The schema under which records are written today: what the members have put in force, else the newest.
-    fn schema(&self, record_type: RecordType) -> Result<&'static Schema, NodeError> {
-        let Some(in_force) = self.ledger()?.schema(record_type, wall_clock_ms())? else {
-            return Ok(Schema::newest(record_type));
-        };
-        let known = Schema::with_hash(in_force.edition.digest);
-        known.filter(|schema| schema.record_type == record_type).ok_or_else(|| {
-            let label = in_force.edition.label;
-            let message = format!(
-                "schema {label:?} of {record_type} is in force, which this program does not know"
-            );
-            NodeError::new("unknown-schema", message)
-        })
-    }
-
     fn rotate_key(&self) -> Result<(), NodeError> {
         self.vault_key.rotate(&self.exchange.vault).map_err(|error| match error.downcast_ref() {
             Some(VaultError::SameKey | VaultError::Rewrapping) => {

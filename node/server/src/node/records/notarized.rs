@@ -7,7 +7,7 @@ use precinto_api::NodeError;
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::{Registry, StateView};
 use precinto_protocol::{
-    aeo::{self, AUTHORIZATION, Authorization, Date, NUMBER},
+    aeo::{self, AUTHORIZATION, Authorization, NUMBER},
     agreements::{
         self, AGREEMENT, Agreement, Asked, DESTROYED, Destruction, Grant, Obstacle, READING,
         Reading, RecordRef, granted, reading::PERIOD_MS,
@@ -19,7 +19,7 @@ use precinto_protocol::{
     records::{HISTORY, RECORD, Version},
     registry::parameter,
     state::{RecordLogEntry, StateKey},
-    tables::{self, COMMON, Table, TableKind, TableVersion},
+    tables::{self, Table, TableKind, TableVersion},
     transaction::TransactionId,
 };
 use precinto_records::{Facts, RecordType, contract, decode_version};
@@ -97,20 +97,6 @@ impl Notarized {
         self.walk(&key(contract, &[RECORD, member.as_bytes()]), |bytes| {
             see(read(decode_version(record_type, bytes))?).map(|()| true)
         })
-    }
-
-    /// The version of the common table `schema-<type>` that is in force at a time, if there is one.
-    pub(in crate::node) fn schema(
-        &self,
-        record_type: RecordType,
-        at_ms: u64,
-    ) -> Result<Option<TableVersion>, NodeError> {
-        let (mut found, today) = (None, Date::of_ms(at_ms));
-        self.each_edition(COMMON, &format!("schema-{record_type}"), |version| {
-            found = Some(version).filter(|it| it.edition.effective <= today);
-            found.is_none()
-        })?;
-        Ok(found)
     }
 
     /// Names of an owner's tables of a kind. None, if the network does not have the contract of tables.
@@ -327,6 +313,7 @@ pub(super) fn contract_of(record_type: RecordType) -> &'static str {
 #[cfg(test)]
 mod tests {
     use precinto_protocol::{
+        aeo::Date,
         agreements::{Party, Purpose, Terms},
         log::Frontier,
         records::{RecordId, control},

@@ -1,21 +1,25 @@
-//! Codes by which records are checked: those of published tables whose files this node has.
+//! By which published tables records are checked: schemas, and codes of those whose files this node has.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use precinto_api::NodeError;
-use precinto_exchange::Vault;
+use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_protocol::{
     aeo::Date,
+    agreements::RecordRef,
     hash::Hash,
     tables::{COMMON, TableKind, TableVersion},
 };
-use precinto_records::{ALWAYS, Checker, Tables};
+use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
 
-use super::Notarized;
-use crate::delimited;
+use super::{Notarized, Parts};
+use crate::{
+    delimited,
+    node::{port::internal, raft::wall_clock_ms},
+};
 
 /// Versions of one table that are known at a time: records of years are filed late, not those of decades.
 const MAX_VERSIONS: usize = 12;
@@ -51,17 +55,31 @@ struct Source {
 }
 
 /// Checks records by published tables.
-pub(super) struct Published(Mutex<(Vec<Source>, Arc<Checker>)>);
+pub(super) struct Published(Mutex<Known>);
+
+/// What is known of them.
+struct Known {
+    sources: Vec<Source>,
+    /// Checks by these sources.
+    checker: Arc<Checker>,
+    /// By the table of a schema, the last one in force that this program does not know.
+    unknown_schemas: BTreeMap<String, String>,
+}
 
 impl Published {
     /// Knows no tables yet.
     pub(super) fn new() -> Published {
-        Published(Mutex::new((Vec::new(), Arc::new(Checker::new(Tables::default())))))
+        let checker = Arc::new(Checker::new(Tables::default()));
+        Published(Mutex::new(Known {
+            sources: Vec::new(),
+            checker,
+            unknown_schemas: BTreeMap::new(),
+        }))
     }
 
     /// Checks by the tables that were known at the last update.
     pub(super) fn checker(&self) -> Arc<Checker> {
-        self.known().1.clone()
+        self.known().checker.clone()
     }
 
     /// Knows what has been published and is in the vault: the member's own tables before common ones.
@@ -78,7 +96,7 @@ impl Published {
             *here = state.is_some_and(|it| it.complete && it.bytes <= most);
         }
         let mut known = self.known();
-        if known.0 != sources {
+        if known.sources != sources {
             let tables = sources.iter().fold(Tables::default(), |tables, source| {
                 match (&source.list, source.codes(vault)) {
                     (List::Labels(name, version), labels) => {
@@ -93,14 +111,74 @@ impl Published {
                     (_, None) => tables,
                 }
             });
-            *known = (sources, Arc::new(known.1.with(tables)));
+            known.checker = Arc::new(known.checker.with(tables));
+            known.sources = sources;
         }
         Ok(())
     }
 
-    fn known(&self) -> MutexGuard<'_, (Vec<Source>, Arc<Checker>)> {
-        // Whoever panicked while holding it left a whole pair.
+    /// Whether it was not yet told that a version of a schema is unknown.
+    fn is_news(&self, table: &str, label: &str) -> bool {
+        let before = self.known().unknown_schemas.insert(table.into(), label.into());
+        before.is_none_or(|before| before != label)
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        // Whoever panicked while holding it has changed nothing yet.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Parts {
+    /// The schema under which records are written today: the newest that is in force and known to this program, else the newest
+    /// that it knows. A common table needs few people: if one that nobody knows counted, they could stop the filing everywhere.
+    pub(super) fn schema(&self, record_type: RecordType) -> Result<&'static Schema, NodeError> {
+        let (mut known, mut unknown, today) = (None, None, Date::of_ms(wall_clock_ms()));
+        let name = format!("schema-{record_type}");
+        self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
+            if edition.effective <= today {
+                let schema = Schema::with_hash(edition.digest);
+                known = schema.filter(|it| it.record_type == record_type);
+                if known.is_none() {
+                    unknown.get_or_insert(edition.label);
+                }
+            }
+            known.is_none()
+        })?;
+        if let Some(label) = unknown.filter(|it| self.codes.is_news(&name, it)) {
+            self.exchange.metrics.alarms.with_label_values(&["record"]).inc();
+            tracing::error!(
+                code = "unknown-schema",
+                name,
+                label,
+                "a schema is in force that this program does not know: an older one counts here"
+            );
+        }
+        Ok(known.unwrap_or(Schema::newest(record_type)))
+    }
+
+    /// Whether a private record that is here had a file before anybody published it: the digest of an image can be published by
+    /// everyone who knows it, and that does not make the image public.
+    pub(super) fn had_before(&self, file: Hash, published_ms: u64) -> Result<bool, NodeError> {
+        let (vault, ledger) = (&self.exchange.vault, self.ledger()?);
+        for commitment in vault.referring(&file) {
+            let commitment = commitment.map_err(|it| internal(&it.into()))?;
+            let entry = match vault.get(&commitment) {
+                // Nobody can tell what it was.
+                Err(VaultError::Damaged(_)) => return Ok(true),
+                entry => entry.map_err(|it| internal(&it.into()))?,
+            };
+            let Some(Entry { kind, member: owner, id, .. }) = entry else { continue };
+            let record_type = kind.parse().ok().filter(|it| *it != RecordType::ReferenceTable);
+            let Some(record_type) = record_type else { continue };
+            let record = RecordRef { owner, record_type, id };
+            // A later version may be all that is here.
+            let first = ledger.numbered(&record, 1)?;
+            if first.is_some_and(|(it, _)| it.recorded_ms < published_ms) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }
 

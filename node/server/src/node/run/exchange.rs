@@ -4,7 +4,7 @@ use std::sync::{Arc, atomic::AtomicBool};
 
 use anyhow::Context;
 use precinto_records::{Checker, Tables};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use super::Shared;
 use crate::{
@@ -28,6 +28,7 @@ impl Shared {
         let (arrived, _) = watch::channel(vault.newest_arrival());
         let exchange = Arc::new(Exchange {
             arrived,
+            own_arrived: Notify::new(),
             node: self.node.id,
             member: self.node.member.clone(),
             created_ms: self.genesis.created_ms,
@@ -41,6 +42,8 @@ impl Shared {
             checker: Checker::new(Tables::default()),
             quotas: Quotas::new(config.quota),
             halt: self.halt.clone(),
+            disk: self.disk.clone(),
+            reserve: config.disk_reserve,
             metrics: self.metrics.clone(),
             confirmed: tokio::sync::Mutex::default(),
             has_caught_up: AtomicBool::default(),

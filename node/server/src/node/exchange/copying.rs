@@ -1,0 +1,126 @@
+//! Copies the files of own records from the member's other nodes, so that none is on one disk alone.
+//!
+//! The vault knows what its records refer to. It is looked through when records have come from another node of this member,
+//! and again while a file is lacking: the other node may get it later than the record. Whoever asks for a file does not wait for
+//! that, but has it fetched.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::{NodeError, codes};
+use precinto_exchange::{Reference, VaultError};
+use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use precinto_records::FILED;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Exchange, vault_error};
+use crate::node::owner;
+
+/// After how long a file that was not to be had is asked for again.
+const AGAIN: Duration = Duration::from_secs(60);
+
+/// How many times as long as it was looked through the vault is left alone: that takes seconds with a million files.
+const REST: u32 = 9;
+
+/// Files that are copied before it is looked for more.
+const FILES: usize = 100;
+
+/// A file that is not here, where a record refers to it.
+struct Lacking {
+    reference: Reference,
+    record: RecordRef,
+}
+
+/// Copies what is lacking, for the life of the node.
+pub(super) async fn copy(exchange: Arc<Exchange>) {
+    loop {
+        let (looked, has_all) = exchange.copy_files().await;
+        sleep(looked * REST).await;
+        let news = exchange.own_arrived.notified();
+        match has_all {
+            true => news.await,
+            false => drop(timeout(AGAIN, news).await),
+        }
+    }
+}
+
+impl Exchange {
+    /// Copies the files that are lacking, one after the other. Returns how long it took to find them, and whether all are
+    /// here now.
+    async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
+        let (mut looked, mut has_all) = (Duration::ZERO, true);
+        let mut after = (Hash::ZERO, Hash::ZERO);
+        loop {
+            if !self.has_sibling() {
+                return (looked, false);
+            }
+            let (this, start) = (self.clone(), Instant::now());
+            let lacking = owner::blocking(move || this.lacking_files(&after)).await;
+            looked += start.elapsed();
+            let lacking = lacking.unwrap_or_else(|error| {
+                tracing::error!(%error, "it cannot be told which files are to be copied");
+                has_all = false;
+                Vec::new()
+            });
+            let Some(last) = lacking.last() else { return (looked, has_all) };
+            after = last.reference;
+            for it in lacking {
+                match self.copy_file(&it).await {
+                    Ok(()) => {}
+                    // The record was taken back, or replaced by one without it.
+                    Err(error) if error.code == codes::UNKNOWN_FILE => {}
+                    Err(error) => {
+                        tracing::debug!(%error, file = %it.reference.0, "a file is not copied yet");
+                        has_all = false;
+                    }
+                }
+            }
+        }
+    }
+
+    /// Whether another node of this member is connected.
+    fn has_sibling(&self) -> bool {
+        let peers = self.network.peers();
+        let siblings = self.nodes_of(&self.member);
+        peers.iter().any(|peer| peer.connected && siblings.contains(&peer.node))
+    }
+
+    /// The next files of own records that are not here.
+    fn lacking_files(&self, after: &Reference) -> Result<Vec<Lacking>, VaultError> {
+        let mut lacking = Vec::new();
+        for reference in self.vault.references(after) {
+            let reference = reference?;
+            lacking.extend(self.lacking(reference));
+            if lacking.len() == FILES {
+                break;
+            }
+        }
+        Ok(lacking)
+    }
+
+    /// What of this is to be copied. Nothing, where the vault is damaged: that is told when somebody reads it.
+    fn lacking(&self, reference: Reference) -> Option<Lacking> {
+        let (file, commitment) = &reference;
+        if self.vault.file(file).ok()?.is_some_and(|it| it.complete) {
+            return None;
+        }
+        let entry = self.vault.get(commitment).ok()??;
+        let record_type = entry.kind.parse().ok().filter(|it| FILED.contains(it))?;
+        let record = RecordRef { owner: entry.member, record_type, id: entry.id };
+        (record.owner == self.member).then_some(Lacking { reference, record })
+    }
+
+    /// Copies a file as long as there is room for what this member's people write: nobody has asked for it.
+    async fn copy_file(self: &Arc<Self>, lacking: &Lacking) -> Result<(), NodeError> {
+        let file = lacking.reference.0;
+        loop {
+            let this = self.clone();
+            let here = owner::blocking(move || this.vault.file(&file)).await;
+            let here = here.map_err(vault_error)?;
+            if here.is_some_and(|it| it.complete) {
+                return Ok(());
+            }
+            self.check_spare_room()?;
+            self.chunk(lacking.record.clone(), file, here.map_or(0, |it| it.chunks)).await?;
+        }
+    }
+}
