@@ -86,6 +86,11 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} answers with errors of its own; its log says why"}
+      - alert: PrecintoRecordsOutstanding
+        expr: time() - (precinto_outstanding_time_seconds > 0) > 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: records have been {{ $labels.state }} for over an hour, partner {{ $labels.partner }}"}
       - alert: PrecintoKeyExpires
         expr: precinto_identity_days_left < 30
         for: 1h

@@ -9,6 +9,8 @@ pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
 pub const NOT_A_PARTY: &str = "not-a-party";
 /// The member signed the agreement already.
 pub const ALREADY_SIGNED: &str = "already-signed";
+/// Who initialled the agreement cannot sign it.
+pub const SAME_PERSON: &str = "same-person";
 /// The member has not signed the agreement.
 pub const NOT_SIGNED: &str = "not-signed";
 /// The member suspends the agreement already.

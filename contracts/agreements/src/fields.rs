@@ -53,6 +53,9 @@ pub(crate) fn check_terms(terms: &Terms) -> Result<()> {
     if !terms.keep_days.is_none_or(|days| (1..=MAX_KEEP_DAYS).contains(&days)) {
         return Err(bad_argument("terms.keep_days", "1 to 36525"));
     }
+    if terms.two_persons == Some(false) {
+        return Err(bad_argument("terms.two_persons", "true, or absent"));
+    }
     terms.replaces.as_ref().map_or(Ok(()), |id| check_id("terms.replaces", id))
 }
 

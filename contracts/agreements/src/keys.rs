@@ -2,7 +2,7 @@
 
 use precinto_contract::Key;
 use precinto_protocol::{
-    agreements::{AGREEMENT, DESTROYED, HISTORY, READING, RecordRef},
+    agreements::{AGREEMENT, DESTROYED, HISTORY, INITIALS, READING, RecordRef},
     identity::NodeId,
 };
 
@@ -19,6 +19,11 @@ pub(crate) fn agreement(id: &str) -> Key {
 /// The record log of an agreement.
 pub(crate) fn history(id: &str) -> Key {
     Key::new(HISTORY).with(id)
+}
+
+/// Who has initialled an agreement for a member.
+pub(crate) fn initials(id: &str, member: &str) -> Key {
+    Key::new(INITIALS).with(id).with(member)
 }
 
 /// Prefix of who has destroyed a record.

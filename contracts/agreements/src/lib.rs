@@ -19,6 +19,9 @@
 //! whoever suspends it suspends it towards all. Every change writes the agreement as it now stands, appends
 //! it to its record log and emits it as an event.
 //!
+//! Where the terms ask for two persons, the first who proposes or signs for a party only *initials* the agreement. The party
+//! is bound when another person of it signs, within seven days. One person is always enough to suspend.
+//!
 //! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `reading`. Queries: `agreement`, `history`,
 //! `list`, `destructions`. Arguments and results are defined in [`precinto_protocol::agreements`], reasons of refusal in
 //! [`code`].

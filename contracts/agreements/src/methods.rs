@@ -5,7 +5,10 @@ use alloc::{format, vec::Vec};
 use precinto_contract::{
     Host, Rejection, Result, author, bad_argument, decode_args, encode_result,
 };
-use precinto_protocol::agreements::{Agreement, Change, Party, Propose};
+use precinto_protocol::{
+    aeo::{Person, pending::PENDING_FOR_MS},
+    agreements::{Agreement, Change, Party, Propose},
+};
 
 use crate::{code, fields, keys};
 
@@ -27,17 +30,38 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let parties = parties.into_iter().map(Party::new).collect();
     let mut agreement = Agreement { id, terms, parties };
-    own(&mut agreement, &author(&context)?.member)?.signed_ms = Some(context.time_ms);
+    sign_or_initial(host, &mut agreement)?;
     write(host, "proposed", &agreement)
 }
 
-/// `sign`: the author's member is bound from now on.
+/// `sign`: the author's member is bound from now on, or once a second person has signed.
 pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    change(host, "signed", args, |party, now_ms| {
-        check(party.signed_ms.is_none(), code::ALREADY_SIGNED, "the member signed it already")?;
-        party.signed_ms = Some(now_ms);
-        Ok(())
-    })
+    let mut agreement = changeable(host, args)?;
+    let what = sign_or_initial(host, &mut agreement)?;
+    write(host, what, &agreement)
+}
+
+/// Puts the author's name under an agreement, and tells what that came to: `signed` or `initialled`.
+fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'static str> {
+    let context = host.context();
+    let (author, now_ms) = (author(&context)?, context.time_ms);
+    let initials = keys::initials(&agreement.id, &author.member);
+    let needs_two = agreement.terms.two_persons == Some(true);
+    let party = own(agreement, &author.member)?;
+    check(party.signed_ms.is_none(), code::ALREADY_SIGNED, "the member signed it already")?;
+    if needs_two {
+        let waits =
+            party.initialled_ms.is_some_and(|it| now_ms < it.saturating_add(PENDING_FOR_MS));
+        let Some(first) = host.read::<Person>(&initials)?.filter(|_| waits) else {
+            host.write(&initials, &Person::of(author));
+            party.initialled_ms = Some(now_ms);
+            return Ok("initialled");
+        };
+        let message = "who initialled it cannot sign it: another person of the member must";
+        check(Person::of(author).is_other_than(&first), code::SAME_PERSON, message)?;
+    }
+    (party.initialled_ms, party.signed_ms) = (None, Some(now_ms));
+    Ok("signed")
 }
 
 /// `suspend`: nothing is given or received by the author's member under this agreement.
@@ -75,6 +99,14 @@ fn change(
     args: &[u8],
     change: impl FnOnce(&mut Party, u64) -> Result<()>,
 ) -> Result<Vec<u8>> {
+    let mut agreement = changeable(host, args)?;
+    let context = host.context();
+    change(own(&mut agreement, &author(&context)?.member)?, context.time_ms)?;
+    write(host, what, &agreement)
+}
+
+/// The agreement that is named, unless it is over for the author's member.
+fn changeable(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     let Change { id } = decode_args(args)?;
     let context = host.context();
     let mut agreement = existing(host, &id)?;
@@ -82,8 +114,7 @@ fn change(
     check(!ended, code::AGREEMENT_ENDED, "the last day of the agreement has passed")?;
     let party = own(&mut agreement, &author(&context)?.member)?;
     check(party.left_ms.is_none(), code::ALREADY_LEFT, "the member has left it, for ever")?;
-    change(party, context.time_ms)?;
-    write(host, what, &agreement)
+    Ok(agreement)
 }
 
 fn check(good: bool, code: &'static str, message: &str) -> Result<()> {

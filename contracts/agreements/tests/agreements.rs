@@ -5,7 +5,7 @@ use agreements::{Agreements, MAX_PARTIES, code};
 use precinto_contract::testing::{Failure, MockLedger, signer};
 use precinto_contract_testing::{Built, native_and_wasm};
 use precinto_protocol::{
-    aeo::{AeoType, Date},
+    aeo::{AeoType, Date, pending::PENDING_FOR_MS},
     agreements::{
         Agreement, AgreementPage, AgreementQuery, Asked, Change, Destroyed, Destruction, ListQuery,
         Obstacle, Propose, Purpose, Reading, RecordRef, Share, Terms, granted,
@@ -28,6 +28,7 @@ fn wasm() -> MockLedger {
 native_and_wasm!(
     two_sign_and_either_suspends,
     an_agreement_of_many_begins_with_the_first_two,
+    one_person_initials_and_another_one_signs,
     terms_are_checked,
     who_destroyed_a_record_is_on_record,
     a_node_notarizes_its_reading_once_for_each_period,
@@ -50,6 +51,8 @@ fn terms() -> Terms {
         text: None,
         keep_days: None,
         replaces: None,
+        onward: None,
+        two_persons: None,
     }
 }
 
@@ -106,6 +109,30 @@ fn an_agreement_of_many_begins_with_the_first_two(mut ledger: MockLedger) {
     assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
     assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), None);
     assert_eq!(obstacle(&mut ledger, "uy-dna", "pe-sunat"), Some(Obstacle::NotSigned));
+}
+
+fn one_person_initials_and_another_one_signs(mut ledger: MockLedger) {
+    let second_signs = |ledger: &mut MockLedger, member: &str| {
+        let second = signer(member, &[Role::Officer, Role::Supervisor]);
+        ledger.call(&[second], "sign", &Change { id: "pool".into() }).unwrap();
+        ledger.events().last().unwrap().0.clone()
+    };
+    let (both, with) = (["br-rfb", "uy-dna"], |two_persons| Terms { two_persons, ..terms() });
+    let refused = propose(&mut ledger, &both, with(Some(false))).unwrap_err();
+    assert!(refused.message.contains("two_persons"), "{refused:?}");
+    propose(&mut ledger, &both, with(Some(true))).unwrap();
+    assert_eq!(change(&mut ledger, "uy-dna", "sign"), code::SAME_PERSON);
+    assert_eq!(second_signs(&mut ledger, "uy-dna"), "agreements.signed");
+
+    assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
+    ledger.time_ms += PENDING_FOR_MS;
+    assert_eq!(second_signs(&mut ledger, "br-rfb"), "agreements.initialled", "too late to sign");
+    assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), Some(Obstacle::NotSigned));
+    assert_eq!(change(&mut ledger, "br-rfb", "sign"), "ok");
+    assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), None);
+
+    assert_eq!(change(&mut ledger, "br-rfb", "suspend"), "ok");
+    assert_eq!(obstacle(&mut ledger, "uy-dna", "br-rfb"), Some(Obstacle::Suspended), "by one");
 }
 
 fn the_largest_agreement_can_still_be_suspended_and_left(mut ledger: MockLedger) {

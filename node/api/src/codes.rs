@@ -262,7 +262,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("unknown-proposal", 404, "Unknown proposal", "It was decided, replaced or never made; see what is pending (`precinto aeo pending`, `precinto record pending`)."),
     info("pending-expired", 409, "Proposal expired", "It waited too long for a second person; propose it again."),
     info("already-approved", 409, "Approved already", "It is on its way to the ledger; what has not arrived there within six minutes can be declined."),
-    info("same-person", 403, "Same person", "Another person of the member must approve what you proposed; you may decline it."),
+    info("same-person", 403, "Same person", "Another person of the member must approve what you proposed, or sign what you initialled."),
     info("alias-of-itself", 422, "Alias of itself", "Name another identifier than the operator's own."),
     info("not-your-operator", 403, "Not your operator", "Only a member that authorized the operator declares this for everybody; use mode `receiver` to translate for your own member alone."),
     info("too-many-aliases", 409, "Too many aliases", "Retire a declaration that is not needed any more."),

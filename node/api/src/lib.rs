@@ -65,8 +65,8 @@ pub use port::{
     ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
 };
 pub use records::{
-    Checked, FileState, Filed, Holder, KeptRecord, Partner, Pending, PendingPage, Proposed, ReadBy,
-    RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled,
+    Checked, Deliveries, FileState, Filed, Holder, KeptRecord, Partner, Pending, PendingPage,
+    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use serve::serve;

@@ -1,5 +1,7 @@
 //! What the HTTP interface needs of a node's private records.
 
+use std::collections::BTreeMap;
+
 use precinto_protocol::{
     agreements::{Reading, Reads, RecordRef, ToldList, reading::Content},
     commitment::Disclosure,
@@ -10,7 +12,9 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 use precinto_records::{Facts, Problem, RecordType, Terms};
+use serde::Serialize;
 use tokio::sync::watch;
+use utoipa::ToSchema;
 
 use crate::port::{BoxFuture, Cursor, EventView, NodeError, PortFuture};
 
@@ -141,18 +145,19 @@ pub struct FileState {
     pub complete: bool,
 }
 
-/// How the exchange of records with a member stands, by the agreements that are in force now. Times are when the
-/// ledger recorded the oldest of the records in question, milliseconds since 1970.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Partner {
-    /// The member.
-    pub member: MemberId,
-    /// Records that it was given and has verified.
+/// Records that travel between the node's member and a partner. Times are when the ledger recorded the oldest of the records in
+/// question, milliseconds since 1970.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Deliveries {
+    /// Records that the partner was given and has verified.
     pub given: u64,
     /// Records that it may have, and has not said that it has.
     pub owed: u64,
     /// Since when something is owed.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub owed_since_ms: Option<u64>,
+    /// Of those that are owed, records that this node has sent, and of which it has heard nothing since.
+    pub sent: u64,
     /// Of those that are owed, records that it did not take for the notarized ones.
     pub refused: u64,
     /// Its records that are here.
@@ -160,8 +165,23 @@ pub struct Partner {
     /// Its records that this node may have and does not.
     pub lacking: u64,
     /// Since when something is lacking.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
-    /// Up to when all of its nodes have told who reads records of this member there; `None` if one has told nothing yet.
+}
+
+/// How the exchange of records with a member stands, by the agreements that are in force now.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Partner {
+    /// The member.
+    #[schema(value_type = String)]
+    pub member: MemberId,
+    /// Under all agreements together.
+    pub total: Deliveries,
+    /// By the id of each agreement under which there are records. One that several cover counts under the one that withholds least.
+    pub agreements: BTreeMap<String, Deliveries>,
+    /// Up to when all of its nodes have told who reads records of this member there, milliseconds since 1970; absent if one has
+    /// told nothing yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
     /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
     pub untold: u64,

@@ -35,9 +35,9 @@ pub use documents::{
     NewHolder, PlacedGoods, Title, TransferRequest,
 };
 pub use records::{
-    Change, Delay, ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, Holder, HoldersAnswer,
-    KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads, RecordFilter,
-    RecordVersion, RecordsAnswer, ToldReading, ToldReads, VersionsAnswer,
+    Change, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, Holder,
+    HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads,
+    RecordFilter, RecordVersion, RecordsAnswer, ToldReading, ToldReads, VersionsAnswer,
 };
 pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
 pub use users::{

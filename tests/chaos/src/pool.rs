@@ -81,7 +81,7 @@ impl Pool {
             let partner = network.client(partner);
             let complete = async || {
                 let partners = partner.exchange().await.ok()?.partners;
-                let owner = partners.into_iter().find(|it| it.member == "uy-dna")?;
+                let owner = partners.into_iter().find(|it| it.member == "uy-dna")?.total;
                 (owner.held as usize == filed && owner.lacking == 0).then_some(())
             };
             eventually(&format!("{filed} findings at a partner's"), ARRIVED_WITHIN, complete).await;

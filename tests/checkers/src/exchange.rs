@@ -215,6 +215,8 @@ mod tests {
             text: None,
             keep_days: None,
             replaces: None,
+            onward: None,
+            two_persons: None,
         };
         let party = |it: &str| Party { signed_ms: Some(1), ..Party::new(it.into()) };
         let mut parties = ["br", "uy"].map(party);

@@ -19,6 +19,8 @@ pub fn terms(share: Share) -> SharingTerms {
         text: None,
         keep_days: None,
         replaces: None,
+        onward: None,
+        two_persons: false,
     }
 }
 

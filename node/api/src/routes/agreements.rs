@@ -64,6 +64,12 @@ pub(crate) struct TermsForm {
     /// Id of an agreement whose place this one takes between those who sign it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     replaces: Option<String>,
+    /// To whom a receiver may pass records on: `with-consent` of the owner, or to `national-authorities`; to nobody if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    onward: Option<String>,
+    /// Whether each party needs two supervisors: the first initials the agreement, another one signs it within seven days.
+    #[serde(default)]
+    two_persons: bool,
 }
 
 /// Records of one type that are shared.
@@ -128,6 +134,8 @@ impl TermsForm {
             text: text.map(|it| hash("text", it)).transpose()?,
             keep_days: self.keep_days,
             replaces: self.replaces,
+            onward: self.onward.map(|it| named("onward", &it)).transpose()?,
+            two_persons: self.two_persons.then_some(true),
         })
     }
 }
@@ -175,6 +183,8 @@ impl From<Terms> for TermsForm {
             text: terms.text.map(|hash| hash.to_hex()),
             keep_days: terms.keep_days,
             replaces: terms.replaces,
+            onward: terms.onward.map(|it| it.to_string()),
+            two_persons: terms.two_persons == Some(true),
         }
     }
 }
@@ -260,6 +270,9 @@ pub(crate) struct AgreementAnswer {
 struct PartyAnswer {
     /// The member.
     member: String,
+    /// When the first of two persons initialled it, until the second one signs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    initialled_ms: Option<u64>,
     /// Since when it is bound; absent before it signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     signed_ms: Option<u64>,
@@ -274,8 +287,8 @@ struct PartyAnswer {
 impl From<Agreement> for AgreementAnswer {
     fn from(agreement: Agreement) -> AgreementAnswer {
         let party = |it: Party| {
-            let Party { member, signed_ms, suspended_ms, left_ms } = it;
-            PartyAnswer { member, signed_ms, suspended_ms, left_ms }
+            let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = it;
+            PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
         };
         AgreementAnswer {
             id: agreement.id,

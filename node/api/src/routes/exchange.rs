@@ -22,65 +22,7 @@ use crate::{
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ExchangeAnswer {
     /// By member.
-    partners: Vec<PartnerAnswer>,
-}
-
-/// How the exchange with a member stands, by the agreements that are in force now.
-#[derive(Serialize, ToSchema)]
-struct PartnerAnswer {
-    /// The member.
-    member: String,
-    /// Records that it was given and has verified.
-    given: u64,
-    /// Records that it may have, and has not said that it has.
-    owed: u64,
-    /// Since when something is owed, milliseconds since 1970.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    owed_since_ms: Option<u64>,
-    /// Of those that are owed, records that it did not take for the notarized ones.
-    refused: u64,
-    /// Its records that are here.
-    held: u64,
-    /// Its records that this node may have and does not.
-    lacking: u64,
-    /// Since when something is lacking, milliseconds since 1970.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    lacking_since_ms: Option<u64>,
-    /// Up to when its nodes have told who reads the caller's member's records there, milliseconds since 1970; absent if one has
-    /// told nothing yet.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    told_ms: Option<u64>,
-    /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
-    untold: u64,
-}
-
-impl From<Partner> for PartnerAnswer {
-    fn from(partner: Partner) -> PartnerAnswer {
-        let Partner {
-            member,
-            given,
-            owed,
-            owed_since_ms,
-            refused,
-            held,
-            lacking,
-            lacking_since_ms,
-            told_ms,
-            untold,
-        } = partner;
-        PartnerAnswer {
-            member,
-            given,
-            owed,
-            owed_since_ms,
-            refused,
-            held,
-            lacking,
-            lacking_since_ms,
-            told_ms,
-            untold,
-        }
-    }
+    partners: Vec<Partner>,
 }
 
 /// What is owed, held and lacking of each member's records.
@@ -94,8 +36,7 @@ impl From<Partner> for PartnerAnswer {
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
-    let partners = keeper.partners().await?.into_iter().map(PartnerAnswer::from).collect();
-    Ok(Json(ExchangeAnswer { partners }))
+    Ok(Json(ExchangeAnswer { partners: keeper.partners().await? }))
 }
 
 /// Seals this node's private records under another key, while they are used. The new key is made by the node, or comes from where

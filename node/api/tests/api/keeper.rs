@@ -253,7 +253,7 @@ impl RecordsPort for FakeKeeper {
     }
 
     fn partners(&self) -> PortFuture<'_, Vec<Partner>> {
-        let partner = Partner { member: "br-rfb".into(), given: 2, held: 1, ..Partner::default() };
+        let partner = Partner { member: "br-rfb".into(), ..Partner::default() };
         Box::pin(async { Ok(vec![partner]) })
     }
 

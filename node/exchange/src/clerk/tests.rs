@@ -66,6 +66,8 @@ impl Book {
                 text: None,
                 keep_days: None,
                 replaces: None,
+                onward: None,
+                two_persons: None,
             },
             parties: ["br", "uy"].map(party).into(),
         });

@@ -7,7 +7,7 @@ use precinto_client::{
 };
 use precinto_protocol::{
     aeo::{AeoType, SupplyChainRole},
-    agreements::Purpose,
+    agreements::{Onward, Purpose},
     commitment::RecordType,
     records::Category,
 };
@@ -16,6 +16,7 @@ use precinto_records::{FILED, Schema};
 use super::{
     WAIT,
     aeo::args::names,
+    exit::Failure,
     identity::known_member,
     named::Named,
     output::{self, Table},
@@ -109,6 +110,12 @@ pub struct Propose {
     /// Id of an agreement that this one replaces
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
+    /// To whom a receiver may pass records on; to nobody if not given
+    #[arg(long, value_name = "RULE", value_parser = Named(Onward::ALL, Onward::name))]
+    onward: Option<Onward>,
+    /// Each party needs two supervisors: the first initials it, another one signs within seven days
+    #[arg(long)]
+    two_persons: bool,
 }
 
 /// Does what was asked.
@@ -133,12 +140,35 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
 
 impl Propose {
     async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        self.check_limits()?;
         for party in &self.parties {
             known_member(client, party).await?;
         }
         let id = self.id.clone();
         let done = client.propose_agreement(&self.agreement(), Some(WAIT)).await?;
         conclude(client, &id, &done, json).await
+    }
+
+    /// Refuses a limit that none of the shared types has: all of their records would be given, against what was meant.
+    fn check_limits(&self) -> Result<(), Failure> {
+        use RecordType::{Aeo, ControlResult, ReferenceData};
+        let limits: [(_, _, &[RecordType]); 4] = [
+            ("--chapter", self.chapters.len(), &[ControlResult]),
+            ("--category", self.categories.len(), &[ControlResult, ReferenceData]),
+            ("--types", self.types.len(), &[Aeo]),
+            ("--roles", self.roles.len(), &[Aeo]),
+        ];
+        for (option, values, limited) in limits {
+            if values > 0 && !limited.iter().any(|it| self.shared.contains(it)) {
+                let hint = format!("it is for --share {}", names(limited).join(" or "));
+                return Err(Failure::usage(
+                    "idle-limit",
+                    format!("{option} would limit nothing"),
+                    hint,
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn agreement(self) -> NewAgreement {
@@ -171,6 +201,8 @@ impl Propose {
                 text: self.text,
                 keep_days: self.keep,
                 replaces: self.replaces,
+                onward: self.onward.map(|it| it.to_string()),
+                two_persons: self.two_persons,
             },
         }
     }
@@ -211,6 +243,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row("shared", in_words(share));
     }
     row("purposes", terms.purposes.join(", "));
+    row("passed on", terms.onward.unwrap_or_else(|| "to nobody".into()));
     row("from", terms.valid_from);
     row("until", terms.valid_until.unwrap_or_else(|| "-".into()));
     if let Some(days) = terms.keep_days {
@@ -221,6 +254,9 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     }
     if let Some(replaced) = terms.replaces {
         row("replaces", replaced);
+    }
+    if terms.two_persons {
+        row("signed by", "two persons of each party".into());
     }
     for party in &parties {
         row(&format!("party {}", party.member), stands(party));
@@ -237,6 +273,12 @@ fn stands(party: &Party) -> String {
             format!("suspends it since {} UTC", output::time(*at))
         }
         Party { signed_ms: Some(at), .. } => format!("signed {} UTC", output::time(*at)),
+        Party { initialled_ms: Some(at), .. } => {
+            format!(
+                "initialled {} UTC, for a second person to sign within seven days",
+                output::time(*at)
+            )
+        }
         _ => "has not signed".into(),
     }
 }

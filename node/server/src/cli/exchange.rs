@@ -1,42 +1,76 @@
 //! `precinto exchange`: how records travel between members.
 
+use clap::Subcommand;
+use precinto_client::types::Partner;
+
 use super::{
     output::{self, Table},
     target::Target,
 };
 
-/// Shows what is owed, held and lacking.
-pub async fn run(target: &Target, json: bool) -> anyhow::Result<()> {
+/// What to ask about the exchange.
+#[derive(Debug, Subcommand)]
+pub enum ExchangeCommand {
+    /// What is given, owed, held and lacking, by partner and agreement
+    Status,
+    /// How far each partner has told who reads your member's records there
+    Reading,
+}
+
+/// Does what was asked.
+pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let answer = target.client()?.exchange().await?;
-    if json {
-        output::json(&answer);
-        return Ok(());
+    match command {
+        _ if json => output::json(&answer),
+        ExchangeCommand::Status => print_status(&answer.partners),
+        ExchangeCommand::Reading => print_reading(&answer.partners),
+    }
+    Ok(())
+}
+
+fn print_status(partners: &[Partner]) {
+    if partners.iter().all(|it| it.agreements.is_empty()) {
+        return output::line(format_args!(
+            "No agreement in force covers a record: see `precinto agreement list`"
+        ));
     }
     let mut table = Table::new([
         "MEMBER",
+        "AGREEMENT",
         "GIVEN",
         "OWED",
+        "SENT",
         "REFUSED",
         "HELD",
         "LACKING",
-        "SINCE (UTC)",
-        "READING TOLD (UTC)",
-        "UNTOLD",
+        "OLDEST (UTC)",
     ]);
-    for it in &answer.partners {
-        let since = it.owed_since_ms.into_iter().chain(it.lacking_since_ms).min();
-        table.row([
-            it.member.clone(),
-            it.given.to_string(),
-            it.owed.to_string(),
-            it.refused.to_string(),
-            it.held.to_string(),
-            it.lacking.to_string(),
-            since.map_or_else(|| "-".into(), output::time),
-            it.told_ms.map_or_else(|| "-".into(), output::time),
-            it.untold.to_string(),
-        ]);
+    for Partner { member, agreements, .. } in partners {
+        for (agreement, it) in agreements {
+            table.row([
+                member.clone(),
+                agreement.clone(),
+                it.given.to_string(),
+                it.owed.to_string(),
+                it.sent.to_string(),
+                it.refused.to_string(),
+                it.held.to_string(),
+                it.lacking.to_string(),
+                time(it.owed_since_ms.into_iter().chain(it.lacking_since_ms).min()),
+            ]);
+        }
     }
     output::table(&table);
-    Ok(())
+}
+
+fn print_reading(partners: &[Partner]) {
+    let mut table = Table::new(["MEMBER", "TOLD UNTIL (UTC)", "PERIODS UNTOLD"]);
+    for it in partners {
+        table.row([it.member.clone(), time(it.told_ms), it.untold.to_string()]);
+    }
+    output::table(&table);
+}
+
+fn time(ms: Option<u64>) -> String {
+    ms.map_or_else(|| "-".into(), output::time)
 }

@@ -95,8 +95,9 @@ enum Command {
     /// Agreements: which members give which records to whom
     #[command(subcommand)]
     Agreement(agreement::AgreementCommand),
-    /// What is owed, held and lacking of each member's records
-    Exchange,
+    /// How records travel between your member and the others
+    #[command(subcommand)]
+    Exchange(exchange::ExchangeCommand),
     /// Certificates, carnets and bills of lading: whether they are genuine, in force, and whose
     #[command(subcommand)]
     Document(document::DocumentCommand),
@@ -193,7 +194,7 @@ impl Cli {
             Command::Sample(args) => args.run(json),
             Command::Record(command) => record::run(command, &target, json).await,
             Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
-            Command::Exchange => exchange::run(&of(&target)?, json).await,
+            Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
             Command::Document(command) => document::run(command, &target, json).await,
             Command::Table(command) => table::run(command, &of(&target)?, json).await,
             Command::Tx(command) => tx::run(command, &of(&target)?, json).await,

@@ -11,6 +11,7 @@ mod storage;
 
 use std::sync::Arc;
 
+use precinto_api::Partner;
 use precinto_protocol::{identity::NodeId, registry::Identity};
 use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
@@ -76,6 +77,8 @@ pub(super) struct Metrics {
     pub clock: ClockMetrics,
     /// The process.
     pub process: ProcessMetrics,
+    outstanding: IntGaugeVec,
+    outstanding_since: IntGaugeVec,
     identity_days_left: GaugeVec,
     info: IntGaugeVec,
 }
@@ -139,6 +142,16 @@ impl Metrics {
             storage: StorageMetrics::register(&to)?,
             clock: ClockMetrics::register(&to)?,
             process: ProcessMetrics::register(&to)?,
+            outstanding: to.gauges(
+                "precinto_outstanding_records",
+                "Private records that are owed to a partner, or lacking of it.",
+                &["partner", "state"],
+            )?,
+            outstanding_since: to.gauges(
+                "precinto_outstanding_time_seconds",
+                "When the ledger recorded the oldest outstanding record; 0 if there is none.",
+                &["partner", "state"],
+            )?,
             identity_days_left: to.float_gauges(
                 "precinto_identity_days_left",
                 "Days until a key of this node's member expires.",
@@ -158,6 +171,19 @@ impl Metrics {
         let node = node.to_string();
         let labels = [env!("CARGO_PKG_VERSION"), network, &node, member];
         self.info.with_label_values(&labels).set(1);
+    }
+
+    /// What is owed to partners, and lacking of them.
+    pub(super) fn outstanding(&self, partners: &[Partner]) {
+        for Partner { member, total, .. } in partners {
+            let owed = ("owed", total.owed, total.owed_since_ms);
+            let lacking = ("lacking", total.lacking, total.lacking_since_ms);
+            for (state, records, since_ms) in [owed, lacking] {
+                let (labels, since) = ([member.as_str(), state], since_ms.unwrap_or(0) / 1000);
+                self.outstanding.with_label_values(&labels).set(records as i64);
+                self.outstanding_since.with_label_values(&labels).set(since as i64);
+            }
+        }
     }
 
     /// The keys of this node's member that are in force or will be, as of `now_ms`.

@@ -34,6 +34,11 @@ pub struct SharingTerms {
     /// Id of an agreement whose place this one takes between those who sign it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
+    /// To whom a receiver may pass records on: `with-consent` of the owner, or to `national-authorities`; to nobody if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub onward: Option<String>,
+    /// Whether each party needs two supervisors: the first initials the agreement, another one signs it within seven days.
+    pub two_persons: bool,
 }
 
 /// Records of one type that are shared.
@@ -77,6 +82,9 @@ pub struct Agreement {
 pub struct Party {
     /// The member.
     pub member: String,
+    /// When the first of two persons initialled it, until the second one signs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub initialled_ms: Option<u64>,
     /// Since when it is bound; absent before it signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signed_ms: Option<u64>,

@@ -1,5 +1,7 @@
 //! Private records.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 
@@ -230,13 +232,29 @@ pub struct ExchangeAnswer {
 pub struct Partner {
     /// The member.
     pub member: String,
-    /// Records that it was given and has verified.
+    /// Under all agreements together.
+    pub total: Deliveries,
+    /// By the id of each agreement under which there are records.
+    pub agreements: BTreeMap<String, Deliveries>,
+    /// Up to when its nodes have told who reads records of the node's member there; `None` if one has told nothing yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub told_ms: Option<u64>,
+    /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
+    pub untold: u64,
+}
+
+/// Records that travel between the node's member and a partner.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Deliveries {
+    /// Records that the partner was given and has verified.
     pub given: u64,
     /// Records that it may have, and has not said that it has.
     pub owed: u64,
     /// Since when something is owed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owed_since_ms: Option<u64>,
+    /// Of those that are owed, records that the node has sent, and of which it has heard nothing since.
+    pub sent: u64,
     /// Of those that are owed, records that it did not take for the notarized ones.
     pub refused: u64,
     /// Its records that the node has.
@@ -246,11 +264,6 @@ pub struct Partner {
     /// Since when something is lacking.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
-    /// Up to when its nodes have told who reads records of the node's member there; `None` if one has told nothing yet.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub told_ms: Option<u64>,
-    /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
-    pub untold: u64,
 }
 
 /// Who has, or had, a record.

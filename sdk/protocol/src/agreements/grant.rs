@@ -220,6 +220,8 @@ mod tests {
                 text: None,
                 keep_days: None,
                 replaces: None,
+                onward: None,
+                two_persons: None,
             },
             parties: ["br", "uy"].map(party).into(),
         }

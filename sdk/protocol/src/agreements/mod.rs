@@ -10,6 +10,7 @@
 //! |---|---|
 //! | ([`AGREEMENT`], id) | the [`Agreement`] as it stands |
 //! | ([`HISTORY`], id) | record log of the same, one entry per change |
+//! | ([`INITIALS`], id, member) | the [`Person`](crate::aeo::Person) who has initialled it last |
 //! | ([`DESTROYED`], owner, record type, record id, holder, node) | [`Destruction`]: one provable prefix for all holders of a record |
 //! | ([`READING`], member, node) | record log of [`Reading`]s: one entry per period |
 
@@ -23,7 +24,7 @@ pub use destruction::{Destroyed, Destruction, RecordRef};
 pub use grant::{Asked, Grant, Obstacle, ScopeFacts, granted};
 pub use query::{AgreementPage, AgreementQuery, ListQuery};
 pub use reading::{Reading, ReadingList, Reads, ToldList};
-pub use terms::{Purpose, Share, Terms};
+pub use terms::{Onward, Purpose, Share, Terms};
 
 use alloc::{string::String, vec::Vec};
 
@@ -37,6 +38,8 @@ pub const CONTRACT: &str = "agreements";
 pub const AGREEMENT: &[u8] = b"a";
 /// First component of the keys of the record logs of [`Agreement`]s.
 pub const HISTORY: &[u8] = b"h";
+/// First component of the keys of those who have initialled an [`Agreement`].
+pub const INITIALS: &[u8] = b"i";
 /// First component of the keys of [`Destruction`]s.
 pub const DESTROYED: &[u8] = b"d";
 /// First component of the keys of the record logs of [`Reading`]s.
@@ -45,8 +48,8 @@ pub const READING: &[u8] = b"r";
 /// An agreement's id `[a-z0-9-]`, at most this many bytes.
 pub const MAX_ID_BYTES: usize = 32;
 
-/// An agreement with how its parties stand to it. Also the payload of the events `agreements.proposed`, `.signed`,
-/// `.suspended`, `.resumed` and `.left`.
+/// An agreement with how its parties stand to it. Also the payload of the events `agreements.proposed`, `.initialled`,
+/// `.signed`, `.suspended`, `.resumed` and `.left`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Agreement {
     /// Its id.
@@ -75,12 +78,15 @@ pub struct Party {
     /// When it left the agreement, for ever.
     #[n(3)]
     pub left_ms: Option<u64>,
+    /// When the first of [two persons](Terms::two_persons) initialled it; `None` again once the second one has signed.
+    #[n(4)]
+    pub initialled_ms: Option<u64>,
 }
 
 impl Party {
     /// A member that has done nothing yet.
     pub fn new(member: MemberId) -> Party {
-        Party { member, signed_ms: None, suspended_ms: None, left_ms: None }
+        Party { member, signed_ms: None, suspended_ms: None, left_ms: None, initialled_ms: None }
     }
 }
 

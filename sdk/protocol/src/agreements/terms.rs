@@ -27,6 +27,16 @@ named! {
     }
 }
 
+named! {
+    /// To whom a receiver may pass records on, outside of its node. Nodes pass on nothing, whatever is agreed.
+    pub enum Onward {
+        /// To those whom the owner has consented to, case by case.
+        WithConsent = 0, "with-consent";
+        /// To other authorities of the receiver's country, for the agreed purposes.
+        NationalAuthorities = 1, "national-authorities";
+    }
+}
+
 /// What was agreed. Never changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Terms {
@@ -51,6 +61,12 @@ pub struct Terms {
     /// Id of an agreement that no longer counts between two parties once this one is in force between them.
     #[n(6)]
     pub replaces: Option<String>,
+    /// To whom a receiver may pass records on; to nobody if absent.
+    #[n(7)]
+    pub onward: Option<Onward>,
+    /// Maker and checker: of each party one person initials the agreement and another one signs it. True or absent.
+    #[n(8)]
+    pub two_persons: Option<bool>,
 }
 
 impl Terms {

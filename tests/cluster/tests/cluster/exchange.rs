@@ -165,7 +165,9 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     arrived(&partner, "A-3").await;
     let given = async || {
         let partners = owner.exchange().await.unwrap().partners;
-        partners.into_iter().find(|it| it.member == "br-rfb" && (it.given, it.owed) == (4, 0))
+        partners
+            .into_iter()
+            .find(|it| it.member == "br-rfb" && (it.total.given, it.total.owed) == (4, 0))
     };
     eventually("four receipts", WAIT, given).await;
     let stranger = network.client(3);
@@ -265,7 +267,7 @@ async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
     let partner = network.client(2);
     let lacking = async || {
         let partners = partner.exchange().await.ok()?.partners;
-        partners.into_iter().find(|it| it.member == "uy-dna" && it.lacking == 1)
+        partners.into_iter().find(|it| it.member == "uy-dna" && it.total.lacking == 1)
     };
     eventually("the finding is lacking", WAIT, async || lacking().await).await;
     // A delivery takes a fraction of this.

@@ -178,7 +178,7 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     assert_eq!((holders[0].node, holders[0].verified), (LEARNER, false));
     let partners = owner.exchange().await.unwrap().partners;
     let partner = partners.iter().find(|it| it.member == exchange.people.member).unwrap();
-    assert_eq!((partner.given, partner.owed), (0, 1));
+    assert_eq!((partner.total.given, partner.total.owed, partner.total.sent), (0, 1, 1));
 
     // Another one's record, one that was never there, too many at once.
     let older = Wanted { commitment: sha256(&[b"older"]), ..wanted };

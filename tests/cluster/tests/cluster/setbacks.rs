@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use precinto_client::{CHUNK_BYTES, Client, ClientError, types::Partner};
+use precinto_client::{CHUNK_BYTES, Client, ClientError, types::Deliveries};
 use precinto_cluster_tests::{LEARNER, NODES, Network, VOTERS, can_make_small_disks, eventually};
 use precinto_protocol::hash::sha256;
 
@@ -18,9 +18,9 @@ const CHUNKS: u32 = 40;
 const FETCHED: u32 = 10;
 
 /// How the exchange with br-rfb stands, as its partner sees it.
-async fn with_brazil(owner: &Client) -> Partner {
+async fn with_brazil(owner: &Client) -> Deliveries {
     let partners = owner.exchange().await.unwrap().partners;
-    partners.into_iter().find(|it| it.member == "br-rfb").unwrap()
+    partners.into_iter().find(|it| it.member == "br-rfb").unwrap().total
 }
 
 /// Waits until br-rfb has said that it has so many records, and lacks none.

@@ -148,6 +148,8 @@ fn propose(member: &MemberId, stage: &mut Stage) -> Deed {
         text: None,
         keep_days: None,
         replaces: None,
+        onward: None,
+        two_persons: None,
     };
     let id = format!("a{:x}", stage.random.next());
     ("propose", cbor::encode(&Propose { id, parties, terms }))

@@ -59,7 +59,7 @@ pub(super) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
 pub(super) fn of(record: &KeptRecord) -> Result<&str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
         let message = format!("this node does not have the document of record {}", record.id);
-        let hint = "`precinto agreement check` tells whether it may, `precinto exchange` what it still lacks";
+        let hint = "`precinto agreement check` tells whether it may, `precinto exchange status` what it still lacks";
         Failure::retry("no-document", message, hint)
     })
 }

@@ -1,61 +1,107 @@
 //! What is owed, held and lacking.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{Holder, NodeError, Partner, ReadBy};
+use precinto_api::{Deliveries, Holder, NodeError, Partner, ReadBy};
 use precinto_exchange::Release;
-use precinto_protocol::{agreements::RecordRef, identity::MemberId, records::RecordId};
+use precinto_protocol::{
+    agreements::{Agreement, RecordRef},
+    identity::MemberId,
+    records::RecordId,
+};
 use precinto_records::{FILED, RecordType};
+use tokio::time::{Instant, sleep};
 
 use super::{Exchange, agreed::Agreed, vault_error};
-use crate::node::records::Notarized;
+use crate::node::{owner, records::Notarized};
 
 /// How far this node's clock may be ahead of ledger time.
 const CLOCKS_DIFFER_MS: u64 = 30_000;
 
+/// How often what is outstanding is counted for the metrics, at most.
+const COUNT_EVERY: Duration = Duration::from_secs(5);
+
+/// How many times as long as counting took it waits: it goes through all records, and may have a hundredth of a core.
+const REST: u32 = 99;
+
 impl Exchange {
+    /// Keeps the metrics of what is outstanding up to date, for the life of the node.
+    pub(in crate::node) async fn watch_outstanding(self: Arc<Self>) {
+        self.caught_up().await;
+        loop {
+            let (this, start) = (self.clone(), Instant::now());
+            match owner::blocking(move || this.partners()).await {
+                Ok(partners) => self.metrics.outstanding(&partners),
+                Err(error) => {
+                    tracing::error!(%error, "it cannot be told which records are outstanding")
+                }
+            }
+            sleep(COUNT_EVERY.max(start.elapsed() * REST)).await;
+        }
+    }
+
     /// How the exchange with each other member stands.
     pub(in crate::node) fn partners(&self) -> Result<Vec<Partner>, NodeError> {
-        let Agreed { ledger, agreements } = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let nodes = self.nodes.borrow().clone();
         let others = nodes.iter().filter(|it| it.is_active() && it.member != self.member);
         let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
         let partner = |member: &MemberId| Partner { member: member.clone(), ..Partner::default() };
         let mut partners: Vec<Partner> = others.into_iter().map(partner).collect();
-        for record_type in FILED {
-            ledger.each(record_type, &self.member, |version| {
-                let given = self.vault.holders(record_type, &version.id).map_err(vault_error)?;
-                for partner in &mut partners {
-                    let grant =
-                        ledger.grant(&agreements, &partner.member, record_type, &version)?;
-                    if version.withdrawn.is_none() && grant.is_ok() {
-                        let to = |it: &&Release| {
-                            it.member == partner.member
-                                && it.record.commitment == version.commitment
-                        };
-                        // Of several nodes of a member, one that has it is enough.
-                        let release = given.iter().filter(to).max_by_key(|it| it.is_verified());
-                        count_given(partner, release, version.recorded_ms);
-                    }
-                }
-                Ok(())
-            })?;
+        let is_shared = |record_type: &RecordType| {
+            let mut shares = agreed.agreements.iter().flat_map(|it| &it.terms.shares);
+            shares.any(|it| it.record_type == *record_type)
+        };
+        for record_type in FILED.into_iter().filter(is_shared) {
+            self.count_own(&agreed, record_type, &mut partners)?;
             for partner in &mut partners {
-                let member = partner.member.clone();
-                ledger.each(record_type, &member, |version| {
-                    let grant = ledger.grant(&agreements, &self.member, record_type, &version)?;
-                    if version.withdrawn.is_none() && grant.is_ok() {
-                        let here = self.vault.has(&version.commitment).map_err(vault_error)?;
-                        count_received(partner, here, version.recorded_ms);
-                    }
-                    Ok(())
-                })?;
+                self.count_theirs(&agreed, record_type, partner)?;
             }
         }
         for partner in &mut partners {
-            self.count_told(&ledger, partner)?;
+            self.count_told(&agreed.ledger, partner)?;
         }
         Ok(partners)
+    }
+
+    /// What became of this member's records of a type.
+    fn count_own(
+        &self,
+        Agreed { ledger, agreements }: &Agreed,
+        record_type: RecordType,
+        partners: &mut [Partner],
+    ) -> Result<(), NodeError> {
+        ledger.each(record_type, &self.member, |version| {
+            let given = self.vault.holders(record_type, &version.id).map_err(vault_error)?;
+            for partner in &mut *partners {
+                let grant = ledger.grant(agreements, &partner.member, record_type, &version)?;
+                let (Ok(grant), None) = (grant, version.withdrawn) else { continue };
+                let to = |it: &&Release| {
+                    it.member == partner.member && it.record.commitment == version.commitment
+                };
+                // Of several nodes of a member, one that has it is enough.
+                let release = given.iter().filter(to).max_by_key(|it| it.is_verified());
+                count(partner, grant.agreement, |it| count_given(it, release, version.recorded_ms));
+            }
+            Ok(())
+        })
+    }
+
+    /// Which of a partner's records of a type are here.
+    fn count_theirs(
+        &self,
+        Agreed { ledger, agreements }: &Agreed,
+        record_type: RecordType,
+        partner: &mut Partner,
+    ) -> Result<(), NodeError> {
+        ledger.each(record_type, &partner.member.clone(), |version| {
+            let grant = ledger.grant(agreements, &self.member, record_type, &version)?;
+            if let (Ok(grant), None) = (grant, version.withdrawn) {
+                let here = self.vault.has(&version.commitment).map_err(vault_error)?;
+                count(partner, grant.agreement, |it| count_received(it, here, version.recorded_ms));
+            }
+            Ok(())
+        })
     }
 
     /// How far a partner's nodes have told who reads this member's records there.
@@ -107,22 +153,29 @@ impl Exchange {
     }
 }
 
-fn count_given(partner: &mut Partner, release: Option<&Release>, recorded_ms: u64) {
-    match release.and_then(|release| release.answer.as_ref()) {
-        Some(answer) if answer.fault.is_none() => return partner.given += 1,
-        Some(_) => partner.refused += 1,
-        None => {}
-    }
-    partner.owed += 1;
-    partner.owed_since_ms = earliest(partner.owed_since_ms, recorded_ms);
+/// Counts a record under its agreement, and among all.
+fn count(partner: &mut Partner, agreement: &Agreement, add: impl Fn(&mut Deliveries)) {
+    add(partner.agreements.entry(agreement.id.clone()).or_default());
+    add(&mut partner.total);
 }
 
-fn count_received(partner: &mut Partner, here: bool, recorded_ms: u64) {
-    if here {
-        return partner.held += 1;
+fn count_given(deliveries: &mut Deliveries, release: Option<&Release>, recorded_ms: u64) {
+    match release.map(|release| &release.answer) {
+        Some(Some(answer)) if answer.fault.is_none() => return deliveries.given += 1,
+        Some(Some(_)) => deliveries.refused += 1,
+        Some(None) => deliveries.sent += 1,
+        None => {}
     }
-    partner.lacking += 1;
-    partner.lacking_since_ms = earliest(partner.lacking_since_ms, recorded_ms);
+    deliveries.owed += 1;
+    deliveries.owed_since_ms = earliest(deliveries.owed_since_ms, recorded_ms);
+}
+
+fn count_received(deliveries: &mut Deliveries, here: bool, recorded_ms: u64) {
+    if here {
+        return deliveries.held += 1;
+    }
+    deliveries.lacking += 1;
+    deliveries.lacking_since_ms = earliest(deliveries.lacking_since_ms, recorded_ms);
 }
 
 fn earliest(before: Option<u64>, time_ms: u64) -> Option<u64> {

@@ -393,6 +393,8 @@ mod tests {
                 text: None,
                 keep_days: None,
                 replaces: None,
+                onward: None,
+                two_persons: None,
             },
             parties: parties
                 .map(|(member, signed_ms)| Party { signed_ms, ..Party::new(member.into()) })

@@ -51,6 +51,7 @@ impl Shared {
         owner::spawn_task("exchange", exchange::take(exchange.clone()));
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
+        owner::spawn_task("outstanding", exchange.clone().watch_outstanding());
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();
         owner::spawn("vault", move || rewrapping.rewrap());
