@@ -7,7 +7,8 @@ use crate::{Ask, MAX_WANTED, Receipt, Wanted};
 /// Records that are waited for of one owner, at most: some megabytes. When they have come, it is looked again.
 const MAX_LINE: usize = 100_000;
 
-/// Records that are waited for of one owner.
+/// Records that are waited for of one owner, in the order of their types: details of operators, on which benefits at the border
+/// depend, never wait behind a long list of control results.
 #[derive(Default, Debug)]
 pub struct Line {
     wanted: BTreeSet<Wanted>,
@@ -18,12 +19,16 @@ pub struct Line {
 }
 
 impl Line {
-    /// Adds what is lacking in the state at `height`, as far as there is room.
+    /// Adds what is lacking in the state at `height`. Where there is no room, the last in line give way.
     pub fn add(&mut self, lacking: Vec<Wanted>, height: u64) {
         self.height = height.max(self.height);
-        let room = MAX_LINE.saturating_sub(self.wanted.len());
-        self.overflowed |= lacking.len() > room;
-        self.wanted.extend(lacking.into_iter().take(room));
+        for record in lacking {
+            self.wanted.insert(record);
+            if self.wanted.len() > MAX_LINE {
+                self.wanted.pop_last();
+                self.overflowed = true;
+            }
+        }
     }
 
     /// The next question: at most [`MAX_WANTED`] records, of a state that knows them all. An owner that is behind would
@@ -63,6 +68,16 @@ mod tests {
         assert_eq!(line.ask(Vec::new()).records[0], wanted(MAX_WANTED));
         let rest: Vec<Wanted> = (0..MAX_LINE).map(wanted).collect();
         assert!(line.done(&rest) && !line.done(&rest), "once");
+    }
+
+    #[test]
+    fn details_of_an_operator_go_first_even_when_the_line_is_full() {
+        let mut line = Line::default();
+        line.add((0..MAX_LINE).map(wanted).collect(), 1);
+        let details = Wanted { record_type: RecordType::Aeo, ..wanted(MAX_LINE) };
+        line.add(vec![details], 2);
+        assert_eq!(line.ask(Vec::new()).records[..2], [details, wanted(0)]);
+        assert!(line.overflowed && line.wanted.len() == MAX_LINE);
     }
 
     #[test]
