@@ -9,7 +9,14 @@ use clap::Args;
 use precinto_protocol::{aeo::Date, commitment::RecordType};
 use precinto_sample::{Options, SampleError, write};
 
-use super::{exit::Failure, import, input::day, output, record::File, target::Target};
+use super::{
+    exit::Failure,
+    import,
+    input::day,
+    output,
+    record::{File, attach},
+    target::Target,
+};
 
 /// The list of a sample that `precinto aeo import` takes.
 const OPERATORS: &str = "operators.jsonl";
@@ -120,6 +127,9 @@ pub async fn first_of_a_network(
         if list.metadata().is_ok_and(|it| it.len() > 0) {
             File::of(record_type, list).run(&client, false).await?;
         }
+    }
+    for image in std::fs::read_dir(folder.join("images"))? {
+        attach(&image?.path(), &client, true).await?;
     }
     Ok(())
 }
