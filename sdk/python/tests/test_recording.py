@@ -24,7 +24,10 @@ from precinto.annotations import (
     adjudicate,
     annotate,
     from_json,
+    standing,
+    to_coco,
 )
+from precinto.annotations.__main__ import main
 
 SCHEMA = Path(__file__).parents[3] / "schemas/records/reference-data/1.json"
 DIGESTS = {"front.png": "aa" * 32, "top.png": "bb" * 32, "other.png": "cc" * 32}
@@ -101,6 +104,15 @@ def test_what_a_record_cannot_have_is_told() -> None:
     ]
 
 
+def test_who_reworks_the_export_of_another_is_a_second_annotator(tmp_path: Path) -> None:
+    with pytest.raises(AnnotationError, match="would count as 2 annotators"):
+        annotate(json.dumps(RECORD), [ANAS, ANAS], DIGESTS)
+    exported, reworked = tmp_path / "ana.coco.json", tmp_path / "luis.json"
+    exported.write_text(to_coco(ANAS))
+    main(["from-coco", str(exported), str(reworked), "--author", LUIS])
+    assert {it.author for it in from_json(reworked.read_text()).annotations} == {LUIS}
+
+
 JUDGE = Adjudicator(pseudonym="c3" * 16, role="supervisor", decided=datetime(2026, 5, 5, tzinfo=UTC))
 
 
@@ -123,6 +135,9 @@ def test_an_adjudicator_decides_what_annotators_contest() -> None:
         "decided": "2026-05-05T00:00:00+00:00",
         "contested": ["1", "3"],
     }
+    # Each object once, and both opinions while nobody has decided.
+    assert [it.id for it in standing(json.dumps(record)).annotations] == ["2", "3"]
+    assert [it.id for it in standing(annotated).annotations] == ["1", "2", "3"]
     nothing = json.loads(adjudicate(annotated, JUDGE, [], ["1"]))
     assert nothing["consensus"] == ["2"]
     assert "adjudication" not in json.loads(annotate(json.dumps(record), [ANAS], DIGESTS))

@@ -8,7 +8,7 @@ decides (`adjudicate`). `python -m precinto.annotations
 --help` is the same as a command.
 """
 
-from precinto.annotations.adjudication import Adjudicator, adjudicate
+from precinto.annotations.adjudication import Adjudicator, adjudicate, standing
 from precinto.annotations.agreement import Comparison, Finding, cohen_kappa, compare, fleiss_kappa
 from precinto.annotations.coco import from_coco, to_coco
 from precinto.annotations.files import measure_images, read_digests
@@ -48,6 +48,7 @@ __all__ = [
     "measure_images",
     "read_digests",
     "read_taxonomy",
+    "standing",
     "to_coco",
     "to_json",
     "to_voc",

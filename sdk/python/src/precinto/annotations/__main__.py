@@ -29,6 +29,7 @@ from precinto.annotations import (
     measure_images,
     read_digests,
     read_taxonomy,
+    standing,
     to_coco,
     to_json,
     to_voc,
@@ -85,7 +86,7 @@ def _imported(asked: Namespace, found: AnnotationSet) -> str:
     if asked.taxonomy:
         found = with_labels_of(_read(asked.taxonomy, read_taxonomy), found)
     told = (
-        replace(it, author=it.author or asked.author, tool=it.tool or asked.tool)
+        replace(it, author=asked.author or it.author, tool=asked.tool or it.tool)
         for it in found.annotations
     )
     found = replace(found, annotations=tuple(told))
@@ -110,9 +111,7 @@ def _to_yolo(asked: Namespace) -> str:
 
 
 def _exported(asked: Namespace) -> AnnotationSet:
-    found = _read(asked.source, from_json)
-    if not asked.rejected:
-        found = found.standing()
+    found = _read(asked.source, from_json if asked.rejected else standing)
     return found.boxes() if asked.boxes else found
 
 

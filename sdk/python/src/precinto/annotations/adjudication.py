@@ -73,6 +73,23 @@ def adjudicate(
     return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
 
 
+def standing(text: str | bytes) -> AnnotationSet:
+    """What a model should learn of a record (JSON), or of a file of annotations.
+
+    Nothing that a second person rejected; and of an object on which there is a consensus, that shape alone,
+    however many drew it. `AnnotationError` names all that is wrong.
+    """
+    drawn, consensus = from_json(text), read_json(text)["consensus"].value
+    repeated: set[str] = set()
+    if isinstance(consensus, list):
+        for finding in compare(_annotators(drawn, 2)).findings:
+            ids = [it.id for it in _drawn(finding)]
+            if any(it in consensus for it in ids):
+                repeated.update(it for it in ids if it not in consensus)
+    kept = (it for it in drawn.annotations if it.review is not Review.REJECTED and it.id not in repeated)
+    return replace(drawn, annotations=tuple(kept))
+
+
 def _annotators(drawn: AnnotationSet, count: object) -> Sequence[AnnotationSet]:
     """What each of them drew: a record tells how many there were, not who drew nothing."""
     sets = drawn.by_author()

@@ -52,7 +52,7 @@ def _add_imports(
     yolo.add_argument("--images", type=Path, required=True, help=images)
     for it in (coco, voc, yolo):
         _path(it, "target", "ANNOTATIONS", "the file to write")
-        author = "who annotated, where the files do not say it; a record must tell it"
+        author = "who annotated, whatever the files say; a record must tell it"
         it.add_argument("--author", metavar="PSEUDONYM", help=author)
         it.add_argument("--tool", help="name and version of the program that annotated, if no person did")
         labels = (
@@ -69,7 +69,7 @@ def _add_exports(
     for it in (coco, voc, yolo):
         _path(it, "source", "ANNOTATIONS", "the file to read")
         it.add_argument("--boxes", action="store_true", help="write the box around each outline instead")
-        rejected = "write also what a second person rejected, which is left out otherwise"
+        rejected = "write all that was drawn: also what was rejected, and each annotator's shape of one object"
         it.add_argument("--rejected", action="store_true", help=rejected)
     _path(coco, "target", "TO", "the COCO file to write")
     _path(voc, "target", "TO", "the folder to write: a new or an empty one")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
@@ -33,6 +34,7 @@ def annotate(record: str | bytes, sets: Sequence[AnnotationSet], digests: Mappin
         root["taxonomy"].refuse("is missing: the record must name the table of its labels")
     images = [it for it in read_images(root) if it]
     placed = [_place(it, images, digests, root.problems) for it in sets]
+    root.problems.extend(_counted_twice(placed))
     if root.problems:
         raise AnnotationError(root.problems)
     numbered: list[AnnotationSet] = []
@@ -80,6 +82,16 @@ def _place(
     for author in sorted({it.author or "" for it in drawn if not _PSEUDONYM.fullmatch(it.author or "")}):
         problems.append(f"author {author or '(none)'}: records have a pseudonym, 32 hexadecimal characters")
     return AnnotationSet(tuple(found), tuple(drawn))
+
+
+def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
+    """A record tells annotators apart by their pseudonyms alone."""
+    times = Counter(author for drawn in sets for author in {it.author for it in drawn.annotations} if author)
+    return [
+        f"author {author}: would count as {count} annotators; read each one's work with its own --author"
+        for author, count in sorted(times.items())
+        if count > 1
+    ]
 
 
 def _agreement(sets: Sequence[AnnotationSet]) -> dict[str, Any]:

@@ -71,11 +71,6 @@ class AnnotationSet:
             for author in authors
         ]
 
-    def standing(self) -> AnnotationSet:
-        """Without what a second person rejected: a model would learn it as right."""
-        kept = tuple(it for it in self.annotations if it.review is not Review.REJECTED)
-        return replace(self, annotations=kept)
-
     def boxes(self) -> AnnotationSet:
         """The same with each polygon as the smallest box that holds it, for formats without polygons."""
         return replace(
