@@ -5,6 +5,7 @@ import base64
 import json
 import pathlib
 import random
+import re
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 VECTORS = ROOT / "schemas" / "vectors"
@@ -117,6 +118,29 @@ def frames():
     write("frames", "stranger", b"\x00" + frame(hello.replace(b"\x02\x50", b"\x03\x50")))
 
 
+def config():
+    """A node's file with every setting that is documented, and the development network with one contract."""
+    settings = dict(re.findall(r"^\| `(\S+)` \| `(.*?)` \|", (ROOT / "docs/CONFIGURATION.md").read_text(), re.M))
+    settings |= {name: f'"{name}"' for name in ("genesis", "data", "code", "keys")}
+    settings |= {"node": "1", "p2p": '"127.0.0.1:7701"', "api": '"127.0.0.1:8701"'}
+    lists = {
+        "endorsement.refuse": '["aeo.* of br-rfb"]',
+        "records.approval": '["aeo"]',
+        "tlog.witnesses": f'["witness+00000000+BA{"A" * 42} http://127.0.0.1:1/"]',
+        "vault.key": '"program kms get"',
+        "vault.key_before": '"variable KEY"',
+    }
+    for name, values in {"node": settings, "lists": settings | lists}.items():
+        write("config", name, "".join(f"{key} = {value}\n" for key, value in values.items()).encode())
+    network = re.sub(r"^(#.*|\[contracts\..*|)\n", "", (ROOT / "network-configs/dev.toml").read_text(), flags=re.M)
+    write("config", "network", f'{network}[contracts.aeo]\ncertify = "owner.officer and 1 of others"\n'.encode())
+
+
+def agreement():
+    terms = [[[1, ["/author"], [8], [0], [], []]], [1], 20_000, 20_100, bytes(32), 30, "old", 0]
+    write("contract_messages", "agreement", cbor(["pool", terms, [["br-rfb", 1, 2, 3], ["uy-dna"]]]))
+
+
 def models():
     for target in MODELS:
         dice = random.Random(target)
@@ -150,5 +174,7 @@ if __name__ == "__main__":
     formats()
     exchange()
     frames()
+    config()
+    agreement()
     models()
     modules()

@@ -4,11 +4,12 @@ use minicbor::{Decode, Encode};
 use precinto_exchange::{Ask, Given, GivenChunk, WantedChunk};
 use precinto_execution::{KeyCache, precheck};
 use precinto_protocol::{
-    aeo,
+    aeo, agreements,
     block::Block,
     call, cbor,
     checkpoint::{Checkpoint, Note, SignedCheckpoint},
     commitment::{Record, RecordType, Secret},
+    documents,
     genesis::Genesis,
     governance,
     hash::Hash,
@@ -21,6 +22,7 @@ use precinto_protocol::{
     registry::{ContractEntry, Identity, Member, Node, SignerSet},
     state::{RecordLogEntry, StateKey},
     statement::Statement,
+    tables,
     transaction::Transaction,
 };
 
@@ -135,6 +137,7 @@ pub(crate) fn exchange_messages(bytes: &[u8]) {
     decoded::<Ask>(bytes);
     decoded::<WantedChunk>(bytes);
     decoded::<GivenChunk>(bytes);
+    decoded::<agreements::ToldList>(bytes);
     for given in decoded::<Vec<Given>>(bytes).into_iter().flatten().chain(decoded::<Given>(bytes)) {
         match given {
             Given::Part { shown, .. } => assert!(shown.verify(&Hash::ZERO).is_err()),
@@ -172,6 +175,13 @@ pub(crate) fn contract_messages(bytes: &[u8]) {
     decoded::<records::Version<records::ControlFacts>>(bytes);
     decoded::<records::RecordPage<records::ReferenceFacts>>(bytes);
     decoded::<records::Withdraw>(bytes);
+    decoded::<agreements::Agreement>(bytes);
+    decoded::<agreements::Destruction>(bytes);
+    decoded::<agreements::Reading>(bytes);
+    decoded::<documents::Document>(bytes);
+    decoded::<documents::Move>(bytes);
+    decoded::<documents::Transfer>(bytes);
+    decoded::<tables::VersionPage>(bytes);
     decoded::<governance::Enrol>(bytes);
     decoded::<governance::Rotate>(bytes);
     decoded::<governance::ReplaceNode>(bytes);

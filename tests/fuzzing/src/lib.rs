@@ -11,6 +11,7 @@
 //! Clocks, randomness or the network: the same bytes must do the same thing again.
 
 mod bundles;
+mod config;
 mod contracts;
 mod formats;
 mod modules;
@@ -33,6 +34,7 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("contract_messages", formats::contract_messages),
     ("exchange_messages", formats::exchange_messages),
     ("proof", bundles::proof),
+    ("config", config::config),
     ("policy", policy::policy),
     ("log_proof", proofs::log_proof),
     ("state_proof", proofs::state_proof),

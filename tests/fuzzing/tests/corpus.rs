@@ -63,6 +63,7 @@ each_target!(
     contract_messages,
     exchange_messages,
     proof,
+    config,
     policy,
     log_proof,
     state_proof,

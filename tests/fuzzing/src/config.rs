@@ -1,0 +1,21 @@
+//! Files that operators write.
+
+use std::fs;
+
+use precinto_server::{node_config::NodeConfig, setup::network_config::NetworkConfig};
+
+/// The one contract that is installed: others are unknown ones.
+const AEO: &str = include_str!("../../../contracts/aeo/manifest.toml");
+
+/// Whatever a `node.toml` or a network file says, it is read, or refused with a problem that names the file.
+pub(crate) fn config(bytes: &[u8]) {
+    let folder = tempfile::tempdir().expect("a temporary directory");
+    let file = folder.path().join("written.toml");
+    fs::write(folder.path().join("aeo.toml"), AEO).expect("the directory is ours");
+    fs::write(&file, bytes).expect("the directory is ours");
+    let refusals = [NodeConfig::read(&file).err(), NetworkConfig::read(&file, folder.path()).err()];
+    assert!(refusals.iter().any(Option::is_some), "one file is of both kinds");
+    for told in refusals.iter().flatten().map(ToString::to_string) {
+        assert!(told.contains("written.toml") && told.lines().count() > 1, "{told}");
+    }
+}
