@@ -217,7 +217,7 @@ impl Vault {
     pub fn references(
         &self,
         (file, commitment): &Reference,
-    ) -> impl Iterator<Item = Result<Reference, VaultError>> {
+    ) -> impl Iterator<Item = Result<Reference, VaultError>> + use<'_> {
         self.references_from(&[&reference(file, commitment)[..], &[0]].concat())
     }
 
