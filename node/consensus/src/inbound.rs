@@ -36,8 +36,8 @@ impl<L: LogStore> Replica<L> {
             Ok((MessageType::MsgAppend, message)) => self.receive_append(message),
             Ok((MessageType::MsgSnapshot, message)) => self.receive_snapshot(message),
             Ok((MessageType::MsgReadIndex, message)) => self.receive_read(message),
-            Ok((MessageType::MsgHeartbeatResponse, message)) => {
-                self.note_room(message.from, !message.reject);
+            Ok((MessageType::MsgHeartbeatResponse | MessageType::MsgAppendResponse, message)) => {
+                self.note_answer(&message);
                 self.step(message);
             }
             Ok((_, message)) => self.step(message),

@@ -1,13 +1,19 @@
 //! What only a leader does: propose blocks, hand over, give up.
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace},
     identity::NodeId,
     limits::MAX_BLOCK_BYTES,
 };
-use raft::{INVALID_ID, StateRole};
+use raft::{
+    INVALID_ID, StateRole,
+    eraftpb::{Message, MessageType},
+};
 
 use crate::{
     chain::Link,
@@ -21,8 +27,8 @@ use crate::{
     },
 };
 
-/// Ticks for which a voter counts as one with room after it said so.
-const ROOM_TICKS: u64 = 2 * ELECTION_TICKS as u64;
+/// Ticks for which a voter counts as one that answers.
+const ANSWER_TICKS: u64 = 2 * ELECTION_TICKS as u64;
 
 /// A leader whose entries are not committed although a quorum answers it.
 #[derive(Default)]
@@ -32,8 +38,10 @@ pub(crate) struct Stall {
     ticks: u64,
     /// Ticks left without a campaign of its own.
     abstain: u64,
-    /// When a voter said last that it takes entries, unless it has said since that its disk is full.
-    has_room: BTreeMap<NodeId, u64>,
+    /// The tick at which each node answered last.
+    answered: BTreeMap<NodeId, u64>,
+    /// Nodes whose last answer to a heartbeat said that their disk is full.
+    full: BTreeSet<NodeId>,
 }
 
 impl<L: LogStore> Replica<L> {
@@ -114,20 +122,25 @@ impl<L: LogStore> Replica<L> {
         self.stall.abstain == 0 && !self.stands_still()
     }
 
-    /// Notes whether a node that answers takes entries.
-    pub(crate) fn note_room(&mut self, node: NodeId, takes_entries: bool) {
-        match takes_entries {
-            true => self.stall.has_room.insert(node, self.ticks),
-            false => self.stall.has_room.remove(&node),
-        };
+    /// Notes that a node answers a heartbeat or an append, and whether it has room.
+    pub(crate) fn note_answer(&mut self, answer: &Message) {
+        self.stall.answered.insert(answer.from, self.ticks);
+        if answer.msg_type() == MessageType::MsgHeartbeatResponse {
+            match answer.reject {
+                true => self.stall.full.insert(answer.from),
+                false => self.stall.full.remove(&answer.from),
+            };
+        }
     }
 
     /// Whether entries could be committed: more than half of the voters answer, and have room.
     fn a_majority_has_room(&self) -> bool {
-        let lately = |told: &u64| self.ticks - told <= ROOM_TICKS;
+        let lately = |told: &u64| self.ticks - told <= ANSWER_TICKS;
         let has_room = |node: &&NodeId| match **node == self.node {
             true => self.takes_entries(),
-            false => self.stall.has_room.get(node).is_some_and(lately),
+            false => {
+                self.stall.answered.get(node).is_some_and(lately) && !self.stall.full.contains(node)
+            }
         };
         let voters = &self.membership.voters;
         2 * voters.iter().filter(has_room).count() > voters.len()
