@@ -29,7 +29,7 @@ async fn a_member_is_bound_when_its_second_supervisor_signs() {
     };
     assert_eq!(stands(), [true, false]);
     let again = words("--account supervisor agreement sign scans");
-    assert_fails(&network, &again, 1, &["[same-person]"]);
+    assert_fails(&network, &again, 4, &["[same-person]"]);
 
     run("--account admin user add deputy --roles supervisor --no-password");
     let token = run("--account admin user token add deputy desk --roles supervisor");
