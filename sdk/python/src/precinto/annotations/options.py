@@ -69,7 +69,9 @@ def _add_exports(
     for it in (coco, voc, yolo):
         _path(it, "source", "ANNOTATIONS", "the file to read")
         it.add_argument("--boxes", action="store_true", help="write the box around each outline instead")
-        rejected = "write all that was drawn: also what was rejected, and each annotator's shape of one object"
+        rejected = (
+            "write all that was drawn: also what was rejected, and each annotator's shape of one object"
+        )
         it.add_argument("--rejected", action="store_true", help=rejected)
     _path(coco, "target", "TO", "the COCO file to write")
     _path(voc, "target", "TO", "the folder to write: a new or an empty one")

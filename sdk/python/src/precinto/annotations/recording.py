@@ -86,7 +86,9 @@ def _place(
 
 def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
     """A record tells annotators apart by their pseudonyms alone."""
-    times = Counter(author for drawn in sets for author in {it.author for it in drawn.annotations} if author)
+    times = Counter(
+        author for drawn in sets for author in {it.author for it in drawn.annotations} if author
+    )
     return [
         f"author {author}: would count as {count} annotators; read each one's work with its own --author"
         for author, count in sorted(times.items())
