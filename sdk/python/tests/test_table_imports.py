@@ -6,6 +6,7 @@ import csv
 import os
 import subprocess
 import sys
+from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,8 @@ import pytest
 from network import ROOT, Network, eventually
 from precinto.records.__main__ import main
 from precinto.records.progress import shown
+from precinto.records.types import Outcome
+from precinto.verify.bundle import claimed_time
 from test_records import RICE, cells_of
 
 ROWS = 2_000
@@ -60,10 +63,6 @@ def test_a_table_is_compared_with_the_ledger_offline(
     pytest.importorskip("pandas")
     node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
     genesis = ["--genesis", str(network.directory / "genesis.cbor")]
-    with network.client(1) as client:
-        found = next(client.control_results.find())
-        # Of what members have not signed yet, the export would have no proof.
-        client.prove(found.transaction)
     table = tmp_path / "rice.csv"
     assert main(["export", str(table), "--hs", "1006", "--proofs", *node]) == 0
     assert len(list((tmp_path / "rice.proofs").iterdir())) == ROWS // 1_000
@@ -85,6 +84,35 @@ def test_a_table_is_compared_with_the_ledger_offline(
     ]
     (tmp_path / "rice.proofs/0001.precinto").write_bytes(b"\0")
     assert main(["verify", str(table), *genesis]) == 1
+
+
+def test_proofs_are_never_older_than_their_table(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pytest.importorskip("pandas")
+    node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
+    table = tmp_path / "rice.csv"
+    export = ["export", str(table), "--hs", "1006", "--proofs", *node]
+    # Two voters of three commit, but two members of four prove nothing.
+    network.kill(3, 4)
+    with network.client(1) as client:
+        eventually("one of the two leads", lambda: client.status().leader in (1, 2))
+        assert client.control_results.file([{**RICE, "reference": "late"}])[0].outcome is Outcome.FILED
+    with monkeypatch.context() as impatient:
+        impatient.setattr("precinto.records.provenance.SIGNED_WITHIN", 0.0)
+        assert main(export) == 1
+    assert "[not-attested]" in capsys.readouterr().err
+    assert not table.exists()
+
+    def time_of(bundle: bytes) -> datetime:
+        """The members come back only once the export has been given a proof that is too old."""
+        if 3 not in network.processes:
+            network.start(3, 4)
+        return claimed_time(bundle)
+
+    monkeypatch.setattr("precinto.records.provenance.claimed_time", time_of)
+    assert main(export) == 0
+    assert main(["verify", str(table), "--genesis", str(network.directory / "genesis.cbor")]) == 0
 
 
 def test_progress_is_for_terminals(

@@ -27,6 +27,7 @@ from precinto.verify import (
     verify,
 )
 from precinto.verify.__main__ import main
+from precinto.verify.bundle import claimed_time
 from precinto.verify.report import Report
 
 ROOT = Path(__file__).parents[3]
@@ -59,6 +60,11 @@ def with_change(data: bytes, at: int) -> bytes:
 
 
 # --- What is proven -----------------------------------------------------------------------------------
+
+
+def test_the_time_that_a_bundle_claims_is_the_one_that_it_proves() -> None:
+    for name, vector in ACCEPTED.items():
+        assert claimed_time(bundle_of(vector)) == verify(bundle_of(vector), trust_of(vector)).time, name
 
 
 def transaction_vector(it: ProvenTransaction) -> dict[str, Any]:

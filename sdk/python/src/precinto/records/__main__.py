@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from precinto import BatchMode, Client, PrecintoError
 from precinto.records.options import FILTERS, TYPES, parse
 from precinto.records.progress import shown
-from precinto.records.provenance import compare, folder_of, write_proofs
+from precinto.records.provenance import compare, folder_of, wait_until_signed, write_proofs
 from precinto.records.tables import Row, TableError, harmless, read_table
 from precinto.records.types import Filing, Outcome
 from precinto.verify import ProofError, Trust
@@ -91,6 +91,10 @@ def _export(client: Client, asked: Namespace) -> int:
     question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
     try:
         frame = client.control_results.frame(lines=asked.lines, **question)
+        if asked.proofs and not frame.empty:
+            # Before anything is written: an earlier table and its proofs stay a pair if this fails.
+            newest = frame.iloc[frame["recorded"].argmax()]
+            wait_until_signed(client.control_results, (newest["member"], newest["id"]), newest["recorded"])
         if asked.file.suffix.lower() == ".parquet":
             frame.to_parquet(asked.file, index=False)
         else:

@@ -92,7 +92,8 @@ class Records(Generic[R]):
     def prove_all(self, records: Iterable[tuple[str, str]]) -> Iterator[bytes]:
         """Proof bundles of what the ledger has of records, each named by its member and id.
 
-        Each bundle has all versions of up to 1000 of them: see `precinto.verify`.
+        Each bundle has all versions of up to 1000 of them: see `precinto.verify`. It is of the newest state
+        that members have signed, which may lack what was just filed.
         """
         named = ({"member": member, "id": own} for member, own in dict.fromkeys(records))
         while some := list(islice(named, MAX_OUTLINE)):

@@ -6,24 +6,48 @@ were made of, which any verifier of bundles reads.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from precinto.errors import PrecintoError, Retry
 from precinto.records.client import Records
 from precinto.records.tables import TableError, read_table
 from precinto.records.types import Finding
 from precinto.verify import MAX_BYTES, Proof, Record, RecordVersion, Trust, verify
+from precinto.verify.bundle import claimed_time
 from precinto.verify.notarized import versions
 
 COMPARED = ("commitment", "transaction", "finding")
 """Columns that must say what the ledger says of the version."""
+SIGNED_WITHIN = 60.0
+"""Seconds that members may take to sign the newest row: a large import leaves their nodes behind."""
+PAUSE = 0.2
+"""Seconds before a proof is asked for again."""
 
 
 def folder_of(table: Path) -> Path:
     """Where the proofs of a table are."""
     return table.with_suffix(".proofs")
+
+
+def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
+    """Waits until proofs have what was `recorded` of a record, and so all that came before.
+
+    Raises:
+        PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.
+
+    """
+    until = time.monotonic() + SIGNED_WITHIN
+    while claimed_time(next(records.prove_all([named]))) < recorded:
+        if time.monotonic() >= until:
+            detail = "too few members have signed a state with the newest of these records"
+            hint = "Export again when the nodes of more than half of the members are up to date."
+            raise PrecintoError("not-attested", detail, hint, retry=Retry.LATER)
+        time.sleep(PAUSE)
 
 
 def write_proofs(records: Records[Any], named: Iterable[tuple[str, str]], table: Path) -> int:

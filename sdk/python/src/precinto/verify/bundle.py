@@ -8,7 +8,7 @@ from itertools import pairwise
 
 from precinto.signer import tagged
 from precinto.verify.commitments import read_disclosure
-from precinto.verify.head import Head, SignedBy, read_head
+from precinto.verify.head import Head, SignedBy, read_block_leaf, read_head
 from precinto.verify.listings import Listing, read_listing
 from precinto.verify.notarized import Disclosed, versions
 from precinto.verify.reader import ProofError, Reader, read_all
@@ -59,6 +59,21 @@ def verify(bundle: bytes, trust: Trust) -> Proof:
         raise ProofError(f"a bundle has at most {MAX_BYTES} bytes")
     body = read_all(bundle, "bundle", _read_file)
     return read_all(body, "body of the bundle", lambda it: _read_body(it, trust))
+
+
+def claimed_time(bundle: bytes) -> datetime:
+    """What `Proof.time` will be if the bundle holds. Nothing is verified: for who asked for it.
+
+    Raises:
+        ProofError: it is no bundle.
+
+    """
+    reader = Reader(read_all(bundle, "bundle", _read_file), "body of the bundle")
+    reader.array(3, 4)
+    reader.skip(1)  # seals
+    reader.array(4)
+    reader.skip(2)  # the head's size and signatures
+    return read_block_leaf(reader).time
 
 
 def _read_file(reader: Reader) -> bytes:
