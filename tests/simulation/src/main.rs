@@ -1,11 +1,14 @@
 //! `precinto-simulation`: runs worlds by their seeds and tells what went wrong.
-#![allow(clippy::print_stdout, reason = "a program for people")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a program for people")]
 
 use std::{collections::BTreeMap, io, ops::Range, process::ExitCode, thread, time::Instant};
 
 use clap::Parser;
 use precinto_simulation::{Report, add_counts, run, run_seeds};
 use precinto_vm::limits::THREAD_STACK_BYTES;
+
+/// Worlds between two lines of progress: thousands of them take an hour.
+const PROGRESS_EVERY: u64 = 100;
 
 /// Whole nodes on one virtual clock: faults drawn from a seed, every run repeatable.
 #[derive(Parser)]
@@ -59,12 +62,15 @@ fn many(seeds: Range<u64>, threads: Option<usize>) -> ExitCode {
     let threads = threads.or_else(|| thread::available_parallelism().ok().map(Into::into));
     let (mut worlds, mut virtual_time, mut total) = (0_u64, 0, BTreeMap::new());
     let mut code = ExitCode::SUCCESS;
+    let asked = seeds.end - seeds.start;
     run_seeds(seeds, threads.unwrap_or(1), |seed, report| {
         worlds += 1;
         virtual_time += report.time;
         add_counts(&mut total, &report.counts);
         if report.violation.is_some() {
             code = tell(seed, &report);
+        } else if worlds.is_multiple_of(PROGRESS_EVERY) {
+            eprintln!("{worlds} of {asked} worlds held, in {} s", started.elapsed().as_secs());
         }
         report.violation.is_none()
     });
