@@ -49,10 +49,11 @@ run() {
   local target="$1" minutes="$2"
   mkdir -p "$found/$target"
   printf 'fuzz: %s for %s minutes\n' "$target" "$minutes"
-  local corpora=("$found/$target")
-  # A target that makes the inputs of another one has none of its own.
-  [ ! -d "fuzz/corpus/$target" ] || corpora+=("fuzz/corpus/$target")
-  fuzz run "$target" "${corpora[@]}" -- \
+  local corpora=("$found/$target") growth=100
+  # A target that makes the inputs of another one has none of its own. libFuzzer would begin it with a few
+  # bytes, which make next to nothing, and allow more only after thousands of slow runs.
+  if [ -d "fuzz/corpus/$target" ]; then corpora+=("fuzz/corpus/$target"); else growth=0; fi
+  fuzz run "$target" "${corpora[@]}" -- -len_control="$growth" \
     -max_total_time=$((minutes * 60)) -timeout=20 -rss_limit_mb=3072 -max_len=16384 \
     -print_final_stats=1
 }
