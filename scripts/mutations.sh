@@ -7,4 +7,5 @@ scripts/setup.sh
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 scripts/build-contracts.sh
-exec cargo test --package precinto-simulation --features mutations --test mutations -- --nocapture
+# The workspace, not the one package: its dependencies would get other features and be compiled once more.
+exec cargo test --workspace --features precinto-simulation/mutations --test mutations -- --nocapture
