@@ -59,7 +59,7 @@ impl Report {
         write!(
             text,
             "after {seconds} s of virtual time, in the world of {:#?}\n\
-             again: cargo run -p precinto-simulation -- --seed {seed} --verbose",
+             again: scripts/simulate.sh --seed {seed} --verbose",
             self.parameters
         )
         .expect("writing to memory does not fail");
