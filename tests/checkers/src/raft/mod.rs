@@ -32,6 +32,8 @@ pub type Durable<'a> = &'a dyn Fn(NodeId, SnapshotMark) -> bool;
 pub struct RaftChecker {
     /// The committed entries from index 1: term and digest.
     history: Vec<(u64, Hash)>,
+    /// The last entry that was committed in a term, which may be later than the entry's own.
+    committed_in: BTreeMap<u64, SnapshotMark>,
     /// The group from the entry with this index on.
     groups: BTreeMap<u64, Membership>,
     /// Who led a term.
@@ -62,6 +64,7 @@ impl RaftChecker {
     pub fn new(group: Membership) -> RaftChecker {
         RaftChecker {
             history: Vec::new(),
+            committed_in: BTreeMap::new(),
             groups: BTreeMap::from([(0, group)]),
             leaders: BTreeMap::new(),
             entries: BTreeMap::new(),
@@ -158,9 +161,9 @@ impl RaftChecker {
     /// What a replica shows after a step.
     ///
     /// # Errors
-    /// Two leaders in a term; a leader that lacks what was committed; a term, commit or applied
-    /// index that fell; something applied that is not committed; a group that is not the one that
-    /// was executed.
+    /// Two leaders in a term; a leader that lacks what was committed up to its term; a term, commit
+    /// or applied index that fell; something applied that is not committed; a group that is not the
+    /// one that was executed.
     pub fn observed(&mut self, status: &Status, durable: Durable<'_>) -> Verdict {
         let node = status.node;
         let last = *self.running.entry(node).or_default();
@@ -191,9 +194,11 @@ impl RaftChecker {
             });
         }
         self.leaders.insert(term, node);
-        // By log matching, the last entry stands for all.
-        let last = self.history.last().map(|(term, _)| (self.committed(), *term));
-        let complete = last.is_none_or(|(index, term)| durable(node, SnapshotMark { index, term }));
+        // Leader Completeness (Ongaro and Ousterhout, figure 3) asks for nothing that later terms committed:
+        // a candidate that was paused may count its votes long after them. By log matching, the last entry
+        // stands for all.
+        let last = self.committed_in.range(..=term).map(|(_, it)| *it).max_by_key(|it| it.index);
+        let complete = last.is_none_or(|entry| durable(node, entry));
         ensure(complete, CHECKER, || {
             format!("node {node} leads term {term} without the committed entry {last:?}")
         })
@@ -244,6 +249,8 @@ impl RaftChecker {
             format!("entry {index} is handed out, {} are committed", self.committed())
         })?;
         self.history.push((term, digest));
+        let now = self.running.entry(node).or_default().term.max(term);
+        self.committed_in.insert(now, SnapshotMark { index, term });
         ensure(self.is_on_a_quorum(SnapshotMark { index, term }, durable), CHECKER, || {
             format!("entry ({index}, {term}) is committed, but not on a quorum's disks")
         })

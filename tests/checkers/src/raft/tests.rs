@@ -113,13 +113,28 @@ fn a_good_history_passes() {
     assert_eq!((checker.committed(), checker.elections()), (3, 1));
 }
 
+fn leads(node: NodeId, term: u64) -> Status {
+    Status { membership: group(&VOTERS, &[4]).into(), ..status(node, RaftRole::Leader, term, 0) }
+}
+
+#[test]
+fn a_leader_needs_what_earlier_terms_committed_and_nothing_of_later_ones() {
+    // All entries are of term 1, but only the first was committed in it; the second in term 3.
+    let may_lead = |term, held| {
+        let mut checker = written();
+        checker.committed_by(1, &[committed(1, 1)], &on(&[1, 2])).expect("on a quorum");
+        checker.observed(&leads(1, 3), &on(&[1])).expect("it has all");
+        checker.committed_by(1, &[committed(2, 1)], &on(&[1, 2])).expect("on a quorum");
+        checker.observed(&leads(3, term), &|_, entry| entry.index <= held).is_ok()
+    };
+    assert!(may_lead(2, 1));
+    assert!(!may_lead(2, 0));
+    assert!(may_lead(4, 2));
+    assert!(!may_lead(4, 1));
+}
+
 #[test]
 fn two_leaders_of_a_term_and_a_leader_that_lacks_an_entry_are_found() {
-    let leads = |node, term| {
-        let mut status = status(node, RaftRole::Leader, term, 0);
-        status.membership = group(&VOTERS, &[4]).into();
-        status
-    };
     let mut checker = delivered();
     checker.observed(&leads(1, 2), &on(&[1])).expect("the first");
     assert!(checker.observed(&leads(2, 2), &on(&[1, 2])).is_err());
