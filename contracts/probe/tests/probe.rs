@@ -9,7 +9,10 @@ use precinto_protocol::{
     hash::{Hash, sha256},
     host::MAX_SCAN_ITEMS,
     identity::Role,
-    limits::{MAX_EVENT_BYTES, MAX_EVENTS, MAX_STATE_VALUE_BYTES},
+    limits::{
+        MAX_CALL_OUTPUT_BYTES, MAX_EVENT_BYTES, MAX_EVENTS, MAX_REJECTION_MESSAGE_BYTES,
+        MAX_STATE_VALUE_BYTES,
+    },
     state::RecordLogEntry,
 };
 use probe::Probe;
@@ -215,6 +218,27 @@ fn memory_is_there_for_more_than_the_arena() {
         let data = bytes([7; 50_000]);
         let echo = ledger.query("echo", &(data.clone(),)).expect("an echo");
         assert_eq!(cbor::decode::<ByteVec>(&echo), Ok(data));
+    });
+}
+
+#[test]
+fn the_output_of_a_call_is_limited_to_the_byte() {
+    // The heads of the output, of its result and of the echoed bytes.
+    const HEADS: usize = 3 + 3 + 3;
+    on_both::<Probe>("probe", |mut ledger| {
+        let data = |beyond| (bytes(vec![7; MAX_CALL_OUTPUT_BYTES - HEADS + beyond]),);
+        ledger.call(&officer(), "echo", &data(0)).expect("it just fits");
+        assert_eq!(code(ledger.call(&officer(), "echo", &data(1))), "bad-output");
+        ledger.query("echo", &data(1)).expect("a query may answer more");
+    });
+}
+
+#[test]
+fn a_long_message_is_cut() {
+    on_both::<Probe>("probe", |ledger| {
+        let unknown = "m".repeat(MAX_REJECTION_MESSAGE_BYTES);
+        let failure = ledger.query(&unknown, &()).expect_err("no such method");
+        assert_eq!(failure.message.len(), MAX_REJECTION_MESSAGE_BYTES);
     });
 }
 

@@ -6,7 +6,7 @@ use precinto_protocol::{
     call::{ContractInput, ContractOutput},
     cbor,
     hash::{Hash, tagged},
-    limits::PROTOCOL_VERSION,
+    limits::{MAX_CALL_OUTPUT_BYTES, MAX_QUERY_OUTPUT_BYTES, PROTOCOL_VERSION},
 };
 use wasmtime::{
     Config, Enabled, Extern, Instance, InstanceAllocationStrategy, InstancePre, Linker,
@@ -21,8 +21,7 @@ use crate::{
     gate::Gate,
     imports::{CallState, Stop, charge, link, rejected},
     limits::{
-        MAX_CALL_OUTPUT_BYTES, MAX_INSTANCES, MAX_MEMORY_BYTES, MAX_QUERY_OUTPUT_BYTES,
-        MAX_TABLE_ELEMENTS, NATIVE_STACK_BYTES, STACK_BYTES,
+        MAX_INSTANCES, MAX_MEMORY_BYTES, MAX_TABLE_ELEMENTS, NATIVE_STACK_BYTES, STACK_BYTES,
     },
     stack::STACK_EXPORT,
     trap::{Class, classify},

@@ -47,7 +47,7 @@ impl Failure {
             Failure::Trapped(_) => code::CONTRACT_TRAPPED,
             Failure::OutOfFuel => code::OUT_OF_FUEL,
             Failure::DepthExceeded => "call-depth-exceeded",
-            Failure::BadOutput => "bad-output",
+            Failure::BadOutput => code::BAD_OUTPUT,
             Failure::NothingToTake => "nothing-to-take",
             Failure::NoMigration => "no-migration",
         }

@@ -10,14 +10,12 @@ use precinto_protocol::{
     hash::sha256,
     host::{MAX_SCAN_ITEMS, Refusal, is_code, is_topic},
     keys::PublicKey,
-    limits::{MAX_EVENT_BYTES, MAX_EVENTS, MAX_STATE_VALUE_BYTES},
+    limits::{MAX_EVENT_BYTES, MAX_EVENTS, MAX_REJECTION_MESSAGE_BYTES, MAX_STATE_VALUE_BYTES},
 };
 use wasmparser::ValType;
 use wasmtime::{AsContextMut, Caller, Linker, Memory};
 
-use crate::{
-    Entry, Failure, Host, HostError, TrapCode, engine::MemoryLimit, fuel, limits::MAX_MESSAGE_BYTES,
-};
+use crate::{Entry, Failure, Host, HostError, TrapCode, engine::MemoryLimit, fuel};
 
 /// The module name of every import.
 pub(crate) const MODULE_NAME: &str = "precinto";
@@ -344,7 +342,7 @@ fn abort(
 ) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL)?;
     let (memory, _) = guest(&mut caller);
-    let message_len = message_len.min(MAX_MESSAGE_BYTES as u32);
+    let message_len = message_len.min(MAX_REJECTION_MESSAGE_BYTES as u32);
     let message = String::from_utf8_lossy(region(memory, message, message_len)?);
     let code = region(memory, code, code_len)?;
     Err(Stop::Failed(rejected(code, message.into_owned())).into())
@@ -355,7 +353,7 @@ pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
     if !is_code(code) {
         return Failure::BadOutput;
     }
-    message.truncate(message.floor_char_boundary(MAX_MESSAGE_BYTES));
+    message.truncate(message.floor_char_boundary(MAX_REJECTION_MESSAGE_BYTES));
     Failure::Rejected { code: String::from_utf8_lossy(code).into_owned(), message }
 }
 

@@ -49,16 +49,6 @@ pub const PAGE_BYTES: usize = 64 * 1024;
 /// -1.
 pub const MAX_MEMORY_BYTES: usize = 16 * 1024 * 1024;
 
-/// Encoded output of a call, in bytes.
-pub const MAX_CALL_OUTPUT_BYTES: usize = 64 * 1024;
-
-/// Encoded output of a query, in bytes: a page of results.
-pub const MAX_QUERY_OUTPUT_BYTES: usize = 1024 * 1024;
-
-/// A rejection's message, in bytes; what is longer is cut. Messages are for people and never
-/// hashed.
-pub const MAX_MESSAGE_BYTES: usize = 1024;
-
 /// Metered stack of a call, in bytes: about a thousand frames of ordinary functions.
 pub const STACK_BYTES: u32 = 512 * 1024;
 

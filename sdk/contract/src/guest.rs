@@ -9,7 +9,7 @@ use alloc::{string::ToString, vec::Vec};
 use core::{cell::OnceCell, mem::ManuallyDrop, panic::PanicInfo};
 
 use precinto_protocol::{
-    call::{CallContext, ContractInput, ContractOutput},
+    call::{CallContext, ContractInput},
     cbor,
     hash::Hash,
     host::StateItem,
@@ -17,7 +17,7 @@ use precinto_protocol::{
 };
 
 pub use crate::arena::Arena;
-use crate::{Contract, Host, Key, Migrate, Result};
+use crate::{Contract, Host, Key, Migrate, Result, rejection::output};
 
 #[link(wasm_import_module = "precinto")]
 unsafe extern "C" {
@@ -192,13 +192,7 @@ unsafe fn run(
     let input = unsafe { core::slice::from_raw_parts(input, len) };
     let input: ContractInput =
         minicbor::decode(input).expect("the host encodes the input by the interface's version");
-    let output = match method(&input) {
-        Ok(result) => ContractOutput::Ok(result),
-        Err(rejection) => {
-            ContractOutput::Rejected { code: rejection.code.into(), message: rejection.message }
-        }
-    };
-    let output = cbor::encode(&output).leak();
+    let output = cbor::encode(&output(method(&input))).leak();
     (output.as_ptr() as u64) << 32 | output.len() as u64
 }
 

@@ -35,3 +35,15 @@ impl Rejection {
 
 /// The result of a contract's functions.
 pub type Result<T> = core::result::Result<T, Rejection>;
+
+/// A method's result as the host gets it.
+#[cfg(any(target_arch = "wasm32", feature = "testing"))]
+pub(crate) fn output(
+    result: Result<alloc::vec::Vec<u8>>,
+) -> precinto_protocol::call::ContractOutput {
+    use precinto_protocol::call::ContractOutput;
+    match result {
+        Ok(result) => ContractOutput::Ok(result),
+        Err(Rejection { code, message }) => ContractOutput::Rejected { code: code.into(), message },
+    }
+}

@@ -47,3 +47,13 @@ pub const CALL_FUEL: u64 = 20_000_000;
 
 /// A contract module, in bytes.
 pub const MAX_MODULE_BYTES: usize = 1024 * 1024;
+
+/// Encoded output of a call, in bytes.
+pub const MAX_CALL_OUTPUT_BYTES: usize = 64 * 1024;
+
+/// Encoded output of a query, in bytes: a page of results.
+pub const MAX_QUERY_OUTPUT_BYTES: usize = 1024 * 1024;
+
+/// A rejection's message, in bytes; what is longer is cut. Messages are for people and never
+/// hashed.
+pub const MAX_REJECTION_MESSAGE_BYTES: usize = 1024;

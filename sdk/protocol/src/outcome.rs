@@ -40,6 +40,8 @@ pub mod code {
     pub const CONTRACT_TRAPPED: &str = "contract-trapped";
     /// The call used up its fuel.
     pub const OUT_OF_FUEL: &str = "out-of-fuel";
+    /// What the contract returned is not an output, or is too large.
+    pub const BAD_OUTPUT: &str = "bad-output";
 }
 
 /// Why an item of a block leaves nothing behind: no leaf, its id not consumed.

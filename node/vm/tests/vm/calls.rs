@@ -10,7 +10,10 @@ use precinto_protocol::{
     hash::sha256,
     host::Refusal,
     keys::SigningKey,
-    limits::{MAX_EVENT_BYTES, MAX_EVENTS, MAX_STATE_VALUE_BYTES},
+    limits::{
+        MAX_CALL_OUTPUT_BYTES, MAX_EVENT_BYTES, MAX_EVENTS, MAX_REJECTION_MESSAGE_BYTES,
+        MAX_STATE_VALUE_BYTES,
+    },
     outcome::code,
 };
 use precinto_vm::{Engine, Entry, Failure, Fatal, TrapCode, limits};
@@ -76,9 +79,9 @@ fn a_rejection_has_the_contracts_code_and_message() {
     for bad in ["", "Not-Yours", "not yours", &"a".repeat(65)] {
         assert_eq!(rejection(bad, ""), Failure::BadOutput, "{bad:?}");
     }
-    let long = "\u{e9}".repeat(limits::MAX_MESSAGE_BYTES);
+    let long = "\u{e9}".repeat(MAX_REJECTION_MESSAGE_BYTES);
     match rejection("long", &long) {
-        Failure::Rejected { message, .. } => assert_eq!(message.len(), limits::MAX_MESSAGE_BYTES),
+        Failure::Rejected { message, .. } => assert_eq!(message.len(), MAX_REJECTION_MESSAGE_BYTES),
         other => panic!("{other:?}"),
     }
 }
@@ -137,7 +140,7 @@ fn an_output_that_is_none_is_refused() {
 #[test]
 fn the_output_of_a_query_may_be_larger_than_that_of_a_call() {
     // The result's length, as the four bytes after the head of an Ok.
-    let len = limits::MAX_CALL_OUTPUT_BYTES as u32;
+    let len = MAX_CALL_OUTPUT_BYTES as u32;
     let (data, _) = output(0, &[&[0x82, 0x00, 0x81, 0x5a][..], &len.to_be_bytes()].concat());
     let total = u64::from(len) + 8;
     let wasm = module(&data, &format!("i32.const 1 memory.grow drop i64.const {total}"));

@@ -34,9 +34,15 @@ use alloc::{
 };
 use core::marker::PhantomData;
 
-use precinto_protocol::{call::ContractInput, host::Refusal};
+use precinto_protocol::{
+    call::ContractInput,
+    cbor,
+    host::{Refusal, is_code},
+    limits::{MAX_CALL_OUTPUT_BYTES, MAX_QUERY_OUTPUT_BYTES, MAX_REJECTION_MESSAGE_BYTES},
+    outcome::code,
+};
 
-use crate::{Contract, Rejection};
+use crate::{Contract, Rejection, rejection::output};
 
 /// The entry points of a contract that have methods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +89,8 @@ pub trait ContractRunner {
     ) -> Result<Vec<u8>, Failure>;
 }
 
-/// Runs a contract compiled into the test.
+/// Runs a contract compiled into the test. Its output is held to a node's rules; fuel, memory and
+/// stack are limited only in an engine.
 pub struct Native<C>(PhantomData<C>);
 
 impl<C> Native<C> {
@@ -106,10 +113,35 @@ impl<C: Contract> ContractRunner for Native<C> {
         entry: Entry,
         input: &ContractInput,
     ) -> Result<Vec<u8>, Failure> {
-        let result = match entry {
-            Entry::Call => C::call(host, &input.method, &input.args),
-            Entry::Query => C::query(host, &input.method, &input.args),
+        let (result, limit) = match entry {
+            Entry::Call => (C::call(host, &input.method, &input.args), MAX_CALL_OUTPUT_BYTES),
+            Entry::Query => (C::query(host, &input.method, &input.args), MAX_QUERY_OUTPUT_BYTES),
         };
-        host.finish(result)
+        host.finish(received(result, limit))
+    }
+}
+
+/// What a node makes of a method's result, whose encoding may have `limit` bytes.
+fn received(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
+    let has_bad_code = result.as_ref().is_err_and(|it| !is_code(it.code.as_bytes()));
+    if has_bad_code || cbor::encode(&output(result.clone())).len() > limit {
+        let message = "the contract's output is malformed or too large";
+        return Err(Rejection::new(code::BAD_OUTPUT, message));
+    }
+    result.map_err(|Rejection { code, mut message }| {
+        message.truncate(message.floor_char_boundary(MAX_REJECTION_MESSAGE_BYTES));
+        Rejection { code, message }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_code_that_a_node_would_not_take_is_bad_output() {
+        let code = |code| received(Err(Rejection::new(code, "")), 100).map_err(|it| it.code);
+        assert_eq!(code("not-found"), Err("not-found"));
+        assert_eq!(code("NotFound"), Err(code::BAD_OUTPUT));
     }
 }
