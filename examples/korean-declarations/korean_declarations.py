@@ -13,7 +13,8 @@ import csv
 import json
 import re
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Container, Iterator, Mapping
 from datetime import date
 from decimal import Decimal
 from pathlib import Path
@@ -183,8 +184,8 @@ MAKERS = {"declarations": declaration, "control-results": control_result}
 """What can be made of rows."""
 
 
-def convert(what: str, path: Path, report: Callable[[str], None]) -> Iterator[dict[str, Any]]:
-    """What a file's rows become; each row that cannot be understood is reported with its line."""
+def read(path: Path, report: Callable[[str], None]) -> Iterator[tuple[int, dict[str, str]]]:
+    """Yields the rows of a file with their line numbers; reports a file that has other columns."""
     # With the mark that spreadsheet programs put before a text.
     with path.open(encoding="utf-8-sig", newline="") as file:
         rows = csv.DictReader(file)
@@ -192,10 +193,38 @@ def convert(what: str, path: Path, report: Callable[[str], None]) -> Iterator[di
             report(f"{path}: is none of the data set's files: there is no column {', '.join(missing)}")
             return
         for row in rows:
+            yield rows.line_num, row
+
+
+def convert(
+    what: str, path: Path, report: Callable[[str], None], offices: Container[str] | None = None
+) -> Iterator[dict[str, Any]]:
+    """Converts the rows of `offices` (default: all), and reports each invalid row with its line."""
+    for line, row in read(path, report):
+        if offices is None or _office(row) in offices:
             try:
                 yield MAKERS[what](row)
             except RowError as error:
-                report(f"{path}, line {rows.line_num}: {error}")
+                report(f"{path}, line {line}: {error}")
+
+
+def _office(row: Mapping[str, str]) -> str:
+    return row["Office ID"] or ""  # A row that is too short has None.
+
+
+def split(rows_by_office: Mapping[str, int], count: int) -> list[set[str]]:
+    """Splits offices into groups: each office, largest first, joins the group with the fewest rows."""
+    groups: list[set[str]] = [set() for _ in range(count)]
+    for office in sorted(rows_by_office, key=lambda it: (-rows_by_office[it], it)):
+        min(groups, key=lambda group: sum(rows_by_office[it] for it in group)).add(office)
+    return groups
+
+
+def _part(text: str) -> tuple[int, int]:
+    match = re.fullmatch(r"(\d+)/(\d+)", text, re.ASCII)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError(f"{text!r} is not K/N with 1 <= K <= N, such as 2/4")
+    return int(match[1]), int(match[2])
 
 
 def main() -> int:
@@ -206,11 +235,24 @@ def main() -> int:
     )
     parser.add_argument("what", choices=MAKERS, help="what to make")
     parser.add_argument("files", type=Path, nargs="+", help="df_syn_train_eng.csv and others")
+    parser.add_argument(
+        "--part", type=_part, metavar="K/N", help="write only the K-th of N groups of customs offices"
+    )
     bad: list[str] = []
     asked = parser.parse_args()
     try:
+        offices = None
+        if asked.part:
+            number, count = asked.part
+            rows_by_office: Counter[str] = Counter()
+            for path in asked.files:
+                # A file with other columns would change the groups, so nothing is written.
+                rows_by_office.update(_office(row) for _, row in read(path, sys.exit))
+            if count > len(rows_by_office):
+                parser.error(f"--part: cannot split {len(rows_by_office)} offices into {count} groups")
+            offices = split(rows_by_office, count)[number - 1]
         for path in asked.files:
-            for record in convert(asked.what, path, bad.append):
+            for record in convert(asked.what, path, bad.append, offices):
                 print(json.dumps(record))
     except (OSError, ValueError, csv.Error) as error:
         bad.append(f"{path}: {error}")

@@ -71,8 +71,8 @@ def is_known(name: str, code: str) -> bool:
     return code in {it["code"] for it in known}
 
 
-def convert(what: str, *files: Path) -> tuple[int, list[dict[str, Any]], list[str]]:
-    command = [sys.executable, str(PROGRAM), what, *map(str, files)]
+def convert(what: str, *arguments: Path | str) -> tuple[int, list[dict[str, Any]], list[str]]:
+    command = [sys.executable, str(PROGRAM), what, *map(str, arguments)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     return done.returncode, [json.loads(it) for it in done.stdout.splitlines()], done.stderr.splitlines()
 
@@ -142,6 +142,44 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
         status, records, errors = convert("declarations", file)
         assert (status, records, len(errors)) == (1, [], 1)
     assert convert("declarations", tmp_path / "none.csv")[0] == 1
+
+
+@pytest.mark.parametrize("what", MAKERS)
+def test_parts_hold_whole_offices_and_together_all_rows(tmp_path: Path, what: str) -> None:
+    offices = ["13"] * 2 + ["10"] * 3 + ["40"] * 5 + ["20"] * 3 + ["30"]
+    rows = [{**ROW, "Declaration ID": f"{n:08}", "Office ID": it} for n, it in enumerate(offices)]
+    # The groups are computed over all files together.
+    files = [written(tmp_path, *rows[::2]).rename(tmp_path / "even.csv"), written(tmp_path, *rows[1::2])]
+    _, whole, _ = convert(what, *files)
+    assert len(whole) == len(rows)
+    for number, group in enumerate([{"40"}, {"10", "13"}, {"20", "30"}], 1):
+        expected = [it for it in whole if it["office"] in group]
+        assert convert(what, *files, "--part", f"{number}/3") == (0, expected, [])
+    assert convert(what, *files, "--part", "1/1") == (0, whole, [])
+
+
+def test_a_bad_row_is_reported_by_exactly_one_part(tmp_path: Path) -> None:
+    file = written(tmp_path, ROW, ROW, {**ROW, "Office ID": "20"})
+    file.write_text(file.read_text() + "12345678\n")
+    parts = [convert("declarations", file, "--part", it) for it in ("1/2", "2/2")]
+    assert [(status, len(good), len(bad)) for status, good, bad in parts] == [(0, 2, 0), (1, 1, 1)]
+
+
+def test_impossible_parts_are_refused(tmp_path: Path) -> None:
+    file = written(tmp_path, ROW)
+    for part in ("0/4", "5/4", "1/0", "2", "a/b", "1/2/3"):
+        status, records, errors = convert("declarations", file, "--part", part)
+        assert (status, records) == (2, [])
+        assert "is not K/N" in errors[-1]
+    status, records, errors = convert("declarations", file, "--part", "1/2")
+    assert (status, records) == (2, [])
+    assert "cannot split 1 offices into 2 groups" in errors[-1]
+    other = tmp_path / "other.csv"
+    other.write_text("a,b\n1,2\n")
+    for unusable in (other, tmp_path / "none.csv"):
+        status, records, (error,) = convert("declarations", file, unusable, "--part", "1/1")
+        assert (status, records) == (1, [])
+        assert error.startswith(f"{unusable}: ")
 
 
 @pytest.mark.parametrize("what", MAKERS)
