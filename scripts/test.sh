@@ -19,5 +19,6 @@ stage "contracts and programs built" scripts/build.sh
 stage "main workspace" env RUST_TEST_THREADS=$(($(nproc) + 1)) cargo test --workspace
 stage "contracts workspace" cargo test --workspace --manifest-path contracts/Cargo.toml
 stage "generated requests" tests/security/schemathesis.sh
+stage "compatibility with earlier releases" scripts/compat.sh
 stage "Python" scripts/python.sh
 stage "TypeScript" scripts/typescript.sh

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Checks the debug build against the recorded kit of every earlier release: see tests/compat/README.md.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=scripts/env.sh
+. scripts/env.sh
+
+binary="$CARGO_TARGET_DIR/debug/precinto"
+if [ ! -x "$binary" ]; then
+  echo "compat: $binary does not exist: run scripts/build.sh first" >&2
+  exit 1
+fi
+
+venv="$(scripts/python.sh --venv | tail -n 1)"
+export PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true COMPAT_MODULES="$CARGO_TARGET_DIR/compat-modules"
+"$venv/bin/ruff" format --quiet --check tests/compat
+"$venv/bin/ruff" check --quiet tests/compat
+
+status=0
+# Without any kit, the unexpanded pattern fails both checks.
+for kit in tests/compat/*/; do
+  [ "$kit" != tests/compat/__pycache__/ ] || continue
+  echo "compat: $kit: stored data"
+  "$venv/bin/python" tests/compat/check.py "$kit" "$binary" || status=1
+  echo "compat: $kit: commands, routes and Python names"
+  "$venv/bin/python" tests/compat/check.py --surface "$kit" "$binary" . || status=1
+done
+exit $status
