@@ -54,6 +54,12 @@ pub(crate) const LEDGER_TABLES: &[Table] = &[
     Table::Evidence,
 ];
 
+/// Last table of the first storage format. A database that lacks a table up to this one is damaged.
+///
+/// Never change this constant. A new table takes the next discriminant and is created empty when an older database is
+/// opened, so the code that reads a new table must accept an empty table beside existing data.
+pub(crate) const LAST_REQUIRED: Table = Table::Evidence;
+
 /// How a table is laid out.
 struct Layout {
     name: &'static str,
@@ -120,7 +126,8 @@ impl Table {
 pub(crate) fn database(create: bool) -> Options {
     let mut options = Options::default();
     options.create_if_missing(create);
-    options.create_missing_column_families(create);
+    // `RocksEngine::open` refuses a database that lacks a required table before RocksDB can create the table.
+    options.create_missing_column_families(true);
     options.set_error_if_exists(create);
     options.set_paranoid_checks(true);
     // A torn tail is what a crash leaves and is dropped; both stores check what remains at open.

@@ -33,10 +33,29 @@ impl RocksEngine {
         Self::with_options(path, tables, true)
     }
 
-    /// Opens a database that exists. Refused by RocksDB while it is open elsewhere.
+    /// Opens an existing database, and creates the tables that were added after [`options::LAST_REQUIRED`]. RocksDB
+    /// refuses a database that is open elsewhere.
     pub(crate) fn open(path: &Path, tables: &'static [Table]) -> Result<RocksEngine, StorageError> {
+        Self::open_requiring(path, tables, options::LAST_REQUIRED)
+    }
+
+    /// Opens an existing database that must contain all of `tables` up to `last_required`.
+    pub(crate) fn open_requiring(
+        path: &Path,
+        tables: &'static [Table],
+        last_required: Table,
+    ) -> Result<RocksEngine, StorageError> {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
+        }
+        let present = DB::list_cf(&options::database(false), path)?;
+        let is_absent = |table: Table| !present.iter().any(|name| name == table.name());
+        if let Some(lost) = tables.iter().find(|&&it| it <= last_required && is_absent(it)) {
+            return Err(StorageError::Corrupt {
+                table: lost.name(),
+                key: "?".into(),
+                reason: format!("the table is missing from {}", path.display()),
+            });
         }
         Self::with_options(path, tables, false)
     }

@@ -179,6 +179,58 @@ fn a_lost_raft_log_is_never_made_anew() {
     assert!(matches!(place.create(identity()), Err(StorageError::LogLost { .. })));
 }
 
+fn table_names(database: &Path) -> Vec<String> {
+    rocksdb::DB::list_cf(&rocksdb::Options::default(), database).unwrap()
+}
+
+fn drop_table(database: &Path, table: Table) {
+    let options = rocksdb::Options::default();
+    let mut db = rocksdb::DB::open_cf(&options, database, table_names(database)).unwrap();
+    db.drop_cf(table.name()).unwrap();
+}
+
+#[test]
+fn a_lost_table_is_refused_as_damage_and_not_recreated() {
+    let cases =
+        [("raft", Table::RaftEntries), ("ledger-0", Table::State), ("ledger-0", Table::Evidence)];
+    for (name, lost) in cases {
+        let place = OnDisk::default();
+        drop(place.new_node());
+        let database = channel_file(&place, name);
+        drop_table(&database, lost);
+        let error = place.open(3, &genesis()).err().unwrap();
+        assert!(
+            matches!(error, StorageError::Corrupt { table, .. } if table == lost.name()),
+            "{error}"
+        );
+        assert!(!table_names(&database).contains(&lost.name().into()));
+    }
+}
+
+#[test]
+fn a_lost_ledger_directory_is_refused_and_not_recreated() {
+    let place = OnDisk::default();
+    drop(place.new_node());
+    let database = channel_file(&place, "ledger-0");
+    fs::remove_dir_all(&database).unwrap();
+    assert!(matches!(place.open(3, &genesis()), Err(StorageError::Missing { .. })));
+    assert!(!database.exists());
+}
+
+/// `Evidence` stands in for a table that a later release adds.
+#[test]
+fn a_table_of_a_later_release_is_added_to_an_existing_database() {
+    let (place, chain) = (OnDisk::default(), chain(3));
+    let (log, ledger) = place.new_node();
+    commit_all(&ledger, &chain.blocks);
+    drop((log, ledger));
+    let database = channel_file(&place, "ledger-0");
+    drop_table(&database, Table::Evidence);
+    drop(RocksEngine::open_requiring(&database, LEDGER_TABLES, Table::Checkpoints).unwrap());
+    assert!(table_names(&database).contains(&Table::Evidence.name().into()));
+    check_state(&place.reopen().1.view(), &chain).unwrap();
+}
+
 #[test]
 fn an_interrupted_creation_is_done_again() {
     let place = OnDisk::default();
