@@ -8,6 +8,7 @@ mod arrivals;
 mod database;
 mod entry;
 mod files;
+mod format;
 mod index;
 mod proposals;
 mod readers;
@@ -108,6 +109,21 @@ pub enum VaultError {
     /// It was made under another key.
     #[error("the vault is sealed under another key: give it the one that belongs to it")]
     WrongKey,
+    /// A newer release wrote the vault.
+    #[error(
+        "failed to open the vault: the vault has format {found}, but this release supports up to format {supported}; install a newer release"
+    )]
+    NewerFormat {
+        /// Format of the vault.
+        found: u32,
+        /// Newest format that this release supports.
+        supported: u32,
+    },
+    /// The format marker is not a valid version.
+    #[error(
+        "failed to open the vault: the format marker is damaged; restore the vault from a backup"
+    )]
+    DamagedFormat,
     /// The key that is to take the place of the present one is the present one.
     #[error("this is the key that the vault has already")]
     SameKey,
@@ -161,16 +177,19 @@ impl Vault {
     /// Opens the vault in a directory, or makes one if there is none.
     ///
     /// # Errors
-    /// [`VaultError::WrongKey`]; [`VaultError::Storage`], also while another process has it open.
+    /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`]; [`VaultError::Storage`], also
+    /// while another process has it open.
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
         let mut options = Options::default();
-        options.create_if_missing(true);
-        options.create_missing_column_families(true);
         options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
         options.set_max_open_files(OPEN_FILES);
         options.set_keep_log_file_num(2);
+        format::check(&options, directory)?;
+        options.create_if_missing(true);
+        options.create_missing_column_families(true);
         let db = Database::open(&options, directory)?;
         let ring = ring::open(&db, key)?;
+        format::mark(&db)?;
         let vault = Vault {
             last_arrival: Mutex::new(arrivals::newest(&db)?),
             db,

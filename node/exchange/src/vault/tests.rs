@@ -1,4 +1,5 @@
 mod ending;
+mod versions;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
