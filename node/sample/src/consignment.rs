@@ -3,6 +3,7 @@
 use crate::{
     dice::Dice,
     irregularity::{Field, Irregularity},
+    offender,
     pattern::{self, ORDINARY_RATE},
     world::{
         Operator, World,
@@ -59,7 +60,8 @@ impl<'w> Consignment<'w> {
         let declarant = world.any_broker(member, dice);
         let trusted = exporter.aeo.is_some() || importer.aeo.is_some();
         let ordinary = if trusted { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
-        let irregular = dice.chance(pattern.map_or(ordinary, |it| it.rate));
+        let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary);
+        let irregular = dice.chance(pattern.map_or(rate, |it| it.rate));
         let usual = pattern.map(|it| it.irregularity);
         let mut any = || usual.unwrap_or_else(|| Irregularity::any(goods.class, dice));
         let (possible, other) = (any(), any());

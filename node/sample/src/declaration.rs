@@ -1,6 +1,14 @@
 //! What is declared at the border of a member.
 
-use crate::{consignment::Consignment, sample::Sample};
+use crate::{
+    consignment::Consignment,
+    dice::Dice,
+    sample::Sample,
+    world::{countries::AIR, goods::Goods},
+};
+
+/// Declarations per thousand that draw 2 to 4 lines.
+const SEVERAL_LINES: u64 = 200;
 
 /// A consignment in the books of the administration.
 #[derive(Debug, Clone)]
@@ -10,6 +18,19 @@ pub(crate) struct Declaration<'w> {
     /// Seconds since 1970.
     pub(crate) accepted: u64,
     pub(crate) consignment: Consignment<'w>,
+    /// The declared lines, numbered from 1.
+    pub(crate) items: Vec<Item>,
+    /// Number of the line that holds the goods of `consignment`. All other lines are regular.
+    main_line: u32,
+}
+
+/// One declared line.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Item {
+    pub(crate) goods: &'static Goods,
+    pub(crate) kilograms: u64,
+    /// Declared value in cents of a US dollar.
+    pub(crate) cents: u64,
 }
 
 impl<'w> Declaration<'w> {
@@ -19,6 +40,44 @@ impl<'w> Declaration<'w> {
         let accepted = sample.calendar.event(number, sample.options.declarations, &mut dice);
         let late = sample.calendar.is_late(accepted);
         let consignment = Consignment::draw(&sample.world, sample.country, late, &mut dice);
-        Declaration { number, accepted, consignment }
+        let (items, main_line) = items(&consignment, &mut sample.dice("lines", number));
+        Declaration { number, accepted, consignment, items, main_line }
     }
+
+    /// Returns the number of the misdeclared line. Hidden goods belong to no line.
+    pub(crate) fn irregular_line(&self) -> Option<u32> {
+        self.consignment.irregularity?.field().map(|_| self.main_line)
+    }
+
+    /// Returns the line that holds the goods of the consignment.
+    pub(crate) fn main_item(&self) -> &Item {
+        &self.items[self.main_line as usize - 1]
+    }
+}
+
+/// Draws the lines of a consignment, and returns them with the number of the main line.
+///
+/// Additional lines hold other exports of the country of departure that suit the mode of transport; there are fewer lines
+/// if the country has too few such exports. Neither the position nor the mass of a line reveals the main line.
+fn items(consignment: &Consignment<'_>, dice: &mut Dice) -> (Vec<Item>, u32) {
+    let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
+    let wanted = if dice.chance(SEVERAL_LINES) { dice.between(1, 3) } else { 0 };
+    let exports = from.exports.iter().map(|hs| Goods::of(hs));
+    let mut others: Vec<_> =
+        exports.filter(|it| *it != goods && (office.1 != AIR || it.flies())).collect();
+    let count = 1 + wanted.min(others.len() as u64);
+    let additional = |_| {
+        let goods = others.swap_remove(dice.below(others.len() as u64) as usize);
+        let kilograms = goods.kilograms * dice.between(40, 120) / 100;
+        Item { goods, kilograms, cents: kilograms * goods.cents * dice.between(70, 130) / 100 }
+    };
+    let mut items: Vec<Item> = (1..count).map(additional).collect();
+    let position = dice.below(count) as usize;
+    items.insert(position, Item { goods, kilograms, cents });
+    // The lines share one load.
+    for item in &mut items {
+        item.kilograms /= count;
+        item.cents /= count;
+    }
+    (items, position as u32 + 1)
 }

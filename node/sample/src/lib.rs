@@ -10,6 +10,10 @@
 //! results hard to learn from: few findings (2 to 5 %), a biased selection, wrong suspicions, things that
 //! nobody found, late entries, and findings that are corrected later.
 //!
+//! About a fifth of the declarations have 2 to 4 lines, each with other goods of the same exporter. At most one line is
+//! misdeclared, at any position, and the finding and the truth name that line. Hidden goods concern the whole consignment
+//! and name no line.
+//!
 //! # What is planted
 //! 12 of a thousand ordinary consignments are irregular, 4 where an AEO takes part. Besides, there are
 //! patterns; [`Sample::planted`] has their details, such as the identifiers of exporters.
@@ -28,6 +32,15 @@
 //! Each is 8 of a thousand consignments that come to a member's border. Controls find three quarters of
 //! what is irregular in them. The exporters trade other goods as well, in which nothing special is wrong.
 //!
+//! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`] lists. Their rate applies to
+//! any goods and any type of irregularity, unless the consignment belongs to a pattern. The selection of controls does not
+//! know the offenders.
+//!
+//! | repeat offenders | share of the member's consignments | irregular |
+//! |---|---|---|
+//! | six importers | about 2 % together | 15 % |
+//! | one declarant | about 6 % | 5 % |
+//!
 //! # Invariants
 //! * The same options draw the same bytes, on every machine, for ever: no clock, no floats, and nothing
 //!   that a library may do differently one day.
@@ -45,6 +58,7 @@ mod declaration;
 mod dice;
 mod document;
 mod irregularity;
+mod offender;
 mod pattern;
 mod sample;
 mod world;
@@ -55,6 +69,7 @@ use std::{io, path::PathBuf};
 
 use precinto_protocol::aeo::Date;
 
+pub use offender::RepeatOffender;
 pub use pattern::Planted;
 pub use sample::{Options, Sample};
 pub use write::{Manifest, write};

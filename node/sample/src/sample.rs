@@ -9,6 +9,7 @@ use crate::{
     declaration::Declaration,
     dice::Dice,
     document,
+    offender::{self, RepeatOffender},
     pattern::{Planted, planted},
     world::{World, countries::Country},
     xray::{self, Scan},
@@ -103,6 +104,11 @@ impl Sample {
     /// What a model could find in the control results.
     pub fn planted(&self) -> Vec<Planted> {
         planted(&self.world, self.country, &self.calendar)
+    }
+
+    /// Lists the importers and declarants whose consignments are irregular more often, whatever the goods.
+    pub fn repeat_offenders(&self) -> Vec<RepeatOffender> {
+        offender::listed(&self.world, self.country)
     }
 
     fn declared(&self) -> impl Iterator<Item = Declaration<'_>> {

@@ -8,7 +8,7 @@ use std::{
 
 use serde::Serialize;
 
-use crate::{Options, Planted, Sample, SampleError};
+use crate::{Options, Planted, RepeatOffender, Sample, SampleError};
 
 /// What a folder with a sample holds; the folder has it, too, as `manifest.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -35,6 +35,8 @@ pub struct Manifest {
     pub images: u64,
     /// What a model could find in the control results.
     pub planted: Vec<Planted>,
+    /// Planted operators whose consignments are irregular more often, whatever the goods.
+    pub repeat_offenders: Vec<RepeatOffender>,
 }
 
 /// Draws a sample into a folder, which it makes if there is none: the lists that [`Manifest`] names, `images`, and
@@ -72,6 +74,7 @@ fn fill(sample: &Sample, folder: &Path) -> io::Result<Manifest> {
         corrections: lines(folder, "corrections", sample.corrections().map(Ok))?,
         images: lines(folder, "reference-data", scans)?,
         planted: sample.planted(),
+        repeat_offenders: sample.repeat_offenders(),
     };
     let text = serde_json::to_string_pretty(&manifest)? + "\n";
     fs::write(folder.join("manifest.json"), text)?;

@@ -44,6 +44,10 @@ fn parsed(documents: impl Iterator<Item = String>) -> Vec<Value> {
     documents.map(|text| serde_json::from_str(&text).expect("JSON")).collect()
 }
 
+fn lines(record: &Value) -> &[Value] {
+    record["lines"].as_array().expect("a list of lines")
+}
+
 /// How many of a thousand records are irregular.
 fn rate<'r>(records: impl Iterator<Item = &'r Value>) -> usize {
     let irregular: Vec<bool> = records.map(|it| it.get("irregularities").is_some()).collect();
@@ -91,8 +95,11 @@ fn every_control_result_is_of_another_declaration() {
             for field in SHARED {
                 assert_eq!(declaration[field], result[field], "{field}");
             }
-            for field in SHARED_OF_LINE {
-                assert_eq!(declaration["lines"][0][field], result["lines"][0][field], "{field}");
+            assert_eq!(lines(declaration).len(), lines(&result).len());
+            for (declared, controlled) in lines(declaration).iter().zip(lines(&result)) {
+                for field in SHARED_OF_LINE {
+                    assert_eq!(declared[field], controlled[field], "{field}");
+                }
             }
             // Both in the zone of the administration.
             assert!(declaration["accepted"].as_str() <= result["controlled"].as_str());
@@ -159,9 +166,8 @@ fn what_is_planted_can_be_found() {
 }
 
 fn fits(planted: &Planted, record: &Value) -> bool {
-    let line = &record["lines"][0];
-    line["hs"] == planted.hs
-        && record["route"]["departure"] == planted.departure
+    let Some(line) = lines(record).iter().find(|it| it["hs"] == planted.hs) else { return false };
+    record["route"]["departure"] == planted.departure
         && planted.via.is_none_or(|via| record["route"]["via"][0] == via)
         && planted.exporter.iter().all(|it| record["operators"][0]["value"] == **it)
         && (planted.price_percent == 100 || cents_of_a_kilogram(line) < 25_000)
@@ -172,6 +178,94 @@ fn cents_of_a_kilogram(line: &Value) -> u64 {
     let digits = |value: &Value| value.as_str().expect("a decimal").replace('.', "");
     let number = |value| digits(value).parse::<u64>().expect("digits");
     number(&line["value"]["amount"]) / number(&line["net_mass"])
+}
+
+#[test]
+fn a_fifth_of_the_declarations_have_two_to_four_lines_of_different_goods() {
+    let mut by_count = [0; 4];
+    for declaration in parsed(sample("uy-dna", 1_000, 0).declarations()) {
+        let lines = lines(&declaration);
+        by_count[lines.len() - 1] += 1;
+        let goods: BTreeSet<_> = lines.iter().map(|it| it["hs"].as_str()).collect();
+        assert_eq!(goods.len(), lines.len(), "{declaration}");
+        for (number, line) in (1..).zip(lines) {
+            assert_eq!(line["line"], number);
+            assert_eq!(line["origin"], declaration["route"]["departure"]);
+        }
+    }
+    // Of 4,000 declarations.
+    assert!((3_080..=3_360).contains(&by_count[0]), "{by_count:?}");
+    assert!(by_count.iter().all(|count| *count > 100), "{by_count:?}");
+}
+
+#[test]
+fn a_finding_names_the_only_wrong_line_and_agrees_with_the_truth() {
+    let mut named = BTreeSet::new();
+    for (sample, records) in LEARNERS.iter() {
+        // A declaration's reference counts from 1, and its UCR from 0.
+        let number = |text: &Value, digits: usize| {
+            let text = text.as_str().unwrap();
+            text[text.len() - digits..].parse::<u64>().unwrap()
+        };
+        let truth = parsed(sample.truth());
+        let truth: BTreeMap<_, _> =
+            truth.iter().map(|it| (number(&it["reference"], 6) - 1, it)).collect();
+        for record in records {
+            let is_wrong = |line: &&Value| {
+                let mut verdicts = line["checked"].as_object().into_iter().flatten();
+                verdicts.any(|(_, it)| it["verdict"] == "wrong")
+            };
+            let wrong: Vec<_> =
+                lines(record).iter().filter(is_wrong).map(|it| &it["line"]).collect();
+            let finding = &record["irregularities"][0];
+            assert_eq!(wrong, Vec::from_iter(finding.get("line")), "{record}");
+            if !finding.is_null() {
+                let truth = truth[&number(&record["identifiers"][0]["value"], 8)];
+                assert_eq!(
+                    (&truth["irregularity"], &truth["line"]),
+                    (&finding["type"], &finding["line"])
+                );
+                assert_ne!(
+                    finding.get("line").is_some(),
+                    finding.get("concealment").is_some(),
+                    "{record}"
+                );
+                named.extend(finding["line"].as_u64());
+            }
+        }
+    }
+    assert_eq!(named, BTreeSet::from([1, 2, 3, 4]));
+}
+
+#[test]
+fn repeat_offenders_have_more_findings_across_goods() {
+    for (sample, records) in LEARNERS.iter() {
+        let offenders = sample.repeat_offenders();
+        let involves = |record: &Value, role: &str| {
+            let operators = record["operators"].as_array().unwrap();
+            let mut in_role = operators.iter().filter(|it| it["role"] == role);
+            in_role.any(|it| {
+                offenders
+                    .iter()
+                    .any(|listed| listed.role == role && it["value"] == listed.identifier)
+            })
+        };
+        let others = rate(
+            records.iter().filter(|it| !involves(it, "importer") && !involves(it, "declarant")),
+        );
+        for (role, count) in [("importer", 6), ("declarant", 1)] {
+            assert_eq!(offenders.iter().filter(|it| it.role == role).count(), count);
+            let theirs = || records.iter().filter(|it| involves(it, role));
+            assert!(
+                2 * rate(theirs()) > 3 * others,
+                "{role}: {}, others: {others}",
+                rate(theirs())
+            );
+            let findings = theirs().filter(|it| it.get("irregularities").is_some());
+            let goods: BTreeSet<_> = findings.map(|it| it["lines"][0]["hs"].as_str()).collect();
+            assert!(goods.len() >= 8, "{role}: {goods:?}");
+        }
+    }
 }
 
 #[test]
@@ -208,7 +302,7 @@ fn corrections_are_new_versions_of_what_was_filed() {
 }
 
 /// Of the sample below. If a change is meant, its new digest belongs here.
-const DIGEST: &str = "95d359a897f0a4f9e6efb0085aed3e5996b66e8cb0cfa0bbbde7ac9148671dbf";
+const DIGEST: &str = "b6ba2cd0c46666b38680aa5f8e41338443ff741c2a233b77bbcf91a881c4ce73";
 
 #[test]
 fn the_same_seed_writes_the_same_bytes() {

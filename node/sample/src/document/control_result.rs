@@ -9,8 +9,8 @@ use super::{
     participants, route, text,
 };
 use crate::{
-    consignment::Consignment,
     control::{Control, Look, Reason},
+    declaration::{Declaration, Item},
     dice::Dice,
     irregularity::{Field, Irregularity, Severity},
     sample::Sample,
@@ -34,7 +34,7 @@ struct ControlResult {
     controls: &'static [&'static str],
     seals: &'static str,
     result: &'static str,
-    lines: [Line; 1],
+    lines: Vec<Line>,
     #[serde(skip_serializing_if = "Option::is_none")]
     irregularities: Option<[Finding; 1]>,
     measures: &'static [&'static str],
@@ -141,10 +141,14 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         result: control.result(),
         // Drawn before what a correction may leave out: it is the same officer.
         author: author(sample, control, &mut dice),
-        lines: [line(control, &mut dice)],
-        irregularities: found.map(|it| [finding(it, *settled, &mut dice)]),
+        lines: (1..)
+            .zip(&declaration.items)
+            .map(|(number, item)| line(control, number, item, &mut dice))
+            .collect(),
+        irregularities: found
+            .map(|it| [finding(it, declaration.irregular_line(), *settled, &mut dice)]),
         measures: control.measures(),
-        recovered: revenue.map(|_| Money::dollars(consignment.cents / 5)),
+        recovered: revenue.map(|_| Money::dollars(declaration.main_item().cents / 5)),
     })
 }
 
@@ -171,29 +175,31 @@ fn selection(control: &Control<'_>) -> Selection {
     }
 }
 
-fn line(control: &Control<'_>, dice: &mut Dice) -> Line {
-    let consignment = &control.declaration.consignment;
-    let wrong = control.found.and_then(Irregularity::field);
+fn line(control: &Control<'_>, number: u32, item: &Item, dice: &mut Dice) -> Line {
+    let declaration = &control.declaration;
+    let found = control.found.filter(|_| declaration.irregular_line() == Some(number));
+    let wrong = found.and_then(Irregularity::field);
     let right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
     let mut checked: BTreeMap<_, _> = control.look.fields().iter().map(right).collect();
     if let Some(field) = wrong {
-        let found = Some(truth(consignment, field, dice));
+        let found = Some(truth(declaration, field, dice));
         checked.insert(field.name(), Verdict { verdict: "wrong", found });
     }
     Line {
-        line: 1,
-        hs: consignment.goods.hs,
-        description: consignment.goods.text,
-        origin: consignment.from.code,
-        net_mass: consignment.kilograms.to_string(),
-        value: Money::dollars(consignment.cents),
+        line: number,
+        hs: item.goods.hs,
+        description: item.goods.text,
+        origin: declaration.consignment.from.code,
+        net_mass: item.kilograms.to_string(),
+        value: Money::dollars(item.cents),
         checked,
     }
 }
 
 /// What a wrong field should have been.
-fn truth(consignment: &Consignment<'_>, field: Field, dice: &mut Dice) -> String {
-    let Consignment { goods, kilograms, from, .. } = consignment;
+fn truth(declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String {
+    let Item { goods, kilograms, cents: declared } = declaration.main_item();
+    let from = declaration.consignment.from;
     match field {
         Field::Description => format!("{}, used", goods.text),
         Field::Documents => "No certificate for this lot".into(),
@@ -202,12 +208,12 @@ fn truth(consignment: &Consignment<'_>, field: Field, dice: &mut Dice) -> String
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {
             let cents = kilograms * goods.cents * dice.between(90, 110) / 100;
-            format!("{} USD", hundredths(cents.max(consignment.cents * 5 / 4)))
+            format!("{} USD", hundredths(cents.max(declared * 5 / 4)))
         }
     }
 }
 
-fn finding(found: &Irregularity, settled: bool, dice: &mut Dice) -> Finding {
+fn finding(found: &Irregularity, line: Option<u32>, settled: bool, dice: &mut Dice) -> Finding {
     let hidden = found.hidden();
     let purity = dice.between(40, 95);
     let drug = |(drug, form, packaging): (&'static str, &'static str, &'static str)| Drug {
@@ -220,7 +226,7 @@ fn finding(found: &Irregularity, settled: bool, dice: &mut Dice) -> Finding {
     Finding {
         r#type: found.code,
         severity: found.severity.name(),
-        line: hidden.is_none().then_some(1),
+        line,
         goods: hidden.map(|it| it.goods),
         hs: hidden.map(|it| it.hs),
         quantity: hidden

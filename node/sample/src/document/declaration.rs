@@ -5,7 +5,11 @@ use serde::Serialize;
 use super::{
     HS_EDITION, Identifier, Money, Participant, Route, identifiers, participants, route, text,
 };
-use crate::{consignment::Consignment, declaration::Declaration, sample::Sample};
+use crate::{
+    consignment::Consignment,
+    declaration::{Declaration, Item},
+    sample::Sample,
+};
 
 /// Percent of the value and the duty.
 const VALUE_ADDED_TAX: u64 = 20;
@@ -23,7 +27,7 @@ struct Form {
     transport_mode: &'static str,
     route: Route,
     hs_edition: &'static str,
-    lines: [Line; 1],
+    lines: Vec<Line>,
 }
 
 #[derive(Serialize)]
@@ -62,7 +66,10 @@ pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> Str
         transport_mode: consignment.office.1,
         route: route(declaration),
         hs_edition: HS_EDITION,
-        lines: [line(consignment)],
+        lines: (1..)
+            .zip(&declaration.items)
+            .map(|(number, item)| line(consignment, number, item))
+            .collect(),
     })
 }
 
@@ -70,8 +77,9 @@ fn reference(sample: &Sample, declaration: &Declaration<'_>) -> String {
     sample.reference("DE", declaration.number)
 }
 
-fn line(consignment: &Consignment<'_>) -> Line {
-    let Consignment { goods, from, to, kilograms, cents, .. } = consignment;
+fn line(consignment: &Consignment<'_>, number: u32, item: &Item) -> Line {
+    let Consignment { from, to, .. } = consignment;
+    let Item { goods, kilograms, cents } = item;
     let (preference, percent) = match from.has_free_trade_with(to) {
         true => ("free-trade", 0),
         false => ("general", goods.class.duty()),
@@ -82,7 +90,7 @@ fn line(consignment: &Consignment<'_>) -> Line {
         _ => 0,
     };
     Line {
-        line: 1,
+        line: number,
         hs: goods.hs,
         description: goods.text,
         origin: from.code,
@@ -101,10 +109,16 @@ fn line(consignment: &Consignment<'_>) -> Line {
 struct Truth {
     reference: String,
     irregularity: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<u32>,
 }
 
 /// What is wrong with a declaration; `None` if nothing is.
 pub(crate) fn truth(sample: &Sample, declaration: &Declaration<'_>) -> Option<String> {
     let irregularity = declaration.consignment.irregularity?.code;
-    Some(text(&Truth { reference: reference(sample, declaration), irregularity }))
+    Some(text(&Truth {
+        reference: reference(sample, declaration),
+        irregularity,
+        line: declaration.irregular_line(),
+    }))
 }

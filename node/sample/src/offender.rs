@@ -1,0 +1,59 @@
+//! Repeat offenders: operators of a member's country whose consignments are irregular more often, whatever the goods.
+
+use serde::Serialize;
+
+use crate::world::{Operator, World, countries::Country};
+
+/// Operator numbers of the offending importers: traders of medium size, none an AEO.
+const IMPORTERS: [u64; 6] = [12, 21, 34, 45, 58, 76];
+/// Irregular consignments per thousand of these importers.
+const IMPORTER_RATE: u64 = 150;
+
+/// Operator number of the offending declarant: a broker that is not an AEO.
+const DECLARANT: u64 = 390;
+/// Irregular consignments per thousand of this declarant, who also serves honest traders.
+const DECLARANT_RATE: u64 = 50;
+
+/// A planted repeat offender, as the manifest of a sample lists it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct RepeatOffender {
+    /// Role in declarations and control results: `importer` or `declarant`.
+    pub role: &'static str,
+    /// Identifier in the register of the member's country.
+    pub identifier: String,
+    /// Irregular consignments per thousand in which the operator has this role.
+    pub irregular_per_mille: u64,
+}
+
+/// Returns role, operator and rate of each offender, the highest rate first.
+fn all<'w>(
+    world: &'w World,
+    member: &Country,
+) -> impl Iterator<Item = (&'static str, &'w Operator, u64)> + use<'w> {
+    let importers =
+        IMPORTERS.map(|number| ("importer", world.operator(member, number), IMPORTER_RATE));
+    importers.into_iter().chain([("declarant", world.operator(member, DECLARANT), DECLARANT_RATE)])
+}
+
+/// Returns the irregular consignments per thousand if the importer or the declarant is a repeat offender.
+pub(crate) fn rate(
+    world: &World,
+    member: &Country,
+    importer: &Operator,
+    declarant: &Operator,
+) -> Option<u64> {
+    // Compared by address: the registers of two countries may hold the same identifier.
+    let takes_part =
+        |operator| [importer, declarant].into_iter().any(|it| std::ptr::eq(it, operator));
+    all(world, member).find_map(|(_, operator, rate)| takes_part(operator).then_some(rate))
+}
+
+/// Lists the repeat offenders of a member.
+pub(crate) fn listed(world: &World, member: &Country) -> Vec<RepeatOffender> {
+    let listed = all(world, member).map(|(role, operator, irregular_per_mille)| RepeatOffender {
+        role,
+        identifier: operator.identifier.clone(),
+        irregular_per_mille,
+    });
+    listed.collect()
+}
