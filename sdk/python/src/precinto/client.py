@@ -13,6 +13,7 @@ import httpx
 
 from precinto import cbor, events
 from precinto.aeo import Aeo
+from precinto.analytics import Analytics
 from precinto.decode import read, to_ms
 from precinto.documents import Documents
 from precinto.items import item_result
@@ -64,6 +65,8 @@ class Client:
         """Documents that are shown at a border."""
         self.tables = Tables(self._transport)
         """Reference tables."""
+        self.analytics = Analytics(self._transport)
+        """Scores of declarations, and the member's risk models."""
 
     @classmethod
     def from_token_file(cls, base_url: str, token_file: str | Path) -> Client:

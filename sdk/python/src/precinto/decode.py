@@ -137,6 +137,7 @@ def _checked(kind: type) -> Reader:
 _PLAIN: dict[Any, Reader] = {
     str: _checked(str),
     int: _checked(int),
+    float: _checked(float),
     bool: _checked(bool),
     bytes: bytes.fromhex,
     date: date.fromisoformat,

@@ -1,0 +1,23 @@
+"""Risk models: scores of declarations, the model registry, and the feature table.
+
+`Client.analytics` scores declarations at a node, and `Client.analytics.models` manages the member's
+registered models. `FeatureTable` reads the output of `precinto model table` and needs no node.
+"""
+
+from precinto.analytics.models import Models
+from precinto.analytics.scoring import Analytics
+from precinto.analytics.table import FeatureTable, FeatureTableError
+from precinto.analytics.types import InvalidDeclaration, Model, ModelStatus, Reason, Score, ScoreOptions
+
+__all__ = [
+    "Analytics",
+    "FeatureTable",
+    "FeatureTableError",
+    "InvalidDeclaration",
+    "Model",
+    "ModelStatus",
+    "Models",
+    "Reason",
+    "Score",
+    "ScoreOptions",
+]

@@ -1,0 +1,53 @@
+"""The registry of a member's risk models."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from precinto.analytics.types import Model
+from precinto.decode import read
+from precinto.errors import PrecintoError
+from precinto.records.client import WAIT, Records
+from precinto.transport import Transport
+from precinto.types import Transaction
+from precinto.waiting import wait_query
+
+
+class Models:
+    """The models that `precinto model train` and `precinto model import` registered."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self.records = Records(transport, "model", Model)
+        """The models as records, addressed by id: for proofs and withdrawals."""
+
+    def list(self) -> Iterator[Model]:
+        """Lists the member's models, the newest first."""
+        return self.records.find()
+
+    def get(self, name: str) -> Model:
+        """Returns a model with its card and current status; raises `unknown-model` if there is none."""
+        if model := next(self.records.find(reference=name), None):
+            return model
+        hint = "List your administration's models with `analytics.models.list()`."
+        raise PrecintoError("unknown-model", f"there is no model {name!r}", hint)
+
+    def history(self, name: str) -> tuple[Model, ...]:
+        """Returns a model's versions, the oldest first, each with `status`, `recorded`, `approved_by`."""
+        newest = self.get(name)
+        return (*(self.records.show(newest.id, version=it) for it in range(1, newest.version)), newest)
+
+    def activate(self, name: str, *, wait: float | None = WAIT) -> Transaction:
+        """Makes a model the active one and retires the previous one.
+
+        The caller must have the role `supervisor` and must not be the model's author.
+        """
+        return self._change(name, "activate", wait)
+
+    def retire(self, name: str, *, wait: float | None = WAIT) -> Transaction:
+        """Takes a model out of use (role `supervisor`)."""
+        return self._change(name, "retire", wait)
+
+    def _change(self, name: str, action: str, wait: float | None) -> Transaction:
+        path = ("v1", "records", "model", self.get(name).id, action)
+        return read(Transaction, self._transport.post(*path, form=None, query=wait_query(wait)))

@@ -1,0 +1,99 @@
+"""The feature table that `precinto model table` writes."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from precinto.decode import from_ms
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+_KEYS = {
+    "member": "string",
+    "record": "string",
+    "line": "Int64",
+    "day": "string",
+    "holdout": "bool",
+    "label": "int8",
+}
+"""Types of the columns that precede the features."""
+
+_HINT = "export the table again with `precinto model table`"
+
+
+class FeatureTableError(ValueError):
+    """A directory that does not hold an intact feature table."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FeatureTable:
+    """An exported training set: one row for each labelled line of a control result."""
+
+    csv: Path
+    """Path of `features.csv`."""
+    feature_version: int
+    features: tuple[str, ...]
+    """Names of the features, in the order that a model must use."""
+    rows: int
+    sha256: str
+    """Digest of `features.csv`; the card of an imported model cites it as `table`."""
+    manifest_root: str
+    """Root of the manifest that lists the control results behind the rows."""
+    test_from: datetime | None
+    """Start of the test period, whose rows have `holdout` set; `None` without own results."""
+    data: dict[str, Any]
+    """Period and sources of the rows, as in a model card."""
+
+    @classmethod
+    def open(cls, directory: str | Path) -> FeatureTable:
+        """Reads `table.json` and checks the digest of `features.csv`, without loading the rows.
+
+        Raises:
+            FeatureTableError: a file is missing, malformed or altered.
+
+        """
+        description, csv = Path(directory, "table.json"), Path(directory, "features.csv")
+        try:
+            stated = json.loads(description.read_bytes())
+            test_from_ms = stated.get("test_from_ms")
+            table = cls(
+                csv=csv,
+                features=tuple(stated["features"]),
+                test_from=None if test_from_ms is None else from_ms(test_from_ms),
+                **{it: stated[it] for it in ("feature_version", "rows", "sha256", "manifest_root", "data")},
+            )
+            with csv.open("rb") as file:
+                digest = hashlib.file_digest(file, "sha256").hexdigest()
+        except OSError as error:
+            raise FeatureTableError(
+                f"failed to read {error.filename}: {error.strerror}; {_HINT}"
+            ) from error
+        except (AttributeError, KeyError, TypeError, ValueError) as error:
+            raise FeatureTableError(f"{description} is malformed ({error!r}); {_HINT}") from error
+        if digest != table.sha256:
+            raise FeatureTableError(f"{csv} does not match the SHA-256 digest in table.json; {_HINT}")
+        return table
+
+    @property
+    def csv_options(self) -> dict[str, Any]:
+        """Arguments with which `read_csv` of pandas or Dask reads `csv` with the right types."""
+        # A node compares float32 values; wider ones would send some rows down another branch.
+        types = _KEYS | dict.fromkeys(self.features, "float32")
+        return {"dtype": types, "keep_default_na": False, "na_values": [""]}
+
+    def frame(self) -> pd.DataFrame:
+        """Loads all rows (extra `precinto[pandas]`). Features are `float32`; NaN means missing."""
+        import pandas as pd  # noqa: PLC0415, pandas is optional
+
+        frame: pd.DataFrame = pd.read_csv(self.csv, **self.csv_options)
+        return frame.astype({"day": "datetime64[ms]"})
+
+    def write_parquet(self, path: str | Path) -> None:
+        """Writes all rows as a Parquet file with the types of `frame` (extra `precinto[parquet]`)."""
+        self.frame().to_parquet(path, index=False)
