@@ -50,6 +50,7 @@ const FACTS: Record<string, (reader: Reader) => Facts> = {
     "schema",
     "correlation",
   ]),
+  models: readModelFacts,
 };
 
 /** What everybody may know of a record, by name. */
@@ -146,6 +147,11 @@ function readKind(kinds: readonly string[]): (reader: Reader) => Facts {
     reader.array(1);
     return { kind: reader.oneOf(kinds) };
   };
+}
+
+function readModelFacts(reader: Reader): Facts {
+  reader.array(1);
+  return { status: reader.oneOf(["candidate", "active", "retired"]) };
 }
 
 function skipFacts(reader: Reader): Facts {

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
+from precinto.analytics.types import ModelStatus
 from precinto.documents import DocumentKind
 from precinto.records.types import (
     AnnotationState,
@@ -121,6 +122,11 @@ def _table_facts(reader: Reader) -> Facts:
     return {"kind": reader.choice(TableKind)}
 
 
+def _model_facts(reader: Reader) -> Facts:
+    reader.array(1)
+    return {"status": reader.choice(ModelStatus)}
+
+
 def _no_facts(reader: Reader) -> Facts:
     reader.skip(1)
     return {}
@@ -131,6 +137,7 @@ FACTS: Mapping[str, Callable[[Reader], Facts]] = {
     "reference-data": _reference_facts,
     "document-details": _document_facts,
     "table-details": _table_facts,
+    "models": _model_facts,
 }
 """How the contracts of notarized records write them."""
 
