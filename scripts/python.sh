@@ -47,7 +47,7 @@ if [ "${1:-}" = --measure ]; then
   tests=../../examples/postgres-mirror/tests
   PYTHONPATH="src:tests:$tests" exec "$venv/bin/python" "$tests/measure.py"
 fi
-paths=(. ../../examples/directory-drop ../../examples/korean-declarations ../../examples/postgres-mirror)
+paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror})
 "$venv/bin/ruff" format --quiet --check "${paths[@]}"
 "$venv/bin/ruff" check --quiet "${paths[@]}"
 "$venv/bin/mypy" --cache-dir "$venv/mypy"

@@ -1,0 +1,153 @@
+"""Scores, the model registry and the feature table at a real node."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pandas as pd
+import pytest
+
+from network import Network
+from precinto import PrecintoError
+from precinto.analytics import FeatureTable, FeatureTableError, InvalidDeclaration, ModelStatus, Score
+from precinto.verify import Trust, verify
+from training_data import RESULTS, command, pool_results
+
+Declarations = list[dict[str, Any]]
+
+
+def train(network: Network, name: str) -> str:
+    trained = json.loads(command(network, "model", "train", "--name", name, "--trees", "20", "--json"))
+    return str(trained["card"]["reference"])
+
+
+@pytest.fixture(scope="module")
+def declarations(network: Network) -> Declarations:
+    """Sample declarations, on a network with the model `risk/1`."""
+    declarations = pool_results(network)
+    assert train(network, "risk") == "risk/1"
+    return declarations
+
+
+@pytest.fixture(scope="module")
+def table(network: Network, declarations: Declarations) -> FeatureTable:  # noqa: ARG001, files the results
+    command(network, "model", "table", network.directory.parent / "table")
+    return FeatureTable.open(network.directory.parent / "table")
+
+
+def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations) -> None:
+    first, second = train(network, "cycle"), train(network, "cycle")
+    with network.client(1, "analyst") as analyst, network.client(1, "supervisor") as supervisor:
+        models = analyst.analytics.models
+        assert {it.name for it in models.list()} == {"risk/1", first, second}
+        model = models.get(first)
+        assert (model.status, model.card["parameters"]["trees"]) == (ModelStatus.CANDIDATE, 20)
+        for unknown in ("cycle/9", "CYCLE/1"):
+            with pytest.raises(PrecintoError, match=f"no model '{unknown}'"):
+                models.get(unknown)
+        with pytest.raises(PrecintoError, match="no-active-model"):
+            analyst.analytics.score(declarations[0])
+        with pytest.raises(PrecintoError, match="role-required"):
+            models.activate(first)
+
+        assert supervisor.analytics.models.activate(first).status == "committed"
+        running = analyst.analytics.score_many(declarations[:2], batch_size=1)
+        before = next(running)
+        supervisor.analytics.models.activate(second)
+        assert [it.model for it in (before, *running) if isinstance(it, Score)] == [first, first]
+        assert analyst.analytics.score(declarations[0]).model == second
+        retired = supervisor.analytics.models.retire(second)
+        with pytest.raises(PrecintoError, match="wrong-model-status"):
+            supervisor.analytics.models.retire(second)
+
+        history = models.history(first)
+        assert [it.status for it in history] == list(ModelStatus)
+        assert [it.approved_by is not None for it in history[:2]] == [False, True]
+
+        assert analyst.wait(retired.id, attested=True).attested
+        trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
+        (listing,) = verify(models.records.prove(model.id), trust).listings
+        assert [it.facts for it in listing.versions or ()] == [{"status": it} for it in ModelStatus]
+
+
+def test_one_declaration_is_scored_with_reasons(network: Network, declarations: Declarations) -> None:
+    declaration = declarations[-1]
+    with network.client(1, "analyst") as client:
+        score = client.analytics.score(declaration, model="risk/1", reasons=2, random_share=1)
+        assert (score.reference, score.model, score.random) == (declaration["reference"], "risk/1", True)
+        assert 0 < score.score < 1
+        assert RESULTS < score.results <= 2 * RESULTS
+        strongest, next_strongest = score.reasons
+        assert abs(strongest.contribution) >= abs(next_strongest.contribution) > 0
+        assert strongest.text.endswith(".")
+        with pytest.raises(PrecintoError, match=r"/direction.*invalid-field"):
+            client.analytics.score({**declaration, "direction": "up"}, model="risk/1")
+        with pytest.raises(PrecintoError, match="reasons: 0 to 20"):
+            client.analytics.score(declaration, model="risk/1", reasons=21)
+        with pytest.raises(PrecintoError, match="unknown-model"):
+            client.analytics.score(declaration, model="risk/9")
+
+
+def test_batches_keep_to_the_limits_of_a_request(network: Network, declarations: Declarations) -> None:
+    # Five invalid declarations of 1 MiB exceed the size of a request; the valid ones exceed its count.
+    large = [{**declarations[0], "place": "x" * (1 << 20)}] * 5
+    with network.client(1, "analyst") as client:
+        score_many = client.analytics.score_many
+        results = list(score_many(iter(large + declarations[:1100]), model="risk/1", reasons=0))
+        assert [type(it) for it in results] == [InvalidDeclaration] * 5 + [Score] * 1100
+        references = [it.reference for it in results if isinstance(it, Score)]
+        assert references == [it["reference"] for it in declarations[:1100]]
+        assert list(score_many([])) == []
+        with pytest.raises(ValueError, match=r"declaration 2 has .* at most 4 MiB"):
+            list(score_many([declarations[0], {"place": "x" * (4 << 20)}]))
+        with pytest.raises(ValueError, match="declaration 1 cannot be written as JSON"):
+            list(score_many([{"place": float("nan")}]))
+        with pytest.raises(ValueError, match="batch_size is 1001"):
+            list(score_many(declarations, batch_size=1001))
+
+
+def test_scores_as_a_data_frame(network: Network, declarations: Declarations) -> None:
+    with network.client(1, "analyst") as client:
+        invalid = {**declarations[1], "direction": "up"}
+        frame = client.analytics.frame([declarations[0], invalid], model="risk/1")
+        score = client.analytics.score(declarations[0], model="risk/1")
+        assert client.analytics.frame([]).dtypes.equals(frame.dtypes)
+    assert list(frame.iloc[0, :5]) == [score.reference, score.score, score.line, score.random, "risk/1"]
+    assert frame["reasons"][0].startswith(score.reasons[0].text)
+    assert list(frame.iloc[1].dropna().index) == ["faults"]
+    assert frame["faults"][1].startswith("/direction: ")
+
+
+def test_the_feature_table_as_data_frame_and_parquet(table: FeatureTable, tmp_path: Path) -> None:
+    frame = table.frame()
+    assert list(frame.columns) == ["member", "record", "line", "day", "holdout", "label", *table.features]
+    assert [str(it) for it in frame.dtypes] == [
+        *("string", "string", "Int64", "datetime64[ms]", "bool", "int8"),
+        *["float32"] * 20,
+    ]
+    assert len(frame) == table.rows
+    findings = frame.groupby("member")["label"].sum().to_dict()
+    assert findings == {it["member"]: it["findings"] for it in table.data["sources"]}
+    assert table.test_from is not None
+    assert table.test_from.year == 2025
+    assert 0 < frame["holdout"].sum() < len(frame) / 2
+    assert frame[list(table.features)].isna().any(axis=None)
+    table.write_parquet(tmp_path / "features.parquet")
+    pd.testing.assert_frame_equal(pd.read_parquet(tmp_path / "features.parquet"), frame)
+
+
+def test_a_damaged_feature_table_is_refused(table: FeatureTable, tmp_path: Path) -> None:
+    copy = shutil.copytree(table.csv.parent, tmp_path / "table")
+    (copy / "features.csv").write_bytes(table.csv.read_bytes().replace(b",0,0,", b",0,1,", 1))
+    with pytest.raises(FeatureTableError, match=r"features\.csv does not match the SHA-256"):
+        FeatureTable.open(copy)
+    (copy / "features.csv").unlink()
+    with pytest.raises(FeatureTableError, match=r"failed to read .*features\.csv"):
+        FeatureTable.open(copy)
+    for text in ("{", "[]", "{}"):
+        (copy / "table.json").write_text(text)
+        with pytest.raises(FeatureTableError, match=r"table\.json is malformed"):
+            FeatureTable.open(copy)
