@@ -41,7 +41,7 @@ def eventually(what: str, condition: Callable[[], T | None], seconds: float = 30
 class Network:
     """Three voters and a learner."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, reading_period_ms: int = 3_600_000) -> None:
         for needed in (PROGRAM, CONTRACTS / "aeo.wasm"):
             if not needed.exists():
                 pytest.skip(f"there is no {needed}: scripts/python.sh builds it, or `make build`")
@@ -50,6 +50,7 @@ class Network:
         self.address = f"127.{high}.{low}.{100 + next(_COUNT)}"
         config = directory / "network.toml"
         dev = (ROOT / "network-configs/dev.toml").read_text()
+        dev = dev.replace("# reading-period-ms = 3600000", f"reading-period-ms = {reading_period_ms}")
         config.write_text(dev.replace("127.0.0.1", self.address))
         self.directory = directory / "network"
         self.processes: dict[int, subprocess.Popen[bytes]] = {}

@@ -36,8 +36,11 @@ def import_sample(network: Network) -> None:
         eventually(f"height {height}", lambda: brazil.status().height >= height)
 
 
-def test_the_quick_start(network: Network, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_quick_start(
+    network: Network, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     pytest.importorskip("pandas")
+    monkeypatch.chdir(tmp_path)
     import_sample(network)
     code = "\n".join(re.findall(r"^```python\n(.*?)^```", README.read_text(), re.DOTALL | re.MULTILINE))
     code = code.replace("127.0.0.1", network.address)
@@ -55,6 +58,8 @@ def test_the_quick_start(network: Network, capsys: pytest.CaptureFixture[str]) -
         "filed version 1 []",
         "NaN            1",
         "0  080390      right            NaN  19440.5",
+        "4 results; 0 not shared for this purpose",
+        "3  1760013210001  PA  serious  reefer-unit\n0 changes",
     ):
         assert part in shown
 

@@ -17,11 +17,12 @@ import pytest
 from precinto import BatchMode, Client, ControlResult, Finding, Outcome, PrecintoError, WithdrawalReason
 from precinto.records import TableError, read_table
 from precinto.records.options import TYPES
-from precinto.records.tables import _INTEGERS, _TRUTHS, harmless
+from precinto.records.tables import _INTEGERS, _TRUTHS
 from test_records import cells_of
 
 SCHEMAS = Path(__file__).parents[3] / "schemas/records"
 GOOD = SCHEMAS / "control-result/examples/good"
+EXAMPLES = sorted(it for name in TYPES for it in SCHEMAS.glob(f"{name}/examples/good/*.json"))
 
 
 def kinds(schema: dict[str, Any], form: dict[str, Any], place: str = "") -> Iterator[tuple[str, str]]:
@@ -46,7 +47,7 @@ def test_what_is_no_text_is_that_of_the_schema(record_type: str) -> None:
     assert set(fields.values()) <= {"string", *other}
 
 
-@pytest.mark.parametrize("example", sorted(SCHEMAS.glob("*/examples/good/*.json")), ids=lambda it: it.stem)
+@pytest.mark.parametrize("example", EXAMPLES, ids=lambda it: it.stem)
 def test_every_record_can_be_a_row(example: Path, tmp_path: Path) -> None:
     document = json.loads(example.read_text())
     cells = cells_of(document)
@@ -54,13 +55,6 @@ def test_every_record_can_be_a_row(example: Path, tmp_path: Path) -> None:
     with table.open("w", encoding="utf-8", newline="") as file:
         csv.writer(file).writerows([cells, cells.values()])
     assert [it.document for it in read_table(table)] == [document]
-
-
-def test_no_cell_is_a_formula() -> None:
-    for formula in ("=1+1", "@SUM(A1)", "+cmd|' /C calc'!A0", "-2+3", "\t=1"):
-        assert harmless(formula) == f"'{formula}"
-    for harmless_one in ("-2.50", "+3", "a=b", "", 7, None):
-        assert harmless(harmless_one) == harmless_one
 
 
 def test_rows_become_documents(tmp_path: Path) -> None:

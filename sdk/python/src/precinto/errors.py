@@ -20,8 +20,8 @@ class PrecintoError(Exception):
     """A request that failed: refused by the node, or without an answer of it.
 
     `code` is stable and kebab-case. The node's own are listed in its table of codes; this client
-    adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer` and
-    `not-a-network` (a file or directory is not what it should be).
+    adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer`, `not-a-network` (a file
+    or directory is not what it should be) and `records-missing` (partners' records have not arrived).
     """
 
     def __init__(

@@ -7,8 +7,7 @@ are text, exactly as written.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from datetime import UTC, datetime
+from collections.abc import Iterable
 from typing import Any
 
 import pandas as pd
@@ -24,11 +23,12 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
-from precinto.records.types import Category, ControlResult, Finding, WithdrawalReason
+from precinto.records import columns as result_columns
+from precinto.records.types import ControlResult
 
-_TIME = pd.DatetimeTZDtype("ms", "UTC")
-_DATE = "datetime64[s]"
-_TEXT = pd.StringDtype()
+_TIME = result_columns.TIME
+_DATE = result_columns.DATE
+_TEXT = result_columns.TEXT
 
 _AUTHORIZATION = {
     "member": "category",
@@ -64,78 +64,6 @@ _HISTORY = {
     "transaction": _TEXT,
     **_AUTHORIZATION,
 }
-
-_RESULT = {
-    "member": _TEXT,
-    "id": _TEXT,
-    "version": "int64",
-    "transaction": _TEXT,
-    "commitment": _TEXT,
-    "recorded": _TIME,
-    "withdrawn": pd.CategoricalDtype([it.value for it in WithdrawalReason]),
-    "partial": "bool",
-    "finding": pd.CategoricalDtype([it.value for it in Finding if it is not Finding.NOT_VERIFIED]),
-    **dict.fromkeys((f"category_{it.value}" for it in Category), "boolean"),
-    "irregularities": _TEXT,
-    **dict.fromkeys(("container", "mrn", "ucr", "parcel"), _TEXT),
-}
-"""What is not at one place of the document."""
-
-_DOCUMENT = {
-    "reference": ("reference", _TEXT),
-    "kind": ("kind", pd.CategoricalDtype(["control", "dismissal", "post-clearance"])),
-    "controlled": ("controlled", _TIME),
-    "entered": ("entered", _TIME),
-    "office": ("office", _TEXT),
-    "place": ("place", _TEXT),
-    "direction": ("direction", pd.CategoricalDtype(["import", "export", "transit"])),
-    "transport_mode": ("transport_mode", _TEXT),
-    "departure": ("route/departure", _TEXT),
-    "destination": ("route/destination", _TEXT),
-    "hs_edition": ("hs_edition", _TEXT),
-    "selection": ("selection/reason", _TEXT),
-    "rule": ("selection/rule", _TEXT),
-    "model": ("selection/model", _TEXT),
-    "score": ("selection/score", _TEXT),
-    "result": ("result", _TEXT),
-    "recovered": ("recovered/amount", _TEXT),
-    "recovered_currency": ("recovered/currency", _TEXT),
-    "method": ("author/method", _TEXT),
-    "confidence": ("author/confidence", pd.CategoricalDtype(["low", "medium", "high"], ordered=True)),
-}
-"""Columns by the place in a control result's document from which they come."""
-
-_CHECKED = (
-    "hs",
-    "national_code",
-    "description",
-    "origin",
-    "quantity",
-    "net_mass",
-    "value",
-    "preference",
-    "procedure",
-    "duty_rate",
-    "tax_rate",
-    "documents",
-    "operators",
-)
-_VERDICT = pd.CategoricalDtype(["right", "wrong"])
-_LINE = {
-    "line": ("line", "int64"),
-    "hs": ("hs", _TEXT),
-    "national_code": ("national_code", _TEXT),
-    "description": ("description", _TEXT),
-    "origin": ("origin", _TEXT),
-    "quantity": ("quantity/amount", _TEXT),
-    "unit": ("quantity/unit", _TEXT),
-    "net_mass": ("net_mass", _TEXT),
-    "value": ("value/amount", _TEXT),
-    "currency": ("value/currency", _TEXT),
-    **{f"{it}_verdict": (f"checked/{it}/verdict", _VERDICT) for it in _CHECKED},
-    **{f"{it}_found": (f"checked/{it}/found", _TEXT) for it in _CHECKED},
-}
-"""The same of a line of the declaration."""
 
 
 def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.DataFrame:
@@ -174,73 +102,16 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
 
 
 def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
-    """One row per control result; with `lines`, one per line of its declaration, none if it has none.
+    """Returns one row per control result; with `lines`, one per line of its declaration.
 
-    `finding` and `category_...` are what one may learn from: missing, not negative, where nobody
-    looked at the goods and where the result was withdrawn. So are the verdicts on a line's fields
-    (`hs_verdict`) that were not checked. `member`, `id`, `version`, `transaction` and `commitment` say
-    for ever whose data it was, and which. Where `partial` is true, the owner shares some fields alone: an
-    empty cell may be one that it has.
+    docs/RECORDS.md describes the columns. `finding` and `category_...` are missing, not negative, where
+    nobody looked at the goods; so are the verdicts on fields that were not checked (`hs_verdict`). A
+    result without lines has one row with empty line columns. A withdrawn result has one row, with
+    nothing of its document but `reference`. Where `partial` is true, an empty cell can be a field that
+    the owner withholds.
     """
-    columns = {**_RESULT, **{name: kind for name, (_, kind) in _DOCUMENT.items()}}
-    if lines:
-        columns |= {name: kind for name, (_, kind) in _LINE.items()}
-        columns["line_irregularities"] = _TEXT
-    rows = []
-    for it in results:
-        document = it.document or {}
-        row = (*_result_values(it, document), *_places(document, _DOCUMENT))
-        rows += [(*row, *line) for line in _lines(document)] if lines else [row]
-    return _frame(rows, columns)
-
-
-def _result_values(it: ControlResult, document: Mapping[str, Any]) -> tuple[object, ...]:
-    """In the order of `_RESULT`."""
-    known = it.finding is not Finding.NOT_VERIFIED and it.withdrawn is None
-    identifiers = document.get("identifiers", ())
-    return (
-        it.member,
-        it.id,
-        it.version,
-        it.transaction,
-        it.commitment,
-        it.recorded,
-        it.withdrawn and it.withdrawn.value,
-        it.partial,
-        it.finding.value if known else None,
-        *(category in it.categories if known else None for category in Category),
-        _words(irregular.get("type") for irregular in document.get("irregularities", ())),
-        *(
-            _words(own.get("value") for own in identifiers if own.get("scheme") == scheme)
-            for scheme in ("container", "mrn", "ucr", "parcel")
-        ),
-    )
-
-
-def _lines(document: Mapping[str, Any]) -> Iterator[tuple[object, ...]]:
-    """In the order of `_LINE`, and the types of what was irregular with the line."""
-    irregularities = document.get("irregularities", ())
-    for line in document.get("lines", ()):
-        number = line.get("line")
-        types = (it.get("type") for it in irregularities if number and it.get("line") == number)
-        yield (*_places(line, _LINE), _words(types))
-
-
-def _words(words: Iterable[str | None]) -> str | None:
-    """Each once, with commas between them; `None` stands for fields that their owner does not share."""
-    return ",".join(word for word in dict.fromkeys(words) if word) or None
-
-
-def _places(fields: Mapping[str, Any], columns: Mapping[str, tuple[str, Any]]) -> Iterator[object]:
-    """What is at the places of columns; `None` where there is nothing."""
-    for place, kind in columns.values():
-        value: Any = fields
-        for name in place.split("/"):
-            value = value and value.get(name)
-        if value and kind is _TIME:
-            value = datetime.fromisoformat(value).astimezone(UTC)
-        # The third verdict is "not-checked".
-        yield None if kind is _VERDICT and value not in _VERDICT.categories else value
+    rows = [row for it in results for row in result_columns.rows(it, lines=lines)]
+    return _frame(rows, result_columns.dtypes(lines=lines))
 
 
 def _values(it: Authorization) -> tuple[object, ...]:

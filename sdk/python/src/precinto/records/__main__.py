@@ -1,7 +1,7 @@
 """Tables whose rows are records, to and from an administration's node.
 
-Exit status 0 if it is done, 1 if a row or the request is refused, with what is wrong, 2 for a wrong
-question, 130 if it was interrupted.
+Exit status 0 if it is done, 1 if a row or the request is refused or an export is incomplete, with what is
+wrong, 2 for a wrong question, 130 if it was interrupted.
 """
 
 from __future__ import annotations
@@ -12,10 +12,11 @@ from collections import Counter
 from collections.abc import Sequence
 
 from precinto import BatchMode, Client, PrecintoError
-from precinto.records.options import FILTERS, TYPES, parse
+from precinto.records.exporting import export
+from precinto.records.options import TYPES, parse
 from precinto.records.progress import shown
-from precinto.records.provenance import compare, folder_of, wait_until_signed, write_proofs
-from precinto.records.tables import Row, TableError, harmless, read_table
+from precinto.records.provenance import compare
+from precinto.records.tables import Row, TableError, read_table
 from precinto.records.types import Filing, Outcome
 from precinto.verify import ProofError, Trust
 
@@ -31,10 +32,10 @@ def main(arguments: list[str]) -> int:
         if asked.command == "verify":
             return _verify(asked)
         with Client.from_token_file(asked.node, asked.token_file) as client:
-            return (_import if asked.command == "import" else _export)(client, asked)
+            return (_import if asked.command == "import" else export)(client, asked)
     except (PrecintoError, ProofError, TableError) as error:
         print(error, file=sys.stderr)
-        if isinstance(error, PrecintoError) and error.maybe_done:
+        if isinstance(error, PrecintoError) and error.maybe_done and asked.command == "import":
             print(AGAIN, file=sys.stderr)
     except KeyboardInterrupt:
         print(f"Interrupted. {AGAIN}" if asked.command == "import" else "Interrupted.", file=sys.stderr)
@@ -85,28 +86,6 @@ def _show(problems: Sequence[str]) -> None:
         print(problem, file=sys.stderr)
     if len(problems) > MAX_SHOWN:
         print(f"... and {len(problems) - MAX_SHOWN} more", file=sys.stderr)
-
-
-def _export(client: Client, asked: Namespace) -> int:
-    question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
-    try:
-        frame = client.control_results.frame(lines=asked.lines, **question)
-        if asked.proofs and not frame.empty:
-            # Before anything is written: an earlier table and its proofs stay a pair if this fails.
-            newest = frame.iloc[frame["recorded"].argmax()]
-            wait_until_signed(client.control_results, (newest["member"], newest["id"]), newest["recorded"])
-        if asked.file.suffix.lower() == ".parquet":
-            frame.to_parquet(asked.file, index=False)
-        else:
-            frame.map(harmless).to_csv(asked.file, index=False)
-    except ImportError:
-        raise TableError("tables are written with pandas: pip install 'precinto[parquet]'") from None
-    print(f"{asked.file}: {len(frame)} rows")
-    if asked.proofs:
-        named = zip(frame["member"], frame["id"], strict=True)
-        count = write_proofs(client.control_results, named, asked.file)
-        print(f"{folder_of(asked.file)}: {count} proofs of them")
-    return 0
 
 
 def _verify(asked: Namespace) -> int:

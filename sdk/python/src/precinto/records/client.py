@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import warnings
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -11,7 +12,9 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
-from precinto.records.types import ControlResult, Filing, Pending, Record, RecordQuestion, Version
+from precinto.records.arrival import ARRIVAL_WAIT, IncompleteError, still_to_come, wait_for_arrival
+from precinto.records.sharing import AccessReport, Coverage, Holder
+from precinto.records.types import ControlResult, Filing, Listing, Pending, Record, RecordQuestion, Version
 from precinto.transport import Transport
 from precinto.waiting import wait_query
 
@@ -51,16 +54,78 @@ class Records(Generic[R]):
 
         With `outline`, they come without their documents: enough to see which are new. Their owners are
         told of every document that somebody reads.
+
+        This returns what the node has now; `collect` waits for records that are still to come. With
+        `changed_since`, the order is arbitrary and a record can come twice.
         """
-        page_of = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
-        query = {**page_of, **_terms(question)}
-        while True:
-            page = self._transport.get(*self._path, query=query)
-            for answer in page["records"]:
-                yield self._read(answer)
-            if page.get("next") is None:
-                return
-            query["cursor"] = page["next"]
+        for page in self._pages(question, outline=outline):
+            yield from map(self._read, page["records"])
+
+    def collect(
+        self,
+        *,
+        withdrawn: bool = False,
+        wait: float | None = None,
+        allow_incomplete: bool = False,
+        **question: Unpack[RecordQuestion],
+    ) -> Listing[R]:
+        """Returns all matching records, once the node has received those that the ledger lists.
+
+        The call waits up to `wait` seconds (60 by default, 0 with `allow_incomplete`) for the missing
+        records of `member`, or of all members. A listing of several pages waits once more at its end, for
+        records that were corrected meanwhile. Withdrawn records are left out, unless `withdrawn` or
+        `changed_since` is set.
+
+        Raises:
+            IncompleteError: records are still missing, and `allow_incomplete` is not set.
+
+        """
+        seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
+        incremental = question.get("changed_since") is not None
+
+        def count_missing() -> dict[str, int]:
+            return self.coverage(purpose=question.get("purpose")).missing(question.get("member"))
+
+        def await_records() -> dict[str, int]:
+            missing = wait_for_arrival(count_missing, seconds)
+            if missing and not allow_incomplete:
+                raise IncompleteError(missing)
+            return missing
+
+        missing = await_records()
+        found: dict[tuple[str, str], R] = {}
+        pages, excluded = 0, 0
+        for pages, page in enumerate(self._pages(question), 1):
+            if pages == 1:
+                resume = read(str, page.get("resume"))
+            excluded += page.get("excluded", 0)
+            found |= {(it.member, it.id): it for it in map(self._read, page["records"])}
+        if pages > 1 and not incremental:
+            # A correction can move a record to a page that was already read, and hides it until it arrives.
+            missing = await_records()
+            question["changed_since"] = resume
+            for it in self.find(**question):
+                if it.document is None:
+                    found.pop((it.member, it.id), None)
+                else:
+                    found[it.member, it.id] = it
+        records = tuple(it for it in found.values() if withdrawn or incremental or not it.withdrawn)
+        left_out = len(found) - len(records)
+        return Listing(
+            records=records, resume=resume, excluded=excluded, withdrawn=left_out, missing=missing
+        )
+
+    def coverage(self, *, purpose: str | None = None) -> Coverage:
+        """Counts the records that the node's member may use, and those that have not arrived yet."""
+        return read(Coverage, self._transport.get(*self._path, "coverage", query={"purpose": purpose}))
+
+    def holders(self, id: str) -> list[Holder]:
+        """Lists the partners' nodes that received an own record, with the reads that they reported."""
+        return [read(Holder, it) for it in self._transport.get(*self._path, id, "holders")["holders"]]
+
+    def access_report(self, transaction: str) -> AccessReport:
+        """Returns the access report that a partner notarized in a transaction, for all record types."""
+        return read(AccessReport, self._transport.get("v1", "exchange", "reading", transaction))
 
     def show(self, id: str, *, member: str | None = None, version: int | None = None) -> R:
         """A version of a record of `member`, of the node's own if absent; the newest if none is named.
@@ -169,6 +234,16 @@ class Records(Generic[R]):
         answer = self._transport.post(*self._path, "approve", form=form, query=wait_query(wait))
         return [read(Filing, it) for it in answer["results"]]
 
+    def _pages(self, question: RecordQuestion, *, outline: bool = False) -> Iterator[Any]:
+        page_of = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
+        query = {**page_of, **_terms(question)}
+        while True:
+            page = self._transport.get(*self._path, query=query)
+            yield page
+            if page.get("next") is None:
+                return
+            query["cursor"] = page["next"]
+
     def _read(self, answer: Any) -> R:
         try:
             public = answer["public"]
@@ -184,11 +259,30 @@ class ControlResults(Records[ControlResult]):
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport, "control-result", ControlResult)
 
-    def frame(self, *, lines: bool = False, **question: Unpack[RecordQuestion]) -> pd.DataFrame:
-        """What `find` gives as a data frame: see `precinto.frames.control_results_frame`."""
+    def frame(
+        self,
+        *,
+        lines: bool = False,
+        withdrawn: bool = False,
+        wait: float | None = None,
+        allow_incomplete: bool = False,
+        **question: Unpack[RecordQuestion],
+    ) -> pd.DataFrame:
+        """Returns the results of `collect` as a data frame: see `precinto.frames.control_results_frame`.
+
+        The frame's `attrs` have `resume`, `excluded`, `withdrawn` and `missing` of the `Listing`. An
+        incomplete frame (`allow_incomplete`) comes with a warning.
+        """
         from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
 
-        return control_results_frame(self.find(**question), lines=lines)
+        listing = self.collect(
+            withdrawn=withdrawn, wait=wait, allow_incomplete=allow_incomplete, **question
+        )
+        if listing.missing:
+            warnings.warn(f"the frame is incomplete; {still_to_come(listing.missing)}", stacklevel=2)
+        frame = control_results_frame(listing.records, lines=lines)
+        frame.attrs = {it: getattr(listing, it) for it in ("resume", "excluded", "withdrawn", "missing")}
+        return frame
 
 
 def _terms(question: RecordQuestion) -> dict[str, Any]:

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import argparse
+import math
 from collections.abc import Callable, Sequence
-from datetime import date
+from contextlib import suppress
+from datetime import date, datetime
 from pathlib import Path
 from typing import Any
 
 from precinto import Client, Records
+from precinto.records.arrival import ARRIVAL_WAIT
+from precinto.records.sharing import Purpose
 
 TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "control-result": lambda client: client.control_results,
@@ -29,6 +33,8 @@ FILTERS = (
     "text",
     "since",
     "until",
+    "purpose",
+    "changed_since",
 )
 
 
@@ -43,7 +49,10 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     _add_import(commands.add_parser("import", help="file the rows of a table"))
     _add_export(commands.add_parser("export", help="write control results as a table"))
     _add_verify(commands.add_parser("verify", help="compare such a table with what the ledger has"))
-    return parser.parse_args(arguments)
+    asked = parser.parse_args(arguments)
+    if asked.command == "export" and asked.state and asked.state.resolve() == asked.file.resolve():
+        parser.error("--state names the table itself; use a file of its own")
+    return asked
 
 
 def _add_import(parser: argparse.ArgumentParser) -> None:
@@ -64,10 +73,19 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
 def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Writes control results as a table, those that meet every condition. In the columns finding and"
-        " category_... an empty cell means that nothing is known, not that nothing was found."
+        " category_... an empty cell means that nothing is known, not that nothing was found. The export"
+        " waits for partners' records that have not arrived yet, and fails if any are still missing. Prefer"
+        " Parquet, which keeps the types; read CSV with precinto.records.read_export."
     )
     parser.add_argument("file", type=_table, help="the table to write")
-    parser.add_argument("--lines", action="store_true", help="a row for each line of the declarations")
+    parser.add_argument(
+        "--lines",
+        action="store_true",
+        help="write a row for each line of the declarations, and one for a result without lines",
+    )
+    parser.add_argument(
+        "--withdrawn", action="store_true", help="include withdrawn results, as rows without labels"
+    )
     parser.add_argument(
         "--proofs", action="store_true", help="write beside it what proves its rows offline (see verify)"
     )
@@ -85,9 +103,46 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--category", help="category of irregularities, such as narcotics")
     parser.add_argument("--text", help="words of descriptions and remarks")
     parser.add_argument(
-        "--since", type=date.fromisoformat, metavar="DAY", help="from this day on, YYYY-MM-DD"
+        "--since",
+        type=date.fromisoformat,
+        metavar="DAY",
+        help="first day of the control in UTC, YYYY-MM-DD; for the day of recording see --changed-since",
     )
-    parser.add_argument("--until", type=date.fromisoformat, metavar="DAY", help="until this day")
+    parser.add_argument(
+        "--until", type=date.fromisoformat, metavar="DAY", help="last day of the control in UTC, inclusive"
+    )
+    parser.add_argument(
+        "--purpose",
+        choices=[it.value for it in Purpose],
+        help="leave out, and count, partners' results that no agreement in force shares for this purpose",
+    )
+    changes = parser.add_mutually_exclusive_group()
+    changes.add_argument(
+        "--changed-since",
+        type=_moment,
+        metavar="WHEN",
+        help="write only results that were filed, corrected, withdrawn or received since this day in UTC,"
+        " or this time with its zone",
+    )
+    changes.add_argument(
+        "--state",
+        type=Path,
+        metavar="FILE",
+        help="write only the changes since the last export with this file (all results the first time);"
+        " the file is updated after the table is written. Delete your copy of a result whose column usable"
+        " is False",
+    )
+    parser.add_argument(
+        "--wait",
+        type=_seconds,
+        metavar="SECONDS",
+        help=f"wait this long for missing records (default {ARRIVAL_WAIT:g}; 0 with --allow-incomplete)",
+    )
+    parser.add_argument(
+        "--allow-incomplete",
+        action="store_true",
+        help="write the table although records are missing, and report how many",
+    )
     _add_node(parser)
 
 
@@ -113,3 +168,19 @@ def _table(text: str) -> Path:
     if path.suffix.lower() not in (".csv", ".parquet"):
         raise argparse.ArgumentTypeError(f"{text}: expected a name that ends with .csv or .parquet")
     return path
+
+
+def _moment(text: str) -> date:
+    with suppress(ValueError):
+        return date.fromisoformat(text)
+    with suppress(ValueError):
+        if (time := datetime.fromisoformat(text)).tzinfo:
+            return time
+    raise argparse.ArgumentTypeError(f"{text}: expected 2026-03-14 or 2026-03-14T09:30:00-03:00")
+
+
+def _seconds(text: str) -> float:
+    with suppress(ValueError):
+        if 0 <= float(text) < math.inf:
+            return float(text)
+    raise argparse.ArgumentTypeError(f"{text}: expected a number of seconds, 0 or more")

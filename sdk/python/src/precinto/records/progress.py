@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from typing import TypeVar
 
 REFRESH = 0.1
@@ -29,6 +30,19 @@ def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
                 rate = done / max(now - began, 0.001)
                 left = (total - done) / rate
                 _write(f"{what} {done}/{total} ({rate:.0f}/s, {left:.0f} s left)")
+    finally:
+        _write("")
+
+
+@contextmanager
+def status_line(line: str) -> Iterator[None]:
+    """Shows a line on standard error while the block runs, if standard error is a terminal."""
+    if not sys.stderr.isatty():
+        yield
+        return
+    _write(line)
+    try:
+        yield
     finally:
         _write("")
 

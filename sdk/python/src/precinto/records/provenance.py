@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -15,6 +16,7 @@ from typing import Any
 
 from precinto.errors import PrecintoError, Retry
 from precinto.records.client import Records
+from precinto.records.staging import staged
 from precinto.records.tables import TableError, read_table
 from precinto.records.types import Finding
 from precinto.verify import MAX_BYTES, Proof, Record, RecordVersion, Trust, verify
@@ -53,14 +55,16 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
 def write_proofs(records: Records[Any], named: Iterable[tuple[str, str]], table: Path) -> int:
     """Writes proofs of records, each named by its member and id, beside a table; how many files."""
     folder = folder_of(table)
+    # All are fetched first: if a request fails, an earlier table keeps its proofs.
+    bundles = {folder / f"{n:04}.precinto": it for n, it in enumerate(records.prove_all(named), 1)}
     folder.mkdir(exist_ok=True)
+    with ExitStack() as files:
+        for path, bundle in bundles.items():
+            files.enter_context(staged(path)).write_bytes(bundle)
     # Those of an earlier table of the same name say nothing of this one.
-    for old in folder.glob("*.precinto"):
+    for old in set(folder.glob("*.precinto")) - set(bundles):
         old.unlink()
-    count = 0
-    for count, bundle in enumerate(records.prove_all(named), 1):
-        (folder / f"{count:04}.precinto").write_bytes(bundle)
-    return count
+    return len(bundles)
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,8 +35,16 @@ _MAX_NAMES = 16
 _MAX_DIGITS = 16
 """Of integers that JSON carries without loss."""
 
-_FORMULA = re.compile(r"[=+\-@\t\r](?!\d+(\.\d+)?$)")
-"""How text begins that spreadsheets would run, but for numbers with a sign (OWASP, CSV injection)."""
+_CELL_START = r"(?:^|(?<=[,;\t\r\n]))"
+"""A position where a spreadsheet can begin a cell, whichever separator it splits the file at."""
+_FORMULA_START = r"""(?=(?:['"]|[^\S\t\r\n])*[=+\-@\uff1d\uff0b\uff0d\uff20])"""
+"""The start of a formula (OWASP, CSV injection), also after spaces and quotes, or in full width. Text
+that already has apostrophes there matches too, so that `restored` can undo `harmless` exactly."""
+_FORMULA = re.compile(_CELL_START + _FORMULA_START)
+_ESCAPED = re.compile(_CELL_START + "'" + _FORMULA_START)
+_SIGNED_NUMBER = re.compile(r"[+-][0-9]+(\.[0-9]+)?")
+_MAX_CELL = 1 << 21
+"""Characters of a CSV cell: more than a whole record has."""
 
 Tree = dict[str, Any]
 """Nested fields by name; those of a list by their number in the columns' names."""
@@ -76,21 +84,14 @@ def read_table(path: Path) -> Iterator[Row]:
 
     CSV is in UTF-8, with commas, semicolons or tabs between its cells. An empty cell is a field that
     the record does not have; empty rows, and empty columns without a name at the end, are passed over.
+    The apostrophes that `harmless` adds to CSV cells are removed.
 
     Raises:
         TableError: it is no such file, or its columns do not go together.
 
     """
-    cells = _parquet_cells(path) if path.suffix.lower() == ".parquet" else _csv_cells(path)
-    columns = [str(it) for it in next(cells, ())]
-    if not columns:
-        raise TableError(f"{path}: expected the names of columns in the first row")
-    _check_columns(columns)
-    for number, values in enumerate(cells, 2):
-        if not values:
-            continue
-        if len(values) != len(columns):
-            raise TableError(f"{path}: row {number} has {len(values)} cells, not {len(columns)}")
+    columns, rows = read_cells(path)
+    for number, values in rows:
         fields: Tree = {}
         for column, value in zip(columns, values, strict=True):
             written = _written(column, value)
@@ -107,12 +108,43 @@ def read_table(path: Path) -> Iterator[Row]:
             yield Row(number, fields)
 
 
+def read_cells(path: Path) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
+    """Returns the column names of a CSV or Parquet file, and its non-empty rows with their numbers."""
+    cells = _parquet_cells(path) if path.suffix.lower() == ".parquet" else _csv_cells(path)
+    columns = [str(it) for it in next(cells, ())]
+    if not columns:
+        raise TableError(f"{path}: expected the names of columns in the first row")
+    _check_columns(columns)
+
+    def rows() -> Iterator[tuple[int, Sequence[object]]]:
+        for number, values in enumerate(cells, 2):
+            if not values:
+                continue
+            if len(values) != len(columns):
+                raise TableError(f"{path}: row {number} has {len(values)} cells, not {len(columns)}")
+            yield number, values
+
+    return columns, rows()
+
+
 def harmless(value: object) -> object:
-    """A cell for a CSV file, so that no spreadsheet takes what somebody declared for a formula."""
-    return f"'{value}" if isinstance(value, str) and _FORMULA.match(value) else value
+    """Escapes a CSV cell so that a spreadsheet runs no part of it as a formula.
+
+    An apostrophe goes before a formula at the start of the text, and after each comma, semicolon, tab or
+    line break: a spreadsheet that splits at another separator than the file's ignores the file's quotes.
+    """
+    if not isinstance(value, str) or _SIGNED_NUMBER.fullmatch(value):
+        return value
+    return _FORMULA.sub("'", value)
+
+
+def restored(cell: str) -> str:
+    """Returns the text that `harmless` escaped."""
+    return _ESCAPED.sub("", cell) if "'" in cell else cell
 
 
 def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
+    csv.field_size_limit(max(csv.field_size_limit(), _MAX_CELL))
     try:
         # With the mark that spreadsheets put before a text.
         with path.open(encoding="utf-8-sig", newline="") as file:
@@ -126,7 +158,7 @@ def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
             for row in rows:
                 # Spreadsheets write what was emptied, too.
                 cells = row[: len(names)] + [it for it in row[len(names) :] if it]
-                yield cells if "".join(cells).strip() else ()
+                yield [restored(it) for it in cells] if "".join(cells).strip() else ()
     except UnicodeDecodeError:
         raise TableError(f"{path}: is no text in UTF-8; save it as CSV UTF-8") from None
     except csv.Error as error:

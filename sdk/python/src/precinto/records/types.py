@@ -8,10 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from enum import StrEnum
-from typing import Any, TypedDict
+from typing import Any, Generic, TypedDict, TypeVar
 
 from precinto.aeo_forms import When
 from precinto.errors import PrecintoError
+from precinto.records.sharing import Sharing
 from precinto.types import Transaction
 
 
@@ -111,9 +112,15 @@ class RecordQuestion(TypedDict, total=False):
     text: str
     """Words of descriptions and remarks."""
     since: When
-    """Of controls, or images taken, from this time on."""
+    """Earliest time of the control or image, not of its recording. A date is a day in UTC."""
     until: When
-    """Until this time, or the end of this day."""
+    """Latest time of the control or image. A date includes that whole day in UTC."""
+    purpose: str
+    """Only own records, and partners' records that an agreement in force shares for this `Purpose`."""
+    changed_since: When | str
+    """Only records that were filed, corrected, withdrawn or received since a time, a day in UTC, or an
+    earlier `Listing.resume` of the same node. A record without a document was erased, or a correction
+    made it stop matching or being shared: drop your copy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -156,6 +163,26 @@ class Record:
     """`None` if the document that the node has does not tell."""
     approved_by: str | None = None
     """Pseudonym of the second person of its owner, if one had to approve it."""
+    sharing: Sharing | None = None
+    """Terms of use of a partner's document; `None` for own records and erased ones."""
+
+
+_R = TypeVar("_R", bound=Record)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Listing(Generic[_R]):
+    """All records that match a query, each once, and counts of the records that were left out."""
+
+    records: tuple[_R, ...]
+    resume: str
+    """The value to pass as `changed_since` to the same node for all later changes."""
+    excluded: int
+    """Number of matching records that are not shared for the query's `purpose`."""
+    withdrawn: int
+    """Number of withdrawn records that were left out."""
+    missing: dict[str, int]
+    """Number of records still to come, by owner; empty unless `allow_incomplete` was set."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

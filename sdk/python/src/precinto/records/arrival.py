@@ -1,0 +1,51 @@
+"""Waiting for records that are on the ledger and have not reached the node yet."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Callable, Mapping
+
+from precinto.errors import PrecintoError, Retry
+from precinto.records.progress import status_line
+
+ARRIVAL_WAIT = 60.0
+"""Seconds to wait for missing records by default."""
+PAUSE = 0.25
+"""Shortest pause between two counts, in seconds."""
+
+
+class IncompleteError(PrecintoError):
+    """The error `records-missing`: records are still to come after the wait."""
+
+    def __init__(self, missing: Mapping[str, int]) -> None:
+        hint = (
+            "`precinto exchange status` shows the transfer. Wait longer (--wait, wait=), or accept"
+            " an incomplete result (--allow-incomplete, allow_incomplete=True)."
+        )
+        super().__init__("records-missing", still_to_come(missing), hint, retry=Retry.LATER)
+        self.missing = dict(missing)
+        """Number of records still to come, by owner."""
+
+
+def still_to_come(missing: Mapping[str, int]) -> str:
+    """Describes missing records: `still to come: 12 records of uy-dna`."""
+    return "still to come: " + ", ".join(f"{n} records of {it}" for it, n in sorted(missing.items()))
+
+
+def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float) -> dict[str, int]:
+    """Waits up to `seconds` until no record is missing, and returns the last count.
+
+    A terminal shows the progress; any other standard error gets one line when the wait begins.
+    """
+    began = time.monotonic()
+    missing = count_missing()
+    # A count scans the ledger, so a node that counts slowly is asked less often.
+    pause = max(PAUSE, time.monotonic() - began)
+    if missing and seconds > 0 and not sys.stderr.isatty():
+        print(f"Waiting up to {seconds:g} s; {still_to_come(missing)}", file=sys.stderr)
+    while missing and (left := began + seconds - time.monotonic()) > 0:
+        with status_line(f"Waiting up to {left:.0f} s; {still_to_come(missing)}"):
+            time.sleep(min(pause, left))
+            missing = count_missing()
+    return missing

@@ -1,0 +1,266 @@
+"""The columns of a table of control results, and the rows of one result (needs pandas).
+
+docs/RECORDS.md describes the columns. Their names and order are public: append new ones.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Any
+
+import pandas as pd
+
+from precinto.records.types import Category, ControlResult, Finding, WithdrawalReason
+
+TIME = pd.DatetimeTZDtype("ms", "UTC")
+DATE = "datetime64[s]"
+TEXT = pd.StringDtype()
+
+_SEVERITIES = ("minor", "major", "serious")
+_SEVERITY = pd.CategoricalDtype(list(_SEVERITIES), ordered=True)
+_VERDICT = pd.CategoricalDtype(["right", "wrong"])
+_ROLES = ("importer", "exporter", "declarant", "seller", "buyer", "carrier", "courier")
+_CHECKED = (
+    "hs",
+    "national_code",
+    "description",
+    "origin",
+    "quantity",
+    "net_mass",
+    "value",
+    "preference",
+    "procedure",
+    "duty_rate",
+    "tax_rate",
+    "documents",
+    "operators",
+)
+
+
+@dataclass(frozen=True, slots=True)
+class _Source:
+    """The data of one row. Any field may be absent, because an agreement can withhold it."""
+
+    result: ControlResult
+    document: Mapping[str, Any]
+    line: Mapping[str, Any] | None = None
+
+
+_Value = Callable[[_Source], object]
+_Columns = dict[str, tuple[Any, _Value]]
+"""Type and value of each column, by name."""
+
+
+def _at(fields: Any, path: str) -> Any:
+    for name in path.split("/"):
+        fields = None if fields is None else fields.get(name)
+    return fields
+
+
+def _entries(row: _Source, path: str, **having: object) -> list[Any]:
+    """Returns the entries of a list in the document whose fields have the specified values."""
+    entries: list[Any] = _at(row.document, path) or []
+    for name, value in having.items():
+        entries = [it for it in entries if it and it.get(name) == value]
+    return entries
+
+
+def _of_line(row: _Source, path: str, field: str) -> list[Any]:
+    """Returns a field of the entries that name the row's line."""
+    number = _at(row.line, "line")
+    return [_at(it, field) for it in _entries(row, path, line=number)] if number else []
+
+
+def _commas(words: Iterable[str | None]) -> str | None:
+    return ",".join(word for word in words if word) or None
+
+
+def _distinct(words: Iterable[str | None]) -> str | None:
+    return _commas(dict.fromkeys(words))
+
+
+def _highest(severities: Iterable[str | None]) -> str | None:
+    return max(filter(None, severities), key=_SEVERITIES.index, default=None)
+
+
+def _field(path: str, dtype: Any = TEXT) -> tuple[Any, _Value]:
+    return dtype, lambda row: _at(row.document, path)
+
+
+def _line_field(path: str, dtype: Any = TEXT) -> tuple[Any, _Value]:
+    return dtype, lambda row: _at(row.line, path)
+
+
+def _codes(path: str) -> tuple[Any, _Value]:
+    return TEXT, lambda row: _commas(_entries(row, path))
+
+
+def _time(path: str) -> tuple[Any, _Value]:
+    return TIME, lambda row: (it := _at(row.document, path)) and _parse_time(it).astimezone(UTC)
+
+
+def _parse_time(text: str) -> datetime:
+    # RFC 3339 allows a lower-case `t` and `z`.
+    return datetime.fromisoformat(text.upper())
+
+
+def _identifiers(scheme: str) -> tuple[Any, _Value]:
+    return TEXT, lambda row: _distinct(
+        it.get("value") for it in _entries(row, "identifiers", scheme=scheme)
+    )
+
+
+def _parallel(path: str, field: str, **having: object) -> tuple[Any, _Value]:
+    """A column with one item per list entry, so that the columns of a list match by position."""
+
+    def value(row: _Source) -> str | None:
+        items = [str(_at(it, field) or "") for it in _entries(row, path, **having)]
+        if not any(items):
+            return None
+        return "|".join([it.replace("\\", "\\\\").replace("|", "\\|") for it in items])
+
+    return TEXT, value
+
+
+def _verdict(field: str) -> tuple[Any, _Value]:
+    path = f"checked/{field}/verdict"
+    return _VERDICT, lambda row: None if (it := _at(row.line, path)) == "not-checked" else it
+
+
+def _is_labelled(row: _Source) -> bool:
+    return row.result.finding is not Finding.NOT_VERIFIED and row.result.withdrawn is None
+
+
+def _category(category: Category) -> tuple[Any, _Value]:
+    return "boolean", lambda row: category in row.result.categories if _is_labelled(row) else None
+
+
+_RESULT: _Columns = {
+    "member": (TEXT, lambda row: row.result.member),
+    "id": (TEXT, lambda row: row.result.id),
+    "version": ("int64", lambda row: row.result.version),
+    "transaction": (TEXT, lambda row: row.result.transaction),
+    "commitment": (TEXT, lambda row: row.result.commitment),
+    "recorded": (TIME, lambda row: row.result.recorded),
+    "withdrawn": (
+        pd.CategoricalDtype([it.value for it in WithdrawalReason]),
+        lambda row: row.result.withdrawn and row.result.withdrawn.value,
+    ),
+    "partial": ("bool", lambda row: row.result.partial),
+    "finding": (
+        pd.CategoricalDtype([it.value for it in Finding if it is not Finding.NOT_VERIFIED]),
+        lambda row: row.result.finding.value if _is_labelled(row) else None,
+    ),
+    **{f"category_{it.value}": _category(it) for it in Category},
+    "irregularities": (
+        TEXT,
+        lambda row: _distinct(_at(it, "type") for it in _entries(row, "irregularities")),
+    ),
+    **{it: _identifiers(it) for it in ("container", "mrn", "ucr", "parcel")},
+    "reference": _field("reference"),
+    "kind": _field("kind", pd.CategoricalDtype(["control", "dismissal", "post-clearance"])),
+    "controlled": _time("controlled"),
+    "entered": _time("entered"),
+    "office": _field("office"),
+    "place": _field("place"),
+    "direction": _field("direction", pd.CategoricalDtype(["import", "export", "transit"])),
+    "transport_mode": _field("transport_mode"),
+    "departure": _field("route/departure"),
+    "destination": _field("route/destination"),
+    "hs_edition": _field("hs_edition"),
+    "selection": _field("selection/reason"),
+    "rule": _field("selection/rule"),
+    "model": _field("selection/model"),
+    "score": _field("selection/score"),
+    "result": _field("result"),
+    "recovered": _field("recovered/amount"),
+    "recovered_currency": _field("recovered/currency"),
+    "method": _field("author/method"),
+    "confidence": _field("author/confidence", pd.CategoricalDtype(["low", "medium", "high"], ordered=True)),
+}
+
+_LINE: _Columns = {
+    "line": _line_field("line", "Int64"),
+    "hs": _line_field("hs"),
+    "national_code": _line_field("national_code"),
+    "description": _line_field("description"),
+    "origin": _line_field("origin"),
+    "quantity": _line_field("quantity/amount"),
+    "unit": _line_field("quantity/unit"),
+    "net_mass": _line_field("net_mass"),
+    "value": _line_field("value/amount"),
+    "currency": _line_field("value/currency"),
+    **{f"{it}_verdict": _verdict(it) for it in _CHECKED},
+    **{f"{it}_found": _line_field(f"checked/{it}/found") for it in _CHECKED},
+    "line_irregularities": (TEXT, lambda row: _distinct(_of_line(row, "irregularities", "type"))),
+}
+
+_RESULT_DETAILS: _Columns = {
+    "usable": ("bool", lambda row: row.result.document is not None and row.result.withdrawn is None),
+    "agreements": (TEXT, lambda row: row.result.sharing and _commas(row.result.sharing.agreements)),
+    "purposes": (TEXT, lambda row: row.result.sharing and _commas(row.result.sharing.purposes)),
+    "keep_until": (TIME, lambda row: row.result.sharing and row.result.sharing.keep_until),
+    "controlled_day": (DATE, lambda row: (it := row.document.get("controlled")) and _parse_time(it).date()),
+    "controlled_local": _field("controlled"),
+    "chapter": (TEXT, lambda row: f"{row.result.chapter:02}" if row.result.chapter else None),
+    "via": _codes("route/via"),
+    **{
+        name: _parallel("operators", field, role=role)
+        for role in _ROLES
+        for name, field in ((role, "value"), (f"{role}_scheme", "scheme"))
+    },
+    "suspicion_type": _parallel("selection/suspicions", "type"),
+    "suspicion_line": _parallel("selection/suspicions", "line"),
+    "suspicion_verdict": _parallel("selection/suspicions", "verdict"),
+    "controls": _codes("controls"),
+    "seals": _field("seals", pd.CategoricalDtype(["intact", "broken", "missing", "none-expected"])),
+    "severity": (
+        _SEVERITY,
+        lambda row: _highest(_at(it, "severity") for it in _entries(row, "irregularities")),
+    ),
+    **{
+        f"irregularity_{it}": _parallel("irregularities", it)
+        for it in ("type", "severity", "national_code", "line", "goods", "hs")
+    },
+    "irregularity_quantity": _parallel("irregularities", "quantity/amount"),
+    "irregularity_unit": _parallel("irregularities", "quantity/unit"),
+    "drug": _parallel("irregularities", "drug/type"),
+    **{f"drug_{it}": _parallel("irregularities", f"drug/{it}") for it in ("form", "purity", "packaging")},
+    "concealment": _parallel("irregularities", "concealment"),
+    "measures": _codes("measures"),
+    "author": _field("author/pseudonym"),
+}
+"""Columns of a result that follow `_LINE`."""
+
+_LINE_DETAILS: _Columns = {
+    "line_severity": (_SEVERITY, lambda row: _highest(_of_line(row, "irregularities", "severity"))),
+    "line_suspicions": (TEXT, lambda row: _distinct(_of_line(row, "selection/suspicions", "type"))),
+}
+
+
+def dtypes(*, lines: bool) -> dict[str, Any]:
+    """Returns the pandas type of each column, in the order of the table."""
+    groups = (_RESULT, _LINE, _RESULT_DETAILS, _LINE_DETAILS) if lines else (_RESULT, _RESULT_DETAILS)
+    return {name: dtype for group in groups for name, (dtype, _) in group.items()}
+
+
+def rows(result: ControlResult, *, lines: bool) -> Iterator[tuple[object, ...]]:
+    """Yields the rows of a result, at least one, in the order of `dtypes`."""
+    document = result.document or {}
+    if result.withdrawn:
+        # An allow-list, so that no present or future column can show a withdrawn label.
+        document = {"reference": document.get("reference")}
+    whole = _Source(result, document)
+    first, details = _values(_RESULT, whole), _values(_RESULT_DETAILS, whole)
+    if not lines:
+        yield (*first, *details)
+        return
+    for line in document.get("lines") or [None]:
+        row = _Source(result, document, line)
+        yield (*first, *_values(_LINE, row), *details, *_values(_LINE_DETAILS, row))
+
+
+def _values(columns: _Columns, row: _Source) -> list[object]:
+    return [value(row) for _, value in columns.values()]

@@ -1,0 +1,108 @@
+"""The command `python -m precinto.records export`."""
+
+from __future__ import annotations
+
+import sys
+from argparse import Namespace
+from contextlib import ExitStack
+from datetime import date
+from importlib.util import find_spec
+
+from precinto import Client
+from precinto.records.arrival import still_to_come
+from precinto.records.exports import write_export
+from precinto.records.options import FILTERS
+from precinto.records.provenance import folder_of, wait_until_signed, write_proofs
+from precinto.records.pulls import PullState, load_state
+from precinto.records.staging import staged
+from precinto.records.tables import TableError
+from precinto.records.types import ControlResult, Listing
+
+
+def export(client: Client, asked: Namespace) -> int:
+    """Writes the table and its proofs, then the state file. A failure before that changes none of them."""
+    _check_output(asked)
+    from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
+
+    results = client.control_results
+    question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
+    notes: list[str] = []
+    if asked.state:
+        status = client.status()
+        named = {"channel": status.channel, "node": status.node, **question}
+        scope = {name: str(value) for name, value in named.items()}
+        agreements = _agreements(client, asked)
+        if before := load_state(asked.state, scope):
+            question["changed_since"] = _continue_from(before, agreements, notes)
+    listing = results.collect(
+        withdrawn=asked.withdrawn, wait=asked.wait, allow_incomplete=asked.allow_incomplete, **question
+    )
+    frame = control_results_frame(listing.records, lines=asked.lines)
+    if asked.proofs and listing.records:
+        newest = max(listing.records, key=lambda it: it.recorded)
+        wait_until_signed(results, (newest.member, newest.id), newest.recorded)
+    # Files are replaced in reverse order: the state advances only after the table is in place.
+    with ExitStack() as files:
+        if asked.state:
+            state = PullState(scope=scope, agreements=agreements, resume=listing.resume)
+            files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
+        write_export(frame, files.enter_context(staged(asked.file)))
+        if asked.proofs:
+            count = write_proofs(results, ((it.member, it.id) for it in listing.records), asked.file)
+    print(f"{asked.file}: {len(frame)} rows")
+    if asked.proofs:
+        print(f"{folder_of(asked.file)}: {count} proofs of them")
+    for note in (*notes, *_caveats(listing, asked.purpose)):
+        print(note, file=sys.stderr)
+    return 0
+
+
+def _check_output(asked: Namespace) -> None:
+    """Fails before any record is read, because reads are reported to the records' owners."""
+    needed = ("pandas", "pyarrow") if asked.file.suffix.lower() == ".parquet" else ("pandas",)
+    for package in needed:
+        if find_spec(package) is None:
+            raise TableError(f"tables are written with {package}: pip install 'precinto[parquet]'")
+    for path in filter(None, (asked.file, asked.state)):
+        if not path.parent.is_dir():
+            raise TableError(f"{path}: the directory {path.parent} does not exist")
+        if path.is_dir():
+            raise TableError(f"{path}: is a directory")
+    if asked.state and asked.file.exists():
+        raise TableError(
+            f"{asked.file}: the file exists, and may hold changes that no later pull repeats."
+            " With --state, use a new name for each table, or delete the table after loading it."
+        )
+
+
+def _agreements(client: Client, asked: Namespace) -> tuple[str, ...]:
+    sources = client.control_results.coverage(purpose=asked.purpose).sources
+    wanted = (it for it in sources if it.agreement and asked.member in (None, it.member))
+    return tuple(f"{it.agreement} ({it.member})" for it in wanted)
+
+
+def _continue_from(before: PullState, agreements: tuple[str, ...], notes: list[str]) -> date | str:
+    """Returns `changed_since` for the next pull, and adds notes on agreements that changed."""
+    for it in before.agreements:
+        if it not in agreements:
+            notes.append(f"The agreement {it} no longer covers any result: review its earlier rows.")
+    new = [it for it in agreements if it not in before.agreements]
+    if not new:
+        return before.resume
+    # A new or resumed agreement changes the terms of records that have not changed themselves.
+    notes.append(f"The table has all results again, because of the agreement {', '.join(new)}.")
+    return date(1970, 1, 1)
+
+
+def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:
+    """Returns the facts about a table that its rows do not show."""
+    uncovered = sum(
+        1 for it in listing.records if it.sharing and not it.sharing.agreements and not it.withdrawn
+    )
+    caveats = (
+        (listing.missing, f"The table is incomplete; {still_to_come(listing.missing)}."),
+        (listing.excluded, f"Left out: {listing.excluded} results that are not shared for {purpose}."),
+        (listing.withdrawn, f"Left out: {listing.withdrawn} withdrawn results (see --withdrawn)."),
+        (uncovered, f"No agreement in force covers {uncovered} of the results (see --purpose)."),
+    )
+    return [text for applies, text in caveats if applies]

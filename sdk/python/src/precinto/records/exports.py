@@ -1,0 +1,90 @@
+"""Tables of control results as files: Parquet or CSV, written and read with their types."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from precinto.records.staging import staged
+from precinto.records.tables import TableError, harmless, read_cells
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+def write_export(frame: pd.DataFrame, path: str | Path) -> None:
+    """Writes a data frame as Parquet or CSV, by the file's suffix. A failure leaves the file unchanged.
+
+    In CSV, text that a spreadsheet would run as a formula gets an apostrophe, which `read_export` removes.
+    """
+    path = Path(path)
+    if path.suffix.lower() not in (".csv", ".parquet"):
+        raise TableError(f"{path}: expected a name that ends with .csv or .parquet")
+    with staged(path) as temporary:
+        if path.suffix.lower() == ".parquet":
+            frame.to_parquet(temporary, index=False)
+            return
+        cells, line_end = frame.copy(), None
+        for name, column in frame.items():
+            if column.dtype.kind == "O":
+                cells[name] = column.astype(object).map(harmless)
+                # Older versions of Python quote a carriage return only if lines end with one.
+                if any(isinstance(it, str) and "\r" in it for it in cells[name]):
+                    line_end = "\r\n"
+        cells.to_csv(temporary, index=False, lineterminator=line_end)
+
+
+def read_export(path: str | Path) -> pd.DataFrame:
+    """Reads an exported table with the types and values of `Client.control_results.frame`.
+
+    Use this instead of `pandas.read_csv`, which reads Namibia (`NA`) as missing, drops the leading
+    zeros of codes and rounds decimals. Columns may be absent; additional columns are read as text.
+
+    Raises:
+        TableError: the file is not a table, or a cell does not fit its column's type.
+
+    """
+    import pandas as pd  # noqa: PLC0415, pandas is optional
+
+    from precinto.records import columns  # noqa: PLC0415
+
+    known = columns.dtypes(lines=True)
+    names, numbered = read_cells(Path(path))
+    dtypes = {name: known.get(name, columns.TEXT) for name in names}
+    kinds = [(name, str(it), tuple(getattr(it, "categories", ()))) for name, it in dtypes.items()]
+    rows = []
+    for number, cells in numbered:
+        row = []
+        for (name, kind, categories), cell in zip(kinds, cells, strict=True):
+            try:
+                row.append(_typed(cell, kind, categories))
+            except ValueError as error:
+                raise TableError(f"{path}: row {number}, {name}: {error}") from None
+        rows.append(row)
+    return pd.DataFrame(rows, columns=names, dtype="object").astype(dtypes)
+
+
+def _typed(cell: object, kind: str, categories: tuple[Any, ...]) -> object:
+    """Converts a cell to a value of the pandas type named `kind`."""
+    if cell is None or cell == "":
+        if kind in ("int64", "bool"):
+            raise ValueError("the cell is empty")
+        return None
+    text = str(cell)
+    if kind in ("int64", "Int64"):
+        return int(text)
+    if kind in ("bool", "boolean"):
+        return _one_of(text.lower(), ("true", "false")) == "true"
+    if kind.startswith("datetime64"):
+        time = datetime.fromisoformat(text)
+        if ("UTC" in kind) != (time.tzinfo is not None):
+            raise ValueError(f"{text!r}: expected {'a time with its zone' if 'UTC' in kind else 'a date'}")
+        return time
+    return _one_of(text, categories) if categories else text
+
+
+def _one_of(text: str, allowed: tuple[Any, ...]) -> str:
+    if text not in allowed:
+        raise ValueError(f"{text!r} is not one of {', '.join(allowed)}")
+    return text
