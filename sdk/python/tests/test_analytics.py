@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from network import Network
+from network import ROOT, Network
 from precinto import PrecintoError
 from precinto.analytics import FeatureTable, FeatureTableError, InvalidDeclaration, ModelStatus, Score
 from precinto.verify import Trust, verify
@@ -151,3 +152,16 @@ def test_a_damaged_feature_table_is_refused(table: FeatureTable, tmp_path: Path)
         (copy / "table.json").write_text(text)
         with pytest.raises(FeatureTableError, match=r"table\.json is malformed"):
             FeatureTable.open(copy)
+
+
+def test_the_readme_section_runs(
+    network: Network, declarations: Declarations, table: FeatureTable, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    readme = (ROOT / "sdk/python/README.md").read_text()
+    section = readme.split("## Scores and risk models")[1].split("\n## ")[0]
+    monkeypatch.chdir(table.csv.parents[1])
+    with network.client(1, "analyst") as analyst, network.client(1, "supervisor") as supervisor:
+        names: dict[str, Any] = {"analyst": analyst, "supervisor": supervisor, "declarations": declarations}
+        exec("\n".join(re.findall(r"```py\n(.*?)```", section, re.DOTALL)), names)  # noqa: S102, our README
+        supervisor.analytics.models.retire("risk/1")
+    assert (len(names["riskiest"]), names["features"].shape) == (20, (table.rows, 20))
