@@ -37,12 +37,13 @@ Declarations = list[dict[str, Any]]
 
 
 def python(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    """Runs Python, in a network namespace where the system allows one.
+    """Runs Python, in a network namespace of its own.
 
     XGBoost's workers listen on all interfaces while they train, and have no setting to prevent it.
     """
-    isolated = shutil.which("unshare") and subprocess.run([*NAMESPACE, "true"], check=False).returncode == 0
-    program = [*(NAMESPACE if isolated else ()), sys.executable, *arguments]
+    if not shutil.which("unshare") or subprocess.run([*NAMESPACE, "true"], check=False).returncode:
+        pytest.skip("this machine allows no network namespace to keep XGBoost's ports private")
+    program = [*NAMESPACE, sys.executable, *arguments]
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
     return subprocess.run(
         program, env=environment, capture_output=True, text=True, check=False, timeout=300
