@@ -20,6 +20,10 @@ const MAX_SHOWN: usize = 200;
 const UNUSUAL: u64 = 10;
 const USUAL: u64 = 100;
 
+/// Training reads of one record in one period that raise no alarm. Each training run reads every
+/// record once, so the number of runs counts and the number of records does not.
+const USUAL_TRAINING_RUNS: u32 = 50;
+
 /// How far another member's node has told who reads this member's records there.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Teller {
@@ -45,8 +49,10 @@ impl Teller {
 
     /// It has told what was read in a period. Whether that is far more than usual.
     pub fn told(&mut self, until_ms: u64, reads: &[Reads]) -> bool {
-        let count: u64 = reads.iter().map(|it| u64::from(it.count)).sum();
-        let is_unusual = count > UNUSUAL * self.usual.max(USUAL);
+        let ordinary = reads.iter().filter(|it| !it.is_training());
+        let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
+        let is_unusual = count > UNUSUAL * self.usual.max(USUAL)
+            || reads.iter().any(|it| it.is_training() && it.count > USUAL_TRAINING_RUNS);
         self.asked += 1;
         self.told_ms = until_ms;
         self.usual = (7 * self.usual + count) / 8;
@@ -158,5 +164,22 @@ impl Vault {
         node: (&MemberId, NodeId),
     ) -> Result<Vec<ReadBy>, VaultError> {
         self.noted(READERS, &release_key(record_type, id, node), MAX_SHOWN)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::identity::Role;
+
+    use super::*;
+
+    #[test]
+    fn training_reads_have_an_alarm_threshold_of_their_own() {
+        let runs = |count| vec![Reads { count, ..Reads::training(RecordId([1; 16])) }; 5_000];
+        let mut teller = Teller::new(0);
+        assert!(!teller.told(1, &runs(USUAL_TRAINING_RUNS)));
+        assert!(teller.told(2, &runs(USUAL_TRAINING_RUNS + 1)));
+        let ordinary = Reads { roles: vec![Role::Analyst], count: 1_001, ..runs(1)[0].clone() };
+        assert!(teller.told(3, &[ordinary]), "training did not raise the usual level");
     }
 }

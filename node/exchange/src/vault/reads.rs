@@ -105,7 +105,8 @@ impl Vault {
         Ok(list.and_then(|bytes| cbor::decode(&bytes).ok()))
     }
 
-    /// Reads of an owner's records that have waited longest, so that none waits for ever.
+    /// Reads of an owner's records that have waited longest, so that none waits for ever. Ordinary reads come first: a
+    /// large training run must not delay their report.
     fn longest_unlisted(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
         let (mut longest, prefix) = (BTreeMap::new(), owner_key(owner));
         let from = IteratorMode::From(&prefix, Direction::Forward);
@@ -115,7 +116,7 @@ impl Vault {
                 break;
             }
             let Ok(Unlisted { since_ms, reads }) = cbor::decode(&value) else { continue };
-            longest.insert((since_ms, key), reads);
+            longest.insert((reads.is_training(), since_ms, key), reads);
             if longest.len() > MAX_LISTED {
                 longest.pop_last();
             }

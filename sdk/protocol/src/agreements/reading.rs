@@ -63,7 +63,7 @@ pub struct Reads {
     /// What of it was read.
     #[n(2)]
     pub content: Content,
-    /// What the readers may do for their member: sorted, unique.
+    /// What the readers may do for their member: sorted, unique. Empty for [training reads](Reads::training).
     #[n(3)]
     pub roles: Vec<Role>,
     /// What the record could be used for then, by the agreement that covered it; nothing, if none did any more.
@@ -72,6 +72,28 @@ pub struct Reads {
     /// How often.
     #[n(5)]
     pub count: u32,
+}
+
+impl Reads {
+    /// Returns one read of a control result for training a risk model.
+    ///
+    /// A program reads the record, not a person, so the read has no roles. This marker keeps the
+    /// encoding that nodes of every release decode.
+    pub fn training(id: RecordId) -> Reads {
+        Reads {
+            record_type: RecordType::ControlResult,
+            id,
+            content: Content::Document,
+            roles: Vec::new(),
+            purposes: [Purpose::RiskModels].into(),
+            count: 1,
+        }
+    }
+
+    /// Whether these are [training reads](Reads::training).
+    pub fn is_training(&self) -> bool {
+        *self == Reads { count: self.count, ..Reads::training(self.id) }
+    }
 }
 
 named! {
