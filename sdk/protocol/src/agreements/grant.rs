@@ -1,5 +1,7 @@
 //! What a member may have of another's records, and why not.
 
+use alloc::vec::Vec;
+
 use super::{Agreement, Party, Share};
 use crate::{
     aeo::{AeoType, SupplyChainRole},
@@ -108,6 +110,16 @@ pub fn granted<'a>(
     })
 }
 
+/// Returns every agreement that covers a record at a time. Use it where the purpose matters: the
+/// agreement that [`granted`] picks may have been made for another purpose.
+pub fn covering<'a>(agreements: &'a [Agreement], asked: &Asked<'_>, at_ms: u64) -> Vec<Grant<'a>> {
+    let current = agreements.iter().filter(|it| !is_replaced(agreements, it, asked, at_ms));
+    let grant = |agreement: &'a Agreement| {
+        Some(Grant { agreement, share: agreement.grants(asked, at_ms).ok()? })
+    };
+    current.filter_map(grant).collect()
+}
+
 /// Whether another one took its place, for ever: it must not be back when that one is suspended.
 fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
     agreements.iter().any(|newer| {
@@ -190,7 +202,7 @@ fn is_one_of<T: PartialEq>(wanted: &[T], has: &[T]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use alloc::{string::String, vec, vec::Vec};
+    use alloc::{string::String, vec};
 
     use super::*;
     use crate::{
@@ -264,6 +276,21 @@ mod tests {
         without_end.parties[0].suspended_ms = Some(2);
         let both = [kept, without_end];
         assert_eq!(ask(&both, now_ms + 2 * DAY_MS), Err(Obstacle::Suspended), "it stays");
+    }
+
+    #[test]
+    fn only_agreements_in_force_cover_a_record() {
+        let mut all = ["replaced", "wide", "narrow", "suspended"].map(|id| agreement(id, &[]));
+        all[2].terms.replaces = Some("replaced".into());
+        all[3].parties[0].suspended_ms = Some(2);
+        let facts = Some(ScopeFacts { chapter: 8, ..ScopeFacts::default() });
+        let record_type = RecordType::ControlResult;
+        let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
+        let ids = |at_ms| -> Vec<&str> {
+            covering(&all, &asked, at_ms).iter().map(|it| it.agreement.id.as_str()).collect()
+        };
+        assert_eq!(ids(FIRST.start_ms()), ["wide", "narrow"]);
+        assert_eq!(ids(LAST.end_ms()), [""; 0]);
     }
 
     #[test]

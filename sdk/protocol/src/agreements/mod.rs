@@ -21,7 +21,7 @@ pub mod reading;
 pub mod terms;
 
 pub use destruction::{Destroyed, Destruction, RecordRef};
-pub use grant::{Asked, Grant, Obstacle, ScopeFacts, granted};
+pub use grant::{Asked, Grant, Obstacle, ScopeFacts, covering, granted};
 pub use query::{AgreementPage, AgreementQuery, ListQuery};
 pub use reading::{Reading, ReadingList, Reads, ToldList};
 pub use terms::{Onward, Purpose, Share, Terms};
