@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 . scripts/env.sh
 
 readonly TARGET=wasm32v1-none
-readonly CONTRACTS=(aeo aeo-details agreements control-results document-details documents governance probe
+readonly CONTRACTS=(aeo aeo-details agreements control-results document-details documents governance models probe
   reference-data reference-tables table-details)
 # A contract's own stack, in bytes: many times what one uses, and a small part of what an instance
 # must clear between calls.

@@ -1,5 +1,5 @@
 //! What the contracts of notarized records share: `control-results`, `reference-data`,
-//! `aeo-details`, `document-details` and `table-details`.
+//! `aeo-details`, `document-details`, `table-details` and `models`.
 //!
 //! # Mental model
 //! A record is a row of versions under its owner and an id. Each version holds the commitment of a
@@ -45,4 +45,4 @@ mod versions;
 
 pub use kind::Kind;
 pub use queries::query;
-pub use versions::{agree, call};
+pub use versions::{agree, call, restate};

@@ -26,6 +26,8 @@ enum Change {
     Agreed,
     /// It no longer counts.
     Withdrawn,
+    /// Its facts changed, under this name.
+    Restated(&'static str),
 }
 
 impl Change {
@@ -35,6 +37,7 @@ impl Change {
             Change::Corrected => "corrected",
             Change::Agreed => "agreed",
             Change::Withdrawn => "withdrawn",
+            Change::Restated(name) => name,
         }
     }
 }
@@ -123,6 +126,30 @@ pub fn agree<K: Kind>(
     version.number += 1;
     version.recorded_ms = context.time_ms;
     write::<K>(host, Change::Agreed, &version)
+}
+
+/// Adds a version with the same commitment to a record of the author's member, and emits the event
+/// `<contract>.<event>`. `edit` changes the facts.
+///
+/// # Errors
+/// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], or the error of `edit`.
+pub fn restate<K: Kind>(
+    host: &mut dyn Host,
+    id: &RecordId,
+    event: &'static str,
+    edit: impl FnOnce(&mut Version<K::Facts>) -> Result<()>,
+) -> Result<Vec<u8>> {
+    let context = host.context();
+    let present = existing::<K>(host, &context, id)?;
+    let mut version = Version {
+        number: present.number + 1,
+        endorsed_by: endorsing(&context),
+        recorded_ms: context.time_ms,
+        approved_by: None,
+        ..present
+    };
+    edit(&mut version)?;
+    write::<K>(host, Change::Restated(event), &version)
 }
 
 /// `withdraw`: the record no longer counts. One that was withdrawn for another reason can still be taken back for

@@ -29,6 +29,7 @@ mod disclosed;
 mod file;
 mod head;
 mod seal;
+pub mod trace;
 
 pub use claim::{BlockInclusion, Claim, Found, Listing, Record, RecordValue, TransactionClaim};
 pub(crate) use file::FileFormat;
@@ -202,8 +203,8 @@ pub enum ProofError {
     /// A path in the state tree leads elsewhere.
     #[error("the state does not contain what is claimed: {0}")]
     State(#[from] StateProofError),
-    /// Parts of a transaction that do not belong together.
-    #[error("the parts of a transaction do not belong together: {0}")]
+    /// Parts of a transaction or of a [trace](trace::Trace) that do not belong together.
+    #[error("the parts of the proof do not belong together: {0}")]
     Mismatch(&'static str),
     /// Claims out of order, repeated, or contained in each other.
     #[error("the proof has parts that are not needed")]

@@ -1,0 +1,135 @@
+//! The contract `models`: the registry of each member's risk models.
+//!
+//! # Mental model
+//! A model is a [notarized record](notary) whose only public fact is its status:
+//!
+//! ```text
+//!           notarize              activate           retire, or another model is activated
+//! (absent) ---------> candidate ----------> active ---------------------------------------> retired
+//!                                              ^--------------------- activate ---------------'
+//! ```
+//! Methods: `notarize`, `activate`, `retire`, `withdraw`. Queries: `record`, `history`, `list`.
+//!
+//! # Invariants
+//! * The commitment of a model never changes, so an approval always refers to the same card.
+//! * A member has at most one active model, and that model is not withdrawn.
+//! * The person who activates a model is not the person who registered it (four-eyes approval).
+//!
+//! # What this crate must never depend on
+//! Anything but the contract SDK, the notary and the formats.
+#![deny(clippy::float_arithmetic)]
+#![cfg_attr(target_arch = "wasm32", no_std)]
+
+extern crate alloc;
+
+use alloc::vec::Vec;
+
+use notary::{Kind, code::SAME_PERSON};
+use precinto_contract::{
+    CallContext, Contract, Host, Key, Rejection, Result, author, bad_argument, decode_args,
+};
+use precinto_protocol::{
+    aeo::Person,
+    records::{
+        ModelFacts, ModelStatus, Notarize, RecordId, Withdraw,
+        model::{self, ACTIVE, AUTHOR, ChangeStatus},
+    },
+};
+
+/// Rejection code: the model's status does not allow the change.
+pub const WRONG_STATUS: &str = "wrong-model-status";
+
+/// The contract.
+pub struct Models;
+
+impl Contract for Models {
+    fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
+        match method {
+            "notarize" => register(host, args),
+            "activate" => activate(host, &decode_args::<ChangeStatus>(args)?.id),
+            "retire" => retire(host, &decode_args::<ChangeStatus>(args)?.id),
+            "withdraw" => withdraw(host, args),
+            other => Err(Rejection::unknown_method(other)),
+        }
+    }
+
+    fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
+        notary::query::<Self>(host, method, args)
+    }
+}
+
+impl Kind for Models {
+    const CONTRACT: &'static str = model::CONTRACT;
+    type Facts = ModelFacts;
+
+    fn check(facts: &ModelFacts, _: &CallContext) -> Result<()> {
+        match facts.status {
+            ModelStatus::Candidate => Ok(()),
+            _ => Err(bad_argument("facts.status", "a new model is a candidate")),
+        }
+    }
+}
+
+fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let Notarize::<ModelFacts> { id, .. } = decode_args(args)?;
+    let output = notary::call::<Models>(host, "notarize", args)?;
+    let context = host.context();
+    host.write(&author_key(&context, &id)?, &Person::of(author(&context)?));
+    Ok(output)
+}
+
+fn activate(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
+    let context = host.context();
+    let (approver, active) = (Person::of(author(&context)?), active_key(&context)?);
+    let trainer = host.read::<Person>(&author_key(&context, id)?)?;
+    if trainer.is_some_and(|trainer| !approver.is_other_than(&trainer)) {
+        let message = "the author of a model cannot activate it; another supervisor must";
+        return Err(Rejection::new(SAME_PERSON, message));
+    }
+    match host.read::<RecordId>(&active)? {
+        Some(previous) if previous == *id => {
+            return Err(Rejection::new(WRONG_STATUS, "the model is already active"));
+        }
+        Some(previous) => drop(retire(host, &previous)?),
+        None => {}
+    }
+    host.write(&active, id);
+    notary::restate::<Models>(host, id, "activated", |version| {
+        version.facts.status = ModelStatus::Active;
+        version.approved_by = approver.pseudonym;
+        Ok(())
+    })
+}
+
+fn retire(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
+    let active = active_key(&host.context())?;
+    if host.read::<RecordId>(&active)? == Some(*id) {
+        host.remove(&active);
+    }
+    notary::restate::<Models>(host, id, "retired", |version| {
+        match core::mem::replace(&mut version.facts.status, ModelStatus::Retired) {
+            ModelStatus::Retired => {
+                Err(Rejection::new(WRONG_STATUS, "the model is already retired"))
+            }
+            _ => Ok(()),
+        }
+    })
+}
+
+fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let Withdraw { id, .. } = decode_args(args)?;
+    if host.read::<RecordId>(&active_key(&host.context())?)? == Some(id) {
+        return Err(Rejection::new(WRONG_STATUS, "the model is active; retire it first"));
+    }
+    notary::call::<Models>(host, "withdraw", args)
+}
+
+fn active_key(context: &CallContext) -> Result<Key> {
+    Ok(Key::new(ACTIVE).with(&author(context)?.member))
+}
+
+fn author_key(context: &CallContext, id: &RecordId) -> Result<Key> {
+    Ok(Key::new(AUTHOR).with(&author(context)?.member).with(id.0))
+}
+
+precinto_contract::export_contract!(Models);
