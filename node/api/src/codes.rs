@@ -139,6 +139,14 @@ pub const UNKNOWN_DOCUMENT: &str = "unknown-document";
 pub const UNKNOWN_TABLE: &str = "unknown-table";
 /// A private record that does not exist.
 pub const UNKNOWN_RECORD: &str = "unknown-record";
+/// The member has no model of this name.
+pub const UNKNOWN_MODEL: &str = "unknown-model";
+/// The member has no active model.
+pub const NO_ACTIVE_MODEL: &str = "no-active-model";
+/// A model's file is missing, damaged, or made for other features.
+pub const INVALID_MODEL: &str = "invalid-model";
+/// The node is still computing the rates for scoring.
+pub const RATES_LOADING: &str = "rates-loading";
 
 const fn info(
     code: &'static str,
@@ -204,6 +212,7 @@ const NODE: &[CodeInfo] = &[
     info(EXPIRED_BY_CLOCK, 503, "Expired by this node's clock", "Not final: it may still be executed. Ask for its status or send it again; sign another one only once it is `expired`."),
     info(NODE_BEHIND, 503, "Node behind", "Try again shortly, or go on at the node that gave the cursor."),
     info(NOT_CAUGHT_UP, 503, "Not caught up", "Try again shortly. If it lasts, the node reaches no majority of the voters (/readyz): use another one."),
+    info(RATES_LOADING, 503, "Rates are loading", "The node reads its control results once after each start. Try again shortly."),
     info(NODE_STOPPING, 503, "Node stopping", "The node is shutting down; use another one or try again."),
 ];
 
@@ -306,6 +315,10 @@ const CONTRACTS: &[CodeInfo] = &[
     info("already-reported", 409, "Already reported", "Nodes report evidence by themselves; another one was faster."),
     info("bad-evidence", 422, "Bad evidence", "It convicts no node of this channel; the detail says why."),
     info(UNKNOWN_RECORD, 404, "Unknown record", "Check the id and the type; search by the record's own reference."),
+    info(UNKNOWN_MODEL, 404, "Unknown model", "List your administration's models with `precinto model list`."),
+    info(NO_ACTIVE_MODEL, 409, "No active model", "Name a model, or ask a supervisor to activate one with `precinto model activate`."),
+    info(INVALID_MODEL, 422, "Invalid model", "Train or import the model again."),
+    info("wrong-model-status", 409, "Wrong model status", "Check the model's status with `precinto model list`."),
     info(UNKNOWN_TABLE, 404, "Unknown table", "List the tables (`precinto table list`), or ask about a later day."),
     info("kind-differs", 409, "Another kind", "The kind of a table never changes: publish under another name."),
     info("already-published", 409, "Published already", "Nothing to do."),

@@ -25,6 +25,7 @@
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 
 mod accounts;
+mod analytics;
 pub mod audit;
 mod auth;
 mod channels;
@@ -56,6 +57,10 @@ pub use axum::Router;
 pub use accounts::{
     Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, token_digest,
 };
+pub use analytics::{
+    AnalyticsPort, ResultsPage, ResultsQuery, ScoreReason, ScoreRequest, Scored, Scores,
+    TrainingResult,
+};
 pub use channels::{Channels, FurtherChannels};
 pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::http_client;
@@ -65,8 +70,9 @@ pub use port::{
     ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
 };
 pub use records::{
-    Checked, Deliveries, FileState, Filed, Holder, KeptRecord, Partner, Pending, PendingPage,
-    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled,
+    ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, FileState, Filed, Holder,
+    KeptRecord, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound,
+    RecordsPort, Sharing, Told, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use serve::serve;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    agreements::{Reading, Reads, RecordRef, ToldList, reading::Content},
+    agreements::{Purpose, Reading, Reads, RecordRef, ToldList, reading::Content},
     commitment::Disclosure,
     hash::Hash,
     identity::{MemberId, NodeId, Role},
@@ -113,6 +113,16 @@ pub trait RecordsPort: Send + Sync + 'static {
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()>;
+
+    /// Notes that control results were read for training, each once. Owners see these reads as such.
+    fn note_training_reads(&self, records: Vec<RecordRef>) -> PortFuture<'_, ()>;
+
+    /// Counts the records of a type that the node's member may use, for any purpose or for one.
+    fn coverage(
+        &self,
+        record_type: RecordType,
+        purpose: Option<Purpose>,
+    ) -> PortFuture<'_, Coverage>;
 
     /// How the exchange of records with each other member stands.
     fn partners(&self) -> PortFuture<'_, Vec<Partner>>;
@@ -309,6 +319,54 @@ pub struct RecordQuestion {
     pub after: Option<String>,
     /// At most this many.
     pub limit: usize,
+    /// Only own records, and those that an agreement in force shares for this purpose.
+    pub purpose: Option<Purpose>,
+    /// Only records that changed or arrived since this point.
+    pub changed_since: Option<ChangedSince>,
+}
+
+/// The point from which changes are listed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ChangedSince {
+    /// Earliest ledger time of a version, Unix time in milliseconds.
+    pub time_ms: u64,
+    /// Number of the first arrival of a partner's record; if `None`, arrivals go by `time_ms`.
+    pub arrival: Option<u64>,
+}
+
+/// The records of one type that a member may use.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Coverage {
+    /// Usable records by owner and agreement. Withdrawn records are not counted.
+    pub sources: Vec<CoveredRecords>,
+    /// Partners' records at this node that no agreement in force covers, or covers for the purpose.
+    pub not_covered: u64,
+}
+
+/// The usable records of one owner under one agreement.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct CoveredRecords {
+    /// The owner.
+    pub member: String,
+    /// The agreement; absent for the records of the node's own member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agreement: Option<String>,
+    /// Records that this node has.
+    pub held: u64,
+    /// Records that are on the ledger and have not reached this node yet.
+    pub missing: u64,
+}
+
+/// The terms under which a partner's record may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Sharing {
+    /// Agreements in force that cover the record with all fields shown here. Empty if there is none.
+    pub agreements: Vec<String>,
+    /// Purposes of these agreements.
+    pub purposes: Vec<&'static str>,
+    /// End of the retention period, Unix time in milliseconds; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_until_ms: Option<u64>,
 }
 
 /// A page of records.
@@ -318,6 +376,10 @@ pub struct RecordsFound {
     pub records: Vec<KeptRecord>,
     /// Where the next page begins; `None` after the last.
     pub next: Option<String>,
+    /// Records that fit the query but are not shared for its purpose.
+    pub excluded: u64,
+    /// On the first page: the point from which a later query lists all further changes.
+    pub resume: Option<ChangedSince>,
 }
 
 /// A version of a record, and its document.
@@ -331,4 +393,6 @@ pub struct KeptRecord {
     pub document: Option<String>,
     /// Whether only some of its fields were given to this node.
     pub partial: bool,
+    /// The terms of use of a partner's document; `None` for own records and without a document.
+    pub sharing: Option<Sharing>,
 }

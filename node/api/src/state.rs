@@ -8,6 +8,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     accounts::Accounts,
+    analytics::AnalyticsPort,
     audit::Trail,
     channels::FurtherChannels,
     limits::{MAX_EVENT_STREAMS, MAX_REQUESTS, MAX_STRANGERS},
@@ -27,6 +28,8 @@ pub struct ApiConfig {
     pub tlog: Arc<dyn TlogPort>,
     /// Its private records.
     pub records: Arc<dyn RecordsPort>,
+    /// Its training data and scoring.
+    pub analytics: Arc<dyn AnalyticsPort>,
     /// Who may use it.
     pub accounts: Accounts,
     /// Whom the node tells by itself.
@@ -55,6 +58,7 @@ pub(crate) struct Shared {
     pub(crate) node: Arc<dyn NodePort>,
     pub(crate) tlog: Arc<dyn TlogPort>,
     pub(crate) records: Arc<dyn RecordsPort>,
+    pub(crate) analytics: Arc<dyn AnalyticsPort>,
     pub(crate) accounts: Accounts,
     pub(crate) webhooks: Webhooks,
     pub(crate) trail: Trail,
@@ -75,6 +79,7 @@ impl AppState {
             node: config.node,
             tlog: config.tlog,
             records: config.records,
+            analytics: config.analytics,
             accounts: config.accounts,
             webhooks: config.webhooks,
             trail: config.trail,

@@ -1,6 +1,9 @@
 //! Checks records, and holds those that are good.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, LazyLock},
+};
 
 use jsonschema::{PatternOptions, Validator};
 use precinto_protocol::aeo::Date;
@@ -8,7 +11,7 @@ use serde_json::Value;
 
 use crate::{
     MAX_PROBLEMS, Problem, RecordType, Schema, Tables, codes::Coded, place::Place,
-    problem::Problems, reading, rules, terms::HAPPENED, time, violation,
+    problem::Problems, reading, rules, tables::InForce, terms::HAPPENED, time, violation,
 };
 
 /// A record that is valid under its schema and keeps the rules, or what was [shown](Record::shown) of one.
@@ -50,14 +53,47 @@ struct Compiled {
     coded: Coded,
 }
 
+impl Compiled {
+    fn new(text: &str) -> Compiled {
+        let schema = serde_json::from_str(text).expect("schemas are tested");
+        Compiled { validator: compile(&schema), coded: Coded::of(&schema), schema }
+    }
+
+    fn check(&self, value: &Value, tables: &InForce<'_>, problems: &mut Problems) {
+        // Most records are good, which is seen sooner than what would be wrong.
+        if !self.validator.is_valid(value) {
+            // One place may violate several rules of which only one is reported.
+            for error in self.validator.iter_errors(value).take(10 * MAX_PROBLEMS) {
+                violation::explain(&self.schema, &error, problems);
+            }
+        }
+        self.coded.check(value, tables, problems);
+    }
+}
+
+/// Reads a customs declaration (`schemas/declaration/1.json`), the input of a risk model. Codes of
+/// published tables are not checked: a declaration with an unknown code still needs a score.
+///
+/// # Errors
+/// Every validation error, by place, up to [`MAX_PROBLEMS`].
+pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
+    static DECLARATION: LazyLock<(Compiled, Tables)> = LazyLock::new(|| {
+        (Compiled::new(include_str!("../../../schemas/declaration/1.json")), Tables::default())
+    });
+    let mut problems = Problems::default();
+    let value = reading::read(text, &mut problems);
+    if let Some(value) = &value {
+        let tables = DECLARATION.1.on(Date::LAST);
+        DECLARATION.0.check(value, &tables, &mut problems);
+        rules::check_declaration(&Place::root(value), &tables, &mut problems);
+    }
+    problems.or(value.unwrap_or_default())
+}
+
 impl Checker {
     /// A checker that knows the codes of these tables.
     pub fn new(tables: Tables) -> Self {
-        let compiled = |schema: &Schema| {
-            let value = serde_json::from_str(schema.text).expect("schemas are tested");
-            let (validator, coded) = (compile(&value), Coded::of(&value));
-            ((schema.record_type, schema.version), Compiled { schema: value, validator, coded })
-        };
+        let compiled = |it: &Schema| ((it.record_type, it.version), Compiled::new(it.text));
         Checker { schemas: Arc::new(Schema::ALL.iter().map(compiled).collect()), tables }
     }
 
@@ -82,16 +118,9 @@ impl Checker {
         let value = reading::read(text, &mut problems);
         if let Some(value) = &value {
             let compiled = &self.schemas[&(schema.record_type, schema.version)];
-            // Most records are good, which is seen sooner than what would be wrong.
-            if !compiled.validator.is_valid(value) {
-                // One place may violate several rules of which only one is reported.
-                for error in compiled.validator.iter_errors(value).take(10 * MAX_PROBLEMS) {
-                    violation::explain(&compiled.schema, &error, &mut problems);
-                }
-            }
             let record = Place::root(value);
             let tables = self.tables.on(day(&record).unwrap_or(Date::of_ms(now_ms)));
-            compiled.coded.check(value, &tables, &mut problems);
+            compiled.check(value, &tables, &mut problems);
             rules::check(schema.record_type, record, &tables, now_ms, &mut problems);
         }
         problems.or(Record { schema, value: value.unwrap_or_default() })

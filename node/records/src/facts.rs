@@ -86,7 +86,7 @@ impl Record {
     pub fn files(&self) -> Vec<Hash> {
         let record = self.root();
         let files = record.entries("images").chain(record.entries("spectra"));
-        let files = files.chain(record.field("file"));
+        let files = files.chain(record.field("file")).chain(record.field("manifest"));
         let digest = |file: Place<'_>| file.text("sha256")?.parse().ok();
         files.filter_map(digest).collect::<BTreeSet<Hash>>().into_iter().collect()
     }

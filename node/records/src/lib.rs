@@ -47,16 +47,17 @@ mod terms;
 mod time;
 mod violation;
 
-pub use checker::{Checker, Record};
+pub use checker::{Checker, Record, read_declaration};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use nearest::nearest;
-pub use notarized::{FILED, Facts, Stated, contract, decode_version, encode_version};
+pub use notarized::{FILED, Facts, NOTARIZED, Stated, contract, decode_version, encode_version};
 pub use precinto_protocol::commitment::RecordType;
 pub use problem::{Fault, Problem};
 pub use schema::Schema;
 pub use tables::{ALWAYS, Tables};
 pub use terms::{MAX_TERMS, Terms};
+pub use time::parse as parse_time;
 
 /// The text of a record, in bytes: room for thousands of annotations. Files are not in records.
 pub const MAX_RECORD_BYTES: usize = 1024 * 1024;

@@ -5,8 +5,9 @@ use precinto_protocol::{
     cbor::{self, CborError},
     hash::Hash,
     records::{
-        ControlFacts, Correct, DetailFacts, DocumentFacts, Notarize, RecordId, ReferenceFacts,
-        TableFacts, Version, control, details, document, reference, table,
+        ControlFacts, Correct, DetailFacts, DocumentFacts, ModelFacts, ModelStatus, Notarize,
+        RecordId, ReferenceFacts, TableFacts, Version, control, details, document, model,
+        reference, table,
     },
 };
 
@@ -25,6 +26,8 @@ pub enum Facts {
     Document(DocumentFacts),
     /// Of what a reference table is.
     Table(TableFacts),
+    /// Of a risk model.
+    Model(ModelFacts),
 }
 
 /// Types of records that are filed, and shared under agreements.
@@ -34,6 +37,16 @@ pub const FILED: [RecordType; 5] = [
     RecordType::ReferenceData,
     RecordType::ReferenceTable,
     RecordType::Document,
+];
+
+/// All types of notarized records: those that are [`FILED`], and models, which stay with their member.
+pub const NOTARIZED: [RecordType; 6] = [
+    RecordType::Aeo,
+    RecordType::ControlResult,
+    RecordType::ReferenceData,
+    RecordType::ReferenceTable,
+    RecordType::Document,
+    RecordType::Model,
 ];
 
 /// What a new version of a record is on the ledger, but for its facts.
@@ -53,7 +66,7 @@ pub struct Stated {
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// The contract that keeps track of records of this type; `None` unless it is [`FILED`].
+/// The contract that keeps track of records of this type; `None` unless it is [`NOTARIZED`].
 pub fn contract(record_type: RecordType) -> Option<&'static str> {
     match record_type {
         RecordType::ControlResult => Some(control::CONTRACT),
@@ -61,7 +74,7 @@ pub fn contract(record_type: RecordType) -> Option<&'static str> {
         RecordType::Aeo => Some(details::CONTRACT),
         RecordType::ReferenceTable => Some(table::CONTRACT),
         RecordType::Document => Some(document::CONTRACT),
-        RecordType::Model => None,
+        RecordType::Model => Some(model::CONTRACT),
     }
 }
 
@@ -69,9 +82,6 @@ pub fn contract(record_type: RecordType) -> Option<&'static str> {
 ///
 /// # Errors
 /// If it is none of that contract.
-///
-/// # Panics
-/// If the type has no such [`contract`].
 pub fn decode_version(record_type: RecordType, bytes: &[u8]) -> Result<Version<Facts>, CborError> {
     match record_type {
         RecordType::ControlResult => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Control)),
@@ -79,7 +89,7 @@ pub fn decode_version(record_type: RecordType, bytes: &[u8]) -> Result<Version<F
         RecordType::Aeo => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Details)),
         RecordType::ReferenceTable => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Table)),
         RecordType::Document => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Document)),
-        other => panic!("records of the type {other} are not notarized like this"),
+        RecordType::Model => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Model)),
     }
 }
 
@@ -91,6 +101,7 @@ pub fn encode_version(version: Version<Facts>) -> Vec<u8> {
         Facts::Details(facts) => cbor::encode(&version.map(|_| facts)),
         Facts::Table(facts) => cbor::encode(&version.map(|_| facts)),
         Facts::Document(facts) => cbor::encode(&version.map(|_| facts)),
+        Facts::Model(facts) => cbor::encode(&version.map(|_| facts)),
     }
 }
 
@@ -106,7 +117,7 @@ impl Record {
             }
             RecordType::ReferenceTable => self.table_facts().map(Facts::Table),
             RecordType::Document => self.document_facts().map(Facts::Document),
-            RecordType::Model => None,
+            RecordType::Model => Some(Facts::Model(ModelFacts { status: ModelStatus::Candidate })),
         }
     }
 }
@@ -118,7 +129,9 @@ impl Facts {
         let (chapter, categories) = match self {
             Facts::Control(facts) => (facts.chapter, &facts.categories[..]),
             Facts::Reference(facts) => (0, &facts.categories[..]),
-            Facts::Details(_) | Facts::Document(_) | Facts::Table(_) => (0, &[][..]),
+            Facts::Details(_) | Facts::Document(_) | Facts::Table(_) | Facts::Model(_) => {
+                (0, &[][..])
+            }
         };
         ScopeFacts { chapter, categories, recorded_ms, ..ScopeFacts::default() }
     }
@@ -131,6 +144,8 @@ impl Facts {
             Facts::Details(facts) => call(stated, facts),
             Facts::Document(facts) => call(stated, facts),
             Facts::Table(facts) => call(stated, facts),
+            // A card cannot be corrected; the contract refuses a second card of the same name.
+            Facts::Model(facts) => call(Stated { supersedes: None, ..stated }, facts),
         }
     }
 }

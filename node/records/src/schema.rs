@@ -53,6 +53,7 @@ impl Schema {
         schema!(ReferenceData, "reference-data", 1, "drugs-in-bananas"),
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
         schema!(Document, "document", 1, "certificate-of-origin"),
+        schema!(Model, "model", 1, "pooled"),
     ];
 
     /// The version that new records of a type are written under.

@@ -31,7 +31,8 @@ const TEXTS: [&str; 13] = [
 ];
 
 /// Fields with the time, or the day, of what a record tells of: the first one that it has.
-pub(crate) const HAPPENED: [&str; 5] = ["controlled", "captured", "issued", "effective", "entered"];
+pub(crate) const HAPPENED: [&str; 6] =
+    ["controlled", "captured", "issued", "effective", "trained", "entered"];
 
 /// A word, in characters: shorter ones are in every text, longer ones are no words.
 const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;

@@ -4,7 +4,7 @@ use precinto_protocol::aeo::Date;
 
 /// Milliseconds since 1970 of a time to the second with its zone (RFC 3339): `2026-03-14T09:30:00Z`,
 /// `2026-03-14T09:30:00-03:00`. `None` if the text is no such time.
-pub(crate) fn parse(text: &str) -> Option<u64> {
+pub fn parse(text: &str) -> Option<u64> {
     if !text.is_ascii() || text.len() < 20 {
         return None;
     }

@@ -17,6 +17,7 @@
 
 mod aeo;
 mod agreements;
+mod analytics;
 mod client;
 mod copy;
 mod documents;

@@ -10,8 +10,9 @@ use crate::{
     client::{Client, accepted},
     error::ClientError,
     types::{
-        BatchMode, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord, PendingRecords,
-        RecordFilter, RecordsAnswer, ToldReading, TransactionAnswer, VersionsAnswer,
+        BatchMode, Coverage, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord,
+        PendingRecords, RecordFilter, RecordScope, RecordsAnswer, ToldReading, TransactionAnswer,
+        VersionsAnswer,
     },
 };
 
@@ -49,8 +50,36 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<RecordsAnswer, ClientError> {
+        self.find_records_in(record_type, (filter, &RecordScope::default()), cursor, limit).await
+    }
+
+    /// Counts the records that the node's member may use, and those that have not arrived yet.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn coverage(
+        &self,
+        record_type: &str,
+        purpose: Option<&str>,
+    ) -> Result<Coverage, ClientError> {
+        self.get(&["v1", "records", record_type, "coverage"], &[("purpose", purpose)]).await
+    }
+
+    /// Like [`Client::find_records`], limited by purpose or to the changes since a point in time.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn find_records_in(
+        &self,
+        record_type: &str,
+        (filter, scope): (&RecordFilter, &RecordScope),
+        cursor: Option<&str>,
+        limit: Option<u32>,
+    ) -> Result<RecordsAnswer, ClientError> {
         #[derive(Serialize)]
         struct Query<'a> {
+            #[serde(flatten)]
+            scope: &'a RecordScope,
             #[serde(flatten)]
             filter: &'a RecordFilter,
             #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,7 +87,7 @@ impl Client {
             #[serde(skip_serializing_if = "Option::is_none")]
             limit: Option<u32>,
         }
-        self.get(&["v1", "records", record_type], &Query { filter, cursor, limit }).await
+        self.get(&["v1", "records", record_type], &Query { scope, filter, cursor, limit }).await
     }
 
     /// The newest version of a record of `member`, of the node's own if absent.

@@ -4,6 +4,7 @@
 mod aeo;
 mod aeo_requests;
 mod agreements;
+mod analytics;
 mod channels;
 mod documents;
 mod records;
@@ -29,15 +30,19 @@ pub use aeo_requests::{
 pub use agreements::{
     Agreement, AgreementsAnswer, Grant, GrantsAnswer, NewAgreement, Party, Share, SharingTerms,
 };
+pub use analytics::{
+    ResultsAnswer, ResultsQuery, Score, ScoreOptions, ScoreReason, ScoresAnswer, TrainingResult,
+};
 pub use channels::{Channel, ChannelsAnswer};
 pub use documents::{
     DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods, IssueRequest, MovementRequest,
     NewHolder, PlacedGoods, Title, TransferRequest,
 };
 pub use records::{
-    Change, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, Holder,
-    HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads,
-    RecordFilter, RecordVersion, RecordsAnswer, ToldReading, ToldReads, VersionsAnswer,
+    Change, Coverage, CoveredRecords, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer,
+    FiledAnswer, Filing, Holder, HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords,
+    PublicRecord, ReadBy, Reads, RecordFilter, RecordScope, RecordVersion, RecordsAnswer, Sharing,
+    ToldReading, ToldReads, VersionsAnswer,
 };
 pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
 pub use users::{

@@ -17,7 +17,7 @@ use axum::{
 };
 use futures::{StreamExt, stream};
 use precinto_protocol::outcome::Event;
-use precinto_records::{FILED, contract, decode_version};
+use precinto_records::{NOTARIZED, contract, decode_version};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::{
@@ -106,7 +106,8 @@ struct EventRecord {
 
 impl EventRecord {
     fn of(event: &Event) -> Option<EventRecord> {
-        let record_type = FILED.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
+        let record_type =
+            NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
         let version = decode_version(record_type, &event.payload).ok()?;
         let (id, member) = (version.id.to_string(), version.member);
         Some(EventRecord { record_type: record_type.name(), id, member, version: version.number })

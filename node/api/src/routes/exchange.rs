@@ -109,6 +109,9 @@ struct ReadsAnswer {
     purposes: Vec<String>,
     /// How often.
     count: u32,
+    /// Present and true if a program read the record to train a risk model. Such reads have no roles.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    training: bool,
 }
 
 impl From<Reads> for ReadsAnswer {
@@ -118,6 +121,7 @@ impl From<Reads> for ReadsAnswer {
             roles: reads.roles.iter().map(ToString::to_string).collect(),
             purposes: reads.purposes.iter().map(ToString::to_string).collect(),
             count: reads.count,
+            training: reads.is_training(),
         }
     }
 }

@@ -50,9 +50,12 @@ fn digest(text: &str) -> Result<Hash, ApiError> {
     hash("sha256", text).map_err(Wrong::parameter)
 }
 
-/// Refuses who files neither images nor documents, nor publishes tables.
+/// Refuses a caller who files no images, documents or models and publishes no tables.
 fn check_author(caller: &Caller) -> Result<(), ApiError> {
-    match [Role::Officer, Role::Supervisor].iter().any(|role| caller.roles().contains(role)) {
+    match [Role::Officer, Role::Supervisor, Role::Analyst]
+        .iter()
+        .any(|role| caller.roles().contains(role))
+    {
         true => Ok(()),
         false => caller.require(Role::Annotator),
     }
@@ -90,7 +93,7 @@ pub(crate) struct ChunkParams {
 /// Adds a chunk of a file that belongs to a record or table of the caller's member: 262,144 bytes, the last one what is
 /// left.
 ///
-/// Chunks come in order; one that is there already changes nothing. Needs the role `annotator`, `officer` or `supervisor`.
+/// Chunks come in order; one that is there already changes nothing. Needs the role `analyst`, `annotator`, `officer` or `supervisor`.
 #[utoipa::path(
     put, path = "/v1/files/{sha256}/{chunk}", operation_id = "add_chunk", tag = "records",
     params(

@@ -2,6 +2,7 @@
 
 mod aeo;
 mod agreements;
+mod analytics;
 mod audit;
 mod blocks;
 mod channels;
@@ -56,7 +57,7 @@ use crate::{
 #[openapi(
     info(
         title = "Precinto node",
-        description = "Transactions, Authorized Economic Operators, private records and agreements on sharing them, documents, reference tables, blocks, network and events of one channel, as one node of a member serves them. Hashes, keys and encoded bytes are lower-case hex unless said otherwise; times are milliseconds since 1970; dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
+        description = "Transactions, Authorized Economic Operators, private records and agreements on sharing them, risk models, documents, reference tables, blocks, network and events of one channel, as one node of a member serves them. Hashes, keys and encoded bytes are lower-case hex unless said otherwise; times are milliseconds since 1970; dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
     ),
     components(schemas(events::ClosedData)),
     servers(
@@ -110,6 +111,8 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::approving::decline))
         .routes(routes!(records::proving::prove))
         .routes(routes!(files::read))
+        .routes(routes!(analytics::results::list))
+        .routes(routes!(analytics::scoring::score))
         .routes(routes!(ledger::query))
         .routes(routes!(events::follow))
         .routes(routes!(copy::blocks))
@@ -159,6 +162,9 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::filing::withdraw))
         .routes(routes!(records::approving::approve))
         .routes(routes!(records::agreeing::agree))
+        .routes(routes!(records::coverage::coverage))
+        .routes(routes!(analytics::models::activate))
+        .routes(routes!(analytics::models::retire))
         .routes(routes!(ledger::contracts))
         .routes(routes!(blocks::list))
         .routes(routes!(blocks::show))

@@ -34,6 +34,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/ledger/modules/0808080808080808080808080808080808080808080808080808080808080808",
     "/v1/members",
     "/v1/nodes",
+    "/v1/records/control-result/coverage",
     "/v1/session",
     "/v1/status",
     "/v1/users",

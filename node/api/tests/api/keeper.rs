@@ -4,12 +4,12 @@
 use std::sync::Mutex;
 
 use precinto_api::{
-    BoxFuture, Checked, Cursor, EventView, FileState, Filed, Holder, KeptRecord, NodeError,
-    Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion, RecordsFound, RecordsPort,
-    Told, Unfiled,
+    AnalyticsPort, BoxFuture, Checked, Coverage, Cursor, EventView, FileState, Filed, Holder,
+    KeptRecord, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
+    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, Told, Unfiled,
 };
 use precinto_protocol::{
-    agreements::{RecordRef, reading::Content},
+    agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::{Hash, sha256},
     identity::Role,
@@ -81,6 +81,7 @@ impl FakeKeeper {
             transaction: TRANSACTION,
             document: Some(document),
             partial: false,
+            sharing: None,
         };
         records.push((record, kept));
         self.received.send_modify(|number| *number += 1);
@@ -196,7 +197,7 @@ impl RecordsPort for FakeKeeper {
         let kept = self.kept.lock().unwrap();
         let records =
             kept.iter().filter(fits).take(question.limit).map(|it| it.1.clone()).collect();
-        Box::pin(async { Ok(RecordsFound { records, next: None }) })
+        Box::pin(async { Ok(RecordsFound { records, next: None, excluded: 0, resume: None }) })
     }
 
     fn disclose(
@@ -248,6 +249,14 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { Ok(()) })
     }
 
+    fn note_training_reads(&self, _: Vec<RecordRef>) -> PortFuture<'_, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn coverage(&self, _: RecordType, _: Option<Purpose>) -> PortFuture<'_, Coverage> {
+        Box::pin(async { Ok(Coverage::default()) })
+    }
+
     fn told(&self, _: TransactionId) -> PortFuture<'_, Option<Told>> {
         Box::pin(async { Ok(None) })
     }
@@ -294,5 +303,20 @@ impl RecordsPort for FakeKeeper {
 
     fn rotate_key(&self) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
+    }
+}
+
+/// A node without training data and without a model; the cluster tests cover a node that has both.
+impl AnalyticsPort for FakeKeeper {
+    fn results(&self, _: ResultsQuery) -> PortFuture<'_, ResultsPage> {
+        Box::pin(async { Ok(ResultsPage { results: Vec::new(), next: None }) })
+    }
+
+    fn score(&self, _: ScoreRequest) -> PortFuture<'_, Scores> {
+        Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
+    }
+
+    fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
+        Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }
 }

@@ -104,7 +104,7 @@ async fn who_may_not_does_not() {
     api.call(Method::GET, ADMIN, PATH, None).await.problem(403, "role-required");
     let unknown = format!("{PATH}/{}", "0".repeat(32));
     api.get(&unknown).await.problem(404, "unknown-record");
-    for path in ["/v1/records/model", "/v1/records/x"] {
+    for path in ["/v1/records/models", "/v1/records/x"] {
         api.get(path).await.problem(400, "invalid-parameter");
     }
     for question in ["hs=10063", "finding=x", "identifier=container%20MSCU6639871", "until=x"] {

@@ -106,6 +106,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         node: node.clone(),
         tlog: node.clone(),
         records: keeper.clone(),
+        analytics: keeper.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
         trail,
         channels: channels.subscribe(),

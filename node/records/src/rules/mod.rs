@@ -44,6 +44,16 @@ pub(crate) fn check(
     }
 }
 
+/// Checks a declaration: its identifiers, its HS codes and the numbers of its lines.
+pub(crate) fn check_declaration(
+    declaration: &Place<'_>,
+    tables: &InForce<'_>,
+    problems: &mut Problems,
+) {
+    everywhere::check(declaration, tables, problems);
+    check_unique(declaration.entries("lines"), "line", problems);
+}
+
 /// What happened, and that it was entered afterwards; nothing of it in the future, or before there were such records.
 fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut Problems) {
     check_past(record, happened, now_ms, problems);

@@ -10,6 +10,7 @@
 //! Owner threads ([`owner`]) hold all mutable state; tokio tasks serve peers and, on threads of their
 //! own ([`clients`]), clients; they only read. Every queue between them is bounded, by its own length or by the replica's windows.
 
+mod analytics;
 mod apply;
 mod attest;
 pub mod boot;

@@ -93,6 +93,51 @@ pub struct RecordFilter {
     pub until: Option<String>,
 }
 
+/// Limits of a search by purpose and by time of change.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct RecordScope {
+    /// Only own records, and partners' records that are shared for this purpose.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub purpose: Option<String>,
+    /// Only records that changed or arrived since: `resume` of an earlier search, a date or a time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changed_since: Option<String>,
+}
+
+/// The records of one type that a member may use.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Coverage {
+    /// Usable records by owner and agreement.
+    pub sources: Vec<CoveredRecords>,
+    /// Partners' records at the node that no agreement in force covers, or covers for the purpose.
+    pub not_covered: u64,
+}
+
+/// The usable records of one owner under one agreement.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CoveredRecords {
+    /// The owner.
+    pub member: String,
+    /// The agreement; absent for the records of the node's own member.
+    pub agreement: Option<String>,
+    /// Records that the node has.
+    pub held: u64,
+    /// Records that have not reached the node yet.
+    pub missing: u64,
+}
+
+/// The terms under which a partner's record may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Sharing {
+    /// Agreements in force that cover the record with all fields shown.
+    pub agreements: Vec<String>,
+    /// Purposes of these agreements.
+    pub purposes: Vec<String>,
+    /// End of the retention period, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_until_ms: Option<u64>,
+}
+
 /// A page of records.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordsAnswer {
@@ -100,6 +145,11 @@ pub struct RecordsAnswer {
     pub records: Vec<KeptRecord>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
+    /// Matching records that the page leaves out because they are not shared for the purpose.
+    #[serde(default)]
+    pub excluded: u64,
+    /// On the first page: the [`RecordScope::changed_since`] that lists all later changes.
+    pub resume: Option<String>,
 }
 
 /// A version of a record.
@@ -129,6 +179,9 @@ pub struct KeptRecord {
     /// Whether the document has only the fields that its owner shares.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
+    /// Terms of use of a partner's record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sharing: Option<Sharing>,
 }
 
 /// How late a version of a record is, in milliseconds.
@@ -316,6 +369,9 @@ pub struct Reads {
     pub purposes: Vec<String>,
     /// How often.
     pub count: u32,
+    /// Whether a program read the record to train a risk model.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub training: bool,
 }
 
 /// What a node of another member has told of its reading in one period, and what shows that it has notarized just that.

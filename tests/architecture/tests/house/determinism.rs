@@ -54,6 +54,7 @@ const RULES: &[(&str, &[&[&str]])] = &[
     ("contracts/agreements", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/control-results", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/governance", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
+    ("contracts/models", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/notary", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/reference-data", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("contracts/documents", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),

@@ -33,7 +33,11 @@ const PERIOD_MS: u64 = 2_000;
 const READING: u8 = 5;
 
 /// Lets ledger time go on, until there is something.
-async fn in_time<T>(what: &str, client: &Client, mut probe: impl AsyncFnMut() -> Option<T>) -> T {
+pub(crate) async fn in_time<T>(
+    what: &str,
+    client: &Client,
+    mut probe: impl AsyncFnMut() -> Option<T>,
+) -> T {
     eventually(what, WAIT, async || {
         file(client, finding(&format!("T-{}", now_ms()), "Routine.")).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -82,8 +86,8 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
         holders.into_iter().flat_map(|it| it.readers).next()
     };
     let read = in_time("who read it there", &owner, read).await;
-    let types::Reads { content, roles, purposes, count } = read.reads;
-    assert_eq!((&*content, count), ("document", 1));
+    let types::Reads { content, roles, purposes, count, training } = read.reads;
+    assert_eq!((&*content, count, training), ("document", 1, false));
     assert_eq!(
         (roles.join(" "), purposes.join(" ")),
         ("officer".into(), "risk-model-training".into())

@@ -224,7 +224,15 @@ impl Source<'_> {
 fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
     let mut terms = Terms::default();
     terms.words(text);
-    RecordQuestion { terms, from_ms: 0, until_ms: u64::MAX, after, limit }
+    RecordQuestion {
+        terms,
+        from_ms: 0,
+        until_ms: u64::MAX,
+        after,
+        limit,
+        purpose: None,
+        changed_since: None,
+    }
 }
 
 /// The documents whose records fit, as far as they were issued.

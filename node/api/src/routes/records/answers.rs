@@ -6,7 +6,11 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-use crate::{error::ApiError, port::NodeError, records::KeptRecord};
+use crate::{
+    error::ApiError,
+    port::NodeError,
+    records::{KeptRecord, Sharing},
+};
 
 /// Something wrong at one place of a document.
 #[derive(Serialize, ToSchema)]
@@ -57,6 +61,9 @@ pub(crate) struct RecordAnswer {
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
+    /// Terms of use of a partner's record; absent for own records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sharing: Option<Sharing>,
 }
 
 /// How late a version of a record is, in milliseconds.
@@ -132,6 +139,11 @@ pub(crate) enum FactsAnswer {
         /// What it is.
         kind: &'static str,
     },
+    /// Facts of a risk model.
+    Model {
+        /// `candidate`, `active` or `retired`.
+        status: &'static str,
+    },
 }
 
 impl From<Facts> for FactsAnswer {
@@ -153,6 +165,7 @@ impl From<Facts> for FactsAnswer {
             },
             Facts::Details(facts) => FactsAnswer::Details { number: facts.number },
             Facts::Document(facts) => FactsAnswer::Kind { kind: facts.kind.name() },
+            Facts::Model(facts) => FactsAnswer::Model { status: facts.status.name() },
             Facts::Table(facts) => FactsAnswer::Kind { kind: facts.kind.name() },
         }
     }
@@ -186,6 +199,7 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             delay: delay.map(DelayAnswer::from),
             record,
             partial: kept.partial,
+            sharing: kept.sharing,
         })
     }
 }

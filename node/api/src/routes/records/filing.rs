@@ -115,7 +115,7 @@ impl FiledAnswer {
 /// version changes nothing, so that a request can be repeated.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitParams),
+    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), WaitParams),
     request_body = RecordsForm,
     responses(
         (status = 200, description = "What became of each document", body = FiledAnswer),
@@ -203,7 +203,7 @@ pub(crate) struct WithdrawalForm {
 #[utoipa::path(
     post, path = "/v1/records/{type}/{id}/withdraw", operation_id = "withdraw_record", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
+        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         WaitParams,
     ),

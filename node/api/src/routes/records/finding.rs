@@ -25,7 +25,7 @@ use crate::{
     port::NodePort,
     proof::{self, ProofParam},
     reading::Reading,
-    records::{RecordQuestion, RecordsPort},
+    records::{ChangedSince, RecordQuestion, RecordsPort},
     routes::{aeo::queries::read_limit, read_time},
 };
 
@@ -51,11 +51,19 @@ pub(crate) struct FindParams {
     category: Option<String>,
     /// Words of descriptions and remarks.
     text: Option<String>,
-    /// Of controls, or images taken, from this time on: a date, an RFC 3339 time or milliseconds since
-    /// 1970.
+    /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time or
+    /// Unix time in milliseconds.
     from: Option<String>,
     /// Until this time; a date stands for its end.
     until: Option<String>,
+    /// Only own records, and partners' records that an agreement in force shares for this purpose, such
+    /// as `risk-model-training`. Fields that this agreement withholds are removed.
+    purpose: Option<String>,
+    /// Only records that were filed, corrected, withdrawn or received since this point: the `resume`
+    /// value of an earlier response, a date or a time. Records come in no particular order. A record
+    /// without a document was erased, or no longer matches or is no longer shared after a correction: drop
+    /// your copy. Only `member` filters erased records.
+    changed_since: Option<String>,
     /// `next` of the page before; absent for the first.
     cursor: Option<String>,
     /// `true`: without the documents, to see which are new. Other members are not told that somebody has read theirs.
@@ -77,12 +85,19 @@ pub(crate) struct FoundAnswer {
     /// although more follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// With `purpose`: matching records that this page leaves out because they are not shared for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    excluded: Option<u64>,
+    /// On the first page: pass this value as `changed_since` to this node later to get every further
+    /// change. A record may then be returned again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resume: Option<String>,
 }
 
 /// Finds records that this node has.
 #[utoipa::path(
     get, path = "/v1/records/{type}", operation_id = "find_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), FindParams),
+    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FindParams),
     responses(
         (status = 200, description = "A page", body = FoundAnswer),
         (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
@@ -111,6 +126,8 @@ pub(crate) async fn find(
         from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
         until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |text| last_ms("until", text))?,
         limit: params.limit()? as usize,
+        purpose: params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?,
+        changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
     };
     let mut found = keeper.find(record_type, question).await?;
@@ -121,7 +138,20 @@ pub(crate) async fn find(
     note_reads(&*keeper, &caller, record_type, &found.records).await?;
     let records =
         found.records.into_iter().map(RecordAnswer::try_from).collect::<Result<_, _>>()?;
-    Ok(Json(FoundAnswer { records, next: found.next }))
+    let excluded = params.purpose.map(|_| found.excluded);
+    let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
+    Ok(Json(FoundAnswer { records, next: found.next, excluded, resume }))
+}
+
+/// Reads a `resume` value, a date or a time.
+fn read_changed_since(text: &str) -> Result<ChangedSince, ApiError> {
+    let numbers = text.split_once('.').and_then(|(a, b)| a.parse().ok().zip(b.parse().ok()));
+    if let Some((time_ms, arrival)) = numbers {
+        return Ok(ChangedSince { time_ms, arrival: Some(arrival) });
+    }
+    let day = Date::parse(text).map(Date::start_ms);
+    let time_ms = day.map_or_else(|| last_ms("changed_since", text), Ok)?;
+    Ok(ChangedSince { time_ms, arrival: None })
 }
 
 /// The first millisecond of a day, or a time as it stands.
@@ -191,7 +221,7 @@ impl FindParams {
     }
 }
 
-fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
+pub(super) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
     name: &str,
     text: &str,
 ) -> Result<T, ApiError> {
@@ -219,7 +249,7 @@ pub(crate) struct ShowParams {
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}", operation_id = "show_record", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
+        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         ShowParams,
     ),

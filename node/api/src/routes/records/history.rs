@@ -112,7 +112,7 @@ impl VersionAnswer {
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/versions", operation_id = "list_record_versions", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
+        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         VersionsParams,
     ),

@@ -3,6 +3,7 @@
 pub(crate) mod agreeing;
 pub(crate) mod answers;
 pub(crate) mod approving;
+pub(crate) mod coverage;
 pub(crate) mod filing;
 pub(crate) mod finding;
 pub(crate) mod history;
@@ -13,7 +14,7 @@ use precinto_protocol::{
     identity::Role,
     records::RecordId,
 };
-use precinto_records::{FILED, RecordType};
+use precinto_records::{NOTARIZED, RecordType};
 
 use crate::{
     auth::Caller,
@@ -24,9 +25,9 @@ use crate::{
 
 /// A record type as paths name it: one whose records are filed here.
 pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
-    let found = text.parse().ok().filter(|it| FILED.contains(it));
+    let found = text.parse().ok().filter(|it| NOTARIZED.contains(it));
     found.ok_or_else(|| {
-        let known = FILED.map(RecordType::name).join(", ");
+        let known = NOTARIZED.map(RecordType::name).join(", ");
         ApiError::parameter("type", format!("{text:?} is none of {known}"))
     })
 }
@@ -56,14 +57,18 @@ fn authors(record_type: RecordType) -> &'static [Role] {
     match record_type {
         RecordType::ReferenceData => &[Role::Annotator, Role::Officer],
         RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => &[Role::Officer],
-        _ => &[Role::Inspector, Role::Officer],
+        RecordType::Model => &[Role::Analyst],
+        RecordType::ControlResult => &[Role::Inspector, Role::Officer],
     }
 }
 
 /// Refuses whom records of this type do not concern.
 pub(super) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
     const OTHERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
-    let mut readers = authors(record_type).iter().chain(&OTHERS);
+    // Everyone who may ask for a score may read the card of the model behind it.
+    let like =
+        if record_type == RecordType::Model { RecordType::ControlResult } else { record_type };
+    let mut readers = authors(like).iter().chain(&OTHERS);
     match readers.any(|role| caller.roles().contains(role)) {
         true => Ok(()),
         false => caller.require(Role::Analyst),

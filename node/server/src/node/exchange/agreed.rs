@@ -12,14 +12,14 @@ use precinto_records::{Facts, RecordType, contract};
 use crate::node::{port::internal, records::Notarized};
 
 /// Records and a member's agreements in one state.
-pub(super) struct Agreed {
+pub(in crate::node) struct Agreed {
     pub ledger: Notarized,
     pub agreements: Vec<Agreement>,
 }
 
 impl Agreed {
     /// As of the newest state.
-    pub(super) fn newest(ledger: &LedgerCell, member: &str) -> Result<Agreed, NodeError> {
+    pub(in crate::node) fn newest(ledger: &LedgerCell, member: &str) -> Result<Agreed, NodeError> {
         let ledger = Notarized::newest(ledger)?;
         Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
     }

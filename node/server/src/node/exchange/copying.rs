@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{Reference, VaultError};
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
-use precinto_records::FILED;
+use precinto_records::NOTARIZED;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Exchange, vault_error};
@@ -104,7 +104,7 @@ impl Exchange {
             return None;
         }
         let entry = self.vault.get(commitment).ok()??;
-        let record_type = entry.kind.parse().ok().filter(|it| FILED.contains(it))?;
+        let record_type = entry.kind.parse().ok().filter(|it| NOTARIZED.contains(it))?;
         let record = RecordRef { owner: entry.member, record_type, id: entry.id };
         (record.owner == self.member).then_some(Lacking { reference, record })
     }

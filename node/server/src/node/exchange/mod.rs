@@ -26,11 +26,14 @@ mod quota;
 mod reading;
 mod status;
 mod taker;
+mod usage;
 
+pub(super) use agreed::Agreed;
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;
-pub(super) use taker::take;
+pub(super) use taker::{read_events, take};
+pub(super) use usage::Basis;
 
 use std::{
     sync::{
@@ -51,7 +54,6 @@ use tokio::{
     time::sleep,
 };
 
-use self::agreed::Agreed;
 use super::{
     disk::Disk,
     halt::Halt,
@@ -200,6 +202,6 @@ impl Exchange {
     }
 }
 
-fn vault_error(error: VaultError) -> NodeError {
+pub(super) fn vault_error(error: VaultError) -> NodeError {
     internal(&error.into())
 }

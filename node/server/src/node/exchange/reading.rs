@@ -198,6 +198,19 @@ impl Exchange {
         self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
     }
 
+    /// Notes that control results were read for training, each once.
+    pub(in crate::node) fn note_training_reads(
+        &self,
+        records: Vec<RecordRef>,
+    ) -> Result<(), NodeError> {
+        let others = records.into_iter().filter(|it| it.owner != self.member);
+        let read: Vec<_> = others.map(|it| (it.owner, Reads::training(it.id))).collect();
+        if read.is_empty() {
+            return Ok(());
+        }
+        self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
+    }
+
     /// For what another member's record that is here may be used now; nothing, if no agreement covers it any more.
     fn purposes(
         &self,

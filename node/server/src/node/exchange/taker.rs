@@ -19,7 +19,7 @@ use precinto_protocol::{
     outcome::Event,
     records::Version,
 };
-use precinto_records::{FILED, Facts, RecordType, contract, decode_version};
+use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
 use precinto_storage::{LedgerView, Position};
 use tokio::{
     sync::Notify,
@@ -166,7 +166,7 @@ impl Exchange {
         if everything {
             next = next.max(Position { height: height + 1, index: 0 });
             for (record_type, member) in
-                FILED.iter().flat_map(|it| members.iter().map(move |member| (*it, member)))
+                NOTARIZED.iter().flat_map(|it| members.iter().map(move |member| (*it, member)))
             {
                 agreed.ledger.each(record_type, member, |it| consider(record_type, it))?;
             }
@@ -338,10 +338,10 @@ fn read_answer(node: NodeId, question: &Ask, bytes: &[u8]) -> Option<Vec<Given>>
 }
 
 /// What a page of events tells.
-struct News {
-    versions: Vec<(RecordType, Version<Facts>)>,
-    agreements_changed: bool,
-    last: Position,
+pub(in crate::node) struct News {
+    pub versions: Vec<(RecordType, Version<Facts>)>,
+    pub agreements_changed: bool,
+    pub last: Position,
 }
 
 /// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
@@ -350,7 +350,10 @@ fn changes_agreements(event: &Event) -> bool {
 }
 
 /// `None` after the last event.
-fn read_events(view: &LedgerView, from: Position) -> Result<Option<News>, NodeError> {
+pub(in crate::node) fn read_events(
+    view: &LedgerView,
+    from: Position,
+) -> Result<Option<News>, NodeError> {
     let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
     let mut news = News { versions: Vec::new(), agreements_changed: false, last };
@@ -359,7 +362,7 @@ fn read_events(view: &LedgerView, from: Position) -> Result<Option<News>, NodeEr
             cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
         news.agreements_changed |= changes_agreements(&event);
-        let record_type = FILED.into_iter().find(|it| contract(*it) == Some(&event.contract));
+        let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {
             let version = decode_version(record_type, &event.payload);
             news.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));

@@ -103,7 +103,7 @@ impl Parts {
         let next = last.map(|it| it.record.id);
         let mut pending = Vec::new();
         for Proposal { record, withdrawal, by, proposed_ms, .. } in proposals {
-            let document = self.entry(&record.commitment)?.map(|entry| entry.text);
+            let document = self.exchange.readable(&record.commitment)?.map(|entry| entry.text);
             let lost = withdrawal.is_none() && document.is_none();
             if lost || self.is_done(&ledger, &record, withdrawal)? {
                 let forgotten = vault.forget_proposal(record_type, &record.id);
@@ -164,7 +164,10 @@ impl Parts {
             withdrawal_call(record_type, Withdraw { id: record.id, reason, approved_by })
         } else {
             present.as_ref().map_or(Ok(()), check_standing)?;
-            let entry = self.entry(&record.commitment)?.ok_or_else(|| unknown_record(record.id))?;
+            let entry = self
+                .exchange
+                .readable(&record.commitment)?
+                .ok_or_else(|| unknown_record(record.id))?;
             let schema =
                 Schema::with_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
             let document = self.checker().check(schema, entry.text.as_bytes(), wall_clock_ms());

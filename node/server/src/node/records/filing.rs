@@ -54,9 +54,20 @@ struct News {
     proposals: Vec<Proposal>,
 }
 
-fn keyed(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+/// Returns the HMAC-SHA-256 of the concatenated parts.
+pub(in crate::node) fn keyed(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
     let mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
     parts.iter().fold(mac, |mac, part| mac.chain_update(part)).finalize().into_bytes().into()
+}
+
+/// Derives the id of a member's record from its reference.
+pub(in crate::node) fn record_id(
+    key: &[u8; 32],
+    record_type: RecordType,
+    reference: &str,
+) -> RecordId {
+    let digest = keyed(key, &[record_type.name().as_bytes(), b"\0", reference.as_bytes()]);
+    RecordId(*digest.first_chunk().expect("a digest is longer than an id"))
 }
 
 impl Parts {
@@ -156,7 +167,7 @@ impl Parts {
 
     /// Whether the vault has this text under a commitment.
     fn is_text_of(&self, commitment: &Hash, document: &str) -> Result<bool, NodeError> {
-        Ok(self.entry(commitment)?.is_some_and(|kept| kept.text == document))
+        Ok(self.exchange.readable(commitment)?.is_some_and(|kept| kept.text == document))
     }
 
     /// The commitment under which this very document waits for approval already.
@@ -183,9 +194,7 @@ impl Parts {
     }
 
     fn id(&self, record_type: RecordType, reference: &str) -> RecordId {
-        let digest =
-            keyed(&self.id_key, &[record_type.name().as_bytes(), b"\0", reference.as_bytes()]);
-        RecordId(*digest.first_chunk().expect("a digest is longer than an id"))
+        record_id(&self.id_key, record_type, reference)
     }
 
     fn tags(&self, record: &Record) -> Vec<Hash> {

@@ -4,10 +4,14 @@
 //! record is what its newest version there is the commitment of.
 
 mod approval;
+mod cursor;
 mod filing;
+mod finding;
 mod notarized;
 mod tables;
 
+pub(super) use cursor::RecordKey;
+pub(super) use filing::{keyed, record_id};
 pub(super) use notarized::Notarized;
 
 use std::{
@@ -17,13 +21,13 @@ use std::{
 
 use futures::{StreamExt, stream};
 use precinto_api::{
-    BoxFuture, Checked, Cursor, EventView, FileState, Filed, Holder, KeptRecord, NodeError,
-    NodePort, OfficerCall, Partner, PendingPage, PortFuture, Proposed, RecordQuestion,
+    BoxFuture, Checked, Coverage, Cursor, EventView, FileState, Filed, Holder, KeptRecord,
+    NodeError, NodePort, OfficerCall, Partner, PendingPage, PortFuture, Proposed, RecordQuestion,
     RecordsFound, RecordsPort, Told, Unfiled, codes,
 };
-use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search, VaultError};
+use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
-    agreements::{RecordRef, reading::Content},
+    agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::Hash,
     identity::Role,
@@ -39,12 +43,13 @@ use self::{
     filing::{Draft, Filer, Step},
     notarized::{Standing, contract_of},
 };
-use super::{exchange::Exchange, owner, port::internal, raft::wall_clock_ms};
+use super::{
+    exchange::{Agreed, Exchange},
+    owner,
+    port::internal,
+    raft::wall_clock_ms,
+};
 use crate::{keyfile, node_config::NodeConfig, vault_key::VaultKey};
-
-/// Pages of the vault that one search goes through: most records of the vault are the newest version of
-/// something, so one is enough unless everything is corrected all the time.
-const MAX_VAULT_PAGES: usize = 10;
 
 /// Approved proposals that are sent at once: each may be another person's, so that each is signed by itself.
 const APPROVED_AT_ONCE: usize = 16;
@@ -240,7 +245,9 @@ impl RecordsPort for Keeper {
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         Box::pin(self.read(move |parts| {
             let shown = parts.version(&record, version)?;
-            Ok(shown.map(|(standing, entry)| kept(standing, entry)))
+            let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
+            let kept = |(standing, entry)| parts.kept(&agreed, record.record_type, standing, entry);
+            shown.map(kept).transpose()
         }))
     }
 
@@ -297,6 +304,8 @@ impl RecordsPort for Keeper {
                 until_ms: u64::MAX,
                 after: None,
                 limit: MAX_FOUND,
+                purpose: None,
+                changed_since: None,
             };
             let record_type = RecordType::ReferenceTable;
             for KeptRecord { version, .. } in self.find(record_type, question).await?.records {
@@ -317,6 +326,18 @@ impl RecordsPort for Keeper {
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
         Box::pin(self.blocking(move |parts| parts.exchange.note_reads(&roles, content, records)))
+    }
+
+    fn note_training_reads(&self, records: Vec<RecordRef>) -> PortFuture<'_, ()> {
+        Box::pin(self.blocking(move |parts| parts.exchange.note_training_reads(records)))
+    }
+
+    fn coverage(
+        &self,
+        record_type: RecordType,
+        purpose: Option<Purpose>,
+    ) -> PortFuture<'_, Coverage> {
+        Box::pin(self.read(move |parts| parts.exchange.coverage(record_type, purpose)))
     }
 
     fn partners(&self) -> PortFuture<'_, Vec<Partner>> {
@@ -380,19 +401,6 @@ impl Parts {
         RecordRef { owner: self.node.member(), record_type, id }
     }
 
-    /// What the vault has under a commitment. Nothing, if it is damaged: neither the other records of a search nor the next
-    /// version of this one must fail with it. And nothing, if its time is over.
-    fn entry(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
-        match self.exchange.vault.get(commitment) {
-            Err(error @ VaultError::Damaged(_)) => {
-                tracing::error!(%error, "a record cannot be read, and is taken for missing");
-                Ok(None)
-            }
-            Err(error) => Err(internal(&error.into())),
-            Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
-        }
-    }
-
     /// A version of a record, the newest if none is named, with what the vault has of it.
     fn version(
         &self,
@@ -408,7 +416,8 @@ impl Parts {
             Some(number) => ledger.numbered(record, number)?,
         };
         let Some(standing) = standing else { return Ok(None) };
-        let entry = if taken_back { None } else { self.entry(&standing.0.commitment)? };
+        let entry =
+            if taken_back { None } else { self.exchange.readable(&standing.0.commitment)? };
         Ok(Some((standing, entry)))
     }
 
@@ -431,65 +440,9 @@ impl Parts {
         disclosed
             .map_err(|error| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {error}")))
     }
-
-    fn find(
-        &self,
-        record_type: RecordType,
-        question: RecordQuestion,
-    ) -> Result<RecordsFound, NodeError> {
-        let ledger = self.ledger()?;
-        let RecordQuestion { terms, from_ms, until_ms, after, limit } = question;
-        let mut search = Search {
-            kind: record_type.name().into(),
-            terms: terms.into_sorted(),
-            from_ms,
-            until_ms,
-            after: after.as_deref().map(read_place).transpose()?,
-            limit: limit.min(MAX_FOUND),
-        };
-        let mut records = Vec::new();
-        for _ in 0..MAX_VAULT_PAGES {
-            let found = self.exchange.vault.find(&search);
-            let found = found.map_err(|error| internal(&error.into()))?;
-            for commitment in found.commitments {
-                let Some(entry) = self.entry(&commitment)? else { continue };
-                let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
-                // Otherwise it was corrected, or never reached the ledger.
-                let newest = ledger.record(&record)?.filter(|it| it.0.commitment == commitment);
-                records.extend(newest.map(|standing| kept(standing, Some(entry))));
-            }
-            search.after = found.next;
-            search.limit = limit - records.len();
-            if search.after.is_none() || search.limit == 0 {
-                break;
-            }
-        }
-        Ok(RecordsFound { records, next: search.after.map(write_place) })
-    }
 }
 
 fn state(state: precinto_exchange::FileState) -> FileState {
     let precinto_exchange::FileState { bytes, chunks, complete } = state;
     FileState { bytes, chunks, complete }
-}
-
-/// A version with what the vault has of it, unless its owner has taken it back.
-fn kept((version, transaction): Standing, entry: Option<Entry>) -> KeptRecord {
-    let entry = entry.filter(|_| version.withdrawn != Some(WithdrawalReason::Rights));
-    let partial = matches!(&entry, Some(Entry { opening: Opening::Part(_), .. }));
-    KeptRecord { version, transaction, document: entry.map(|entry| entry.text), partial }
-}
-
-fn write_place(Place { time_ms, head }: Place) -> String {
-    format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
-}
-
-fn read_place(cursor: &str) -> Result<Place, NodeError> {
-    let place = cursor.split_once('-').and_then(|(time_ms, head)| {
-        let head = u64::from_str_radix(head, 16).ok()?.to_be_bytes();
-        Some(Place { time_ms: time_ms.parse().ok()?, head })
-    });
-    place.ok_or_else(|| {
-        NodeError::new(codes::INVALID_PARAMETER, "cursor: expected `next` of the page before")
-    })
 }

@@ -10,13 +10,13 @@ use precinto_protocol::{
     aeo::{self, AUTHORIZATION, Authorization, NUMBER},
     agreements::{
         self, AGREEMENT, Agreement, Asked, DESTROYED, Destruction, Grant, Obstacle, READING,
-        Reading, RecordRef, granted, reading::PERIOD_MS,
+        Reading, RecordRef, covering, granted, reading::PERIOD_MS,
     },
     cbor,
     hash::Hash,
     identity::NodeId,
     outcome::code,
-    records::{HISTORY, RECORD, Version},
+    records::{HISTORY, RECORD, RecordId, Version, model},
     registry::parameter,
     state::{RecordLogEntry, StateKey},
     tables::{self, Table, TableKind, TableVersion},
@@ -25,6 +25,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
+use super::cursor::{RecordKey, bad_cursor};
 use crate::node::{port::internal, raft::wall_clock_ms};
 
 /// Entries of one read of the state.
@@ -93,10 +94,37 @@ impl Notarized {
         member: &str,
         mut see: impl FnMut(Version<Facts>) -> Result<(), NodeError>,
     ) -> Result<(), NodeError> {
+        self.each_after(record_type, Some(member), None, |version| see(version).map(|()| true))
+    }
+
+    /// Passes the newest versions of one member's or of all members' records to `see`, in the order of
+    /// owner and id, after a position and until `see` returns false.
+    pub(in crate::node) fn each_after(
+        &self,
+        record_type: RecordType,
+        member: Option<&str>,
+        after: Option<&RecordKey>,
+        mut see: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
+    ) -> Result<(), NodeError> {
         let Ok(contract) = self.contract(contract_of(record_type)) else { return Ok(()) };
-        self.walk(&key(contract, &[RECORD, member.as_bytes()]), |bytes| {
-            see(read(decode_version(record_type, bytes))?).map(|()| true)
-        })
+        let prefix: Vec<&[u8]> = [RECORD].into_iter().chain(member.map(str::as_bytes)).collect();
+        let Some(prefix) = try_key(contract, &prefix) else { return Ok(()) };
+        let after = after.map(|it| key(contract, &[RECORD, it.owner.as_bytes(), &it.id.0]));
+        if after.as_ref().is_some_and(|after| !prefix.is_prefix_of(after)) {
+            return Err(bad_cursor());
+        }
+        self.walk_after(&prefix, after, |bytes| see(read(decode_version(record_type, bytes))?))
+    }
+
+    /// Returns the id of a member's active model.
+    ///
+    /// # Errors
+    /// `unknown-contract` if the network has no model registry.
+    pub(in crate::node) fn active_model(
+        &self,
+        member: &str,
+    ) -> Result<Option<RecordId>, NodeError> {
+        self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
     }
 
     /// Names of an owner's tables of a kind. None, if the network does not have the contract of tables.
@@ -187,6 +215,27 @@ impl Notarized {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Result<Grant<'a>, Obstacle>, NodeError> {
+        self.decide(receiver, record_type, version, |it| granted(agreements, it, wall_clock_ms()))
+    }
+
+    /// Returns all agreements that cover a version of a record for another member now.
+    pub(in crate::node) fn grants<'a>(
+        &self,
+        agreements: &'a [Agreement],
+        receiver: &str,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> Result<Vec<Grant<'a>>, NodeError> {
+        self.decide(receiver, record_type, version, |it| covering(agreements, it, wall_clock_ms()))
+    }
+
+    fn decide<T>(
+        &self,
+        receiver: &str,
+        record_type: RecordType,
+        version: &Version<Facts>,
+        rule: impl FnOnce(&Asked<'_>) -> T,
+    ) -> Result<T, NodeError> {
         let authorization = match &version.facts {
             Facts::Details(details) => self.authorization(&version.member, &details.number)?,
             _ => None,
@@ -196,7 +245,7 @@ impl Notarized {
             (facts.aeo_types, facts.aeo_roles) = (&terms.types, &terms.roles);
         }
         let asked = Asked { owner: &version.member, receiver, record_type, facts: Some(facts) };
-        Ok(granted(agreements, &asked, wall_clock_ms()))
+        Ok(rule(&asked))
     }
 
     /// The authorization that a member gave this number.
@@ -246,9 +295,17 @@ impl Notarized {
     fn walk(
         &self,
         prefix: &StateKey,
+        see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
+    ) -> Result<(), NodeError> {
+        self.walk_after(prefix, None, see)
+    }
+
+    fn walk_after(
+        &self,
+        prefix: &StateKey,
+        mut after: Option<StateKey>,
         mut see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
-        let mut after = None;
         loop {
             let page = read(self.state.scan(prefix, after.as_ref(), PAGE))?;
             for (_, bytes) in &page {
@@ -316,7 +373,7 @@ mod tests {
         aeo::Date,
         agreements::{Party, Purpose, Terms},
         log::Frontier,
-        records::{RecordId, control},
+        records::control,
         registry::{ContractEntry, RegistryKey},
     };
     use precinto_storage::{BlockBatch, BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};

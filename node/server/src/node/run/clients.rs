@@ -10,6 +10,7 @@ use super::Shared;
 use crate::{
     keyfile,
     node::{
+        analytics::Analytics,
         attest::Signed,
         boot::CodeDirectory,
         endorse::{Collector, CollectorParts, Endorser},
@@ -71,12 +72,14 @@ impl Shared {
         let metrics = HttpMetrics::register(&registry)?;
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
         let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
+        let analytics = Analytics::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
             webhooks: Webhooks::open(&config.webhooks, node.clone(), records.clone())?,
             node,
             tlog: self.tlog(config)?,
             records,
+            analytics,
             accounts: self.host.accounts.clone(),
             trail: self.host.trail.clone(),
             channels: self.host.channels.clone(),

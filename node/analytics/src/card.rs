@@ -1,0 +1,271 @@
+//! The model card: the record under which a model is registered.
+//!
+//! `schemas/records/model/1.json` is its schema.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// Description of one model.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Card {
+    /// Name of the model, such as `risk/3`.
+    pub reference: String,
+    /// Time of training or import, RFC 3339.
+    pub trained: String,
+    /// Software that trained the model.
+    pub engine: String,
+    /// The [`FEATURE_VERSION`](crate::FEATURE_VERSION) that the model was trained on.
+    pub feature_version: u64,
+    /// Size of the model.
+    pub parameters: Shape,
+    /// The trees.
+    pub file: File,
+    /// The training manifest.
+    pub manifest: File,
+    /// Root of the manifest's tree.
+    pub manifest_root: String,
+    /// SHA-256 of the feature table of an imported model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub table: Option<String>,
+    /// The training data.
+    pub data: Data,
+    /// Features that the model uses, the most important first.
+    pub importance: Vec<Importance>,
+    /// The evaluation, unless none was possible.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evaluation: Option<Evaluation>,
+    /// Warnings for the approver.
+    pub warnings: Vec<Warning>,
+}
+
+/// Size and learning rate of a model.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Shape {
+    /// Number of trees.
+    pub trees: usize,
+    /// Greatest depth of a tree.
+    pub depth: usize,
+    /// Learning rate; unknown for an imported model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub learning_rate: Option<Figure>,
+}
+
+/// A file in the vault.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct File {
+    /// SHA-256, hexadecimal.
+    pub sha256: String,
+    /// Size in bytes.
+    pub bytes: u64,
+    /// Media type.
+    pub media_type: String,
+}
+
+/// Summary of the training data.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Data {
+    /// Day of the first control.
+    pub from: String,
+    /// Day of the last control.
+    pub until: String,
+    /// Labelled results by member and agreement.
+    pub sources: Vec<Source>,
+    /// Results left out because they have no label.
+    pub unlabelled: u64,
+    /// Results left out because their agreement shares findings only.
+    pub findings_only: u64,
+    /// Random and campaign controls.
+    pub unbiased_controls: u64,
+    /// Random and campaign controls with a finding.
+    pub unbiased_findings: u64,
+}
+
+/// The results of one member under one agreement.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Source {
+    /// Owner of the results.
+    pub member: String,
+    /// The agreement; `None` for own results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agreement: Option<String>,
+    /// Control results.
+    pub results: u64,
+    /// Labelled lines.
+    pub rows: u64,
+    /// Lines with a finding.
+    pub findings: u64,
+}
+
+/// A feature's share of the total gain.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Importance {
+    /// Name of the feature.
+    pub feature: String,
+    /// Share, from 0 to 1.
+    pub share: Figure,
+}
+
+/// Evaluation on the last quarter of the member's own results.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Evaluation {
+    /// First day of the test period.
+    pub from: String,
+    /// Source of the labels: `controls`, or a sample's `truth`.
+    pub basis: String,
+    /// Test cases.
+    pub cases: u64,
+    /// Irregular test cases.
+    pub findings: u64,
+    /// The model first, then its baselines.
+    pub methods: Vec<Performance>,
+    /// Pooled minus local; `None` without a local model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gain: Option<Metrics>,
+    /// The model on parts of the test cases.
+    pub segments: Vec<Segment>,
+}
+
+/// A way to select consignments.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Method {
+    /// The model, trained on all usable results.
+    Pooled,
+    /// A model of the same size, trained on the member's own results.
+    Local,
+    /// The rate of findings of the HS subheading and origin.
+    HsOrigin,
+    /// The earlier outcome of the same HS subheading, departure, origin and mass.
+    Lookup,
+    /// Random choice.
+    Random,
+}
+
+/// The performance of one method.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Performance {
+    /// The method.
+    pub method: Method,
+    /// Its metrics.
+    pub metrics: Metrics,
+    /// Recall at 2, 4, ..., 100 % of the cases.
+    pub curve: Vec<Figure>,
+}
+
+/// Metrics of a ranking.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Metrics {
+    /// Area under the ROC curve.
+    pub auc: Estimate,
+    /// Metrics at 1, 2, 5 and 10 % of the cases.
+    pub budgets: Vec<Budget>,
+}
+
+/// Metrics when the top share of the cases is inspected.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Budget {
+    /// The share, in percent.
+    pub percent: u8,
+    /// Share of the selected cases that is irregular.
+    pub precision: Estimate,
+    /// Share of the irregular cases that is selected.
+    pub recall: Estimate,
+}
+
+/// A value with its 95 % bootstrap interval.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Estimate {
+    /// The value on the test cases.
+    pub value: Figure,
+    /// Lower end.
+    pub low: Figure,
+    /// Upper end.
+    pub high: Figure,
+}
+
+/// The model on a part of the test cases.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Segment {
+    /// `origin`, `unbiased` (random and campaign controls) or `unseen` (unknown to the lookup).
+    pub kind: String,
+    /// The country of a segment by origin.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<String>,
+    /// Test cases.
+    pub cases: u64,
+    /// Irregular test cases.
+    pub findings: u64,
+    /// Cases among the top 5 % of all scores.
+    pub selected: u64,
+    /// AUC; `None` unless both classes occur.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auc: Option<Figure>,
+}
+
+/// A warning for the approver.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Warning {
+    /// Stable code.
+    pub code: String,
+    /// Explanation.
+    pub message: String,
+}
+
+impl Warning {
+    /// Creates a warning.
+    pub fn new(code: &str, message: impl Into<String>) -> Warning {
+        Warning { code: code.into(), message: message.into() }
+    }
+}
+
+/// A number from -1 to 1. Records contain no floating-point numbers, so it is stored as text.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Figure(pub f64);
+
+impl From<Figure> for String {
+    fn from(figure: Figure) -> String {
+        format!("{:.4}", figure.0)
+    }
+}
+
+impl TryFrom<String> for Figure {
+    type Error = std::num::ParseFloatError;
+
+    fn try_from(text: String) -> Result<Figure, Self::Error> {
+        text.parse().map(Figure)
+    }
+}
+
+impl fmt::Display for Estimate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:.2} ({:.2} to {:.2})", self.value.0, self.low.0, self.high.0)
+    }
+}
+
+impl fmt::Display for Method {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Method::Pooled => "This model",
+            Method::Local => "Own data only",
+            Method::HsOrigin => "Rate of HS code and origin",
+            Method::Lookup => "Lookup (leak check)",
+            Method::Random => "Random choice",
+        })
+    }
+}
+
+impl Metrics {
+    /// Returns the metrics at a budget, in percent.
+    pub fn at(&self, percent: u8) -> Option<&Budget> {
+        self.budgets.iter().find(|it| it.percent == percent)
+    }
+}
+
+impl Evaluation {
+    /// Returns the performance of a method, if it was evaluated.
+    pub fn of(&self, method: Method) -> Option<&Performance> {
+        self.methods.iter().find(|it| it.method == method)
+    }
+}

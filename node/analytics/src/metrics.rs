@@ -1,0 +1,169 @@
+//! Metrics of a ranking, with bootstrap intervals.
+
+use std::array;
+
+use crate::card::{Budget, Estimate, Figure, Metrics};
+
+/// Inspection budgets, in percent of the cases.
+const BUDGETS: [u8; 4] = [1, 2, 5, 10];
+
+/// Bootstrap resamples; the 5th and the 196th value bound the 95 % interval.
+const RESAMPLES: usize = 200;
+
+/// The AUC, then precision and recall at each budget.
+type Values = [f64; 1 + 2 * BUDGETS.len()];
+
+/// Cases in descending order of score. Ties are broken at random, in expectation.
+pub(crate) struct Ranking {
+    /// Index and label of each case.
+    cases: Vec<(usize, bool)>,
+    /// Number of cases in each run of equal scores.
+    ties: Vec<usize>,
+}
+
+/// The ROC polygon: cumulative cases and findings after each run of equal scores.
+pub(crate) struct Curve(Vec<(f64, f64)>);
+
+impl Ranking {
+    /// Ranks cases, each given as score and label.
+    pub(crate) fn new(cases: impl Iterator<Item = (f64, bool)>) -> Ranking {
+        let mut cases: Vec<_> = cases.enumerate().collect();
+        cases.sort_by(|(_, a), (_, b)| b.0.total_cmp(&a.0));
+        let ties = cases.chunk_by(|(_, a), (_, b)| a.0 == b.0).map(<[_]>::len).collect();
+        Ranking { cases: cases.into_iter().map(|(at, (_, label))| (at, label)).collect(), ties }
+    }
+
+    /// Returns the curve of the cases as they are.
+    pub(crate) fn curve(&self) -> Curve {
+        self.weighted(|_| 1)
+    }
+
+    fn weighted(&self, weight: impl Fn(usize) -> u32) -> Curve {
+        let (mut cases, mut points) = (self.cases.iter(), vec![(0.0, 0.0)]);
+        let (mut all, mut found) = (0.0, 0.0);
+        for tie in &self.ties {
+            for (at, label) in cases.by_ref().take(*tie) {
+                all += f64::from(weight(*at));
+                found += f64::from(weight(*at) * u32::from(*label));
+            }
+            points.push((all, found));
+        }
+        Curve(points)
+    }
+}
+
+impl Curve {
+    fn total(&self) -> (f64, f64) {
+        self.0[self.0.len() - 1]
+    }
+
+    /// Returns the AUC; `None` unless both classes occur.
+    pub(crate) fn auc(&self) -> Option<f64> {
+        let (all, found) = self.total();
+        let strip = |pair: &[(f64, f64)]| {
+            let ((all_a, found_a), (all_b, found_b)) = (pair[0], pair[1]);
+            ((all_b - found_b) - (all_a - found_a)) * (found_a + found_b) / 2.0
+        };
+        let pairs = found * (all - found);
+        (pairs > 0.0).then(|| self.0.windows(2).map(strip).sum::<f64>() / pairs)
+    }
+
+    /// Returns precision and recall when the top `percent` of the cases are selected.
+    pub(crate) fn at(&self, percent: u8) -> (f64, f64) {
+        let (all, found) = self.total();
+        let selected = all * f64::from(percent) / 100.0;
+        let next = self.0.partition_point(|it| it.0 < selected).clamp(1, self.0.len() - 1);
+        let ((all_a, found_a), (all_b, found_b)) = (self.0[next - 1], self.0[next]);
+        let hits = found_a + (found_b - found_a) * (selected - all_a) / (all_b - all_a);
+        (hits / selected, hits / found)
+    }
+
+    fn values(&self) -> Option<Values> {
+        let auc = self.auc()?;
+        let budgets = BUDGETS.map(|percent| <[f64; 2]>::from(self.at(percent)));
+        Some(array::from_fn(|at| if at == 0 { auc } else { budgets.as_flattened()[at - 1] }))
+    }
+}
+
+/// Returns the metrics of a ranking, or with `minus` their paired differences to those of another
+/// ranking of the same cases. `None` unless both classes occur.
+pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Metrics> {
+    let values = |weights: &[u32]| -> Option<Values> {
+        let of = |ranking: &Ranking| ranking.weighted(|at| weights[at]).values();
+        let (values, other) = (of(ranking)?, minus.map_or(Some(Values::default()), of)?);
+        Some(array::from_fn(|at| values[at] - other[at]))
+    };
+    let count = ranking.cases.len();
+    let observed = values(&vec![1; count])?;
+    let (mut state, mut resamples) = (0, Vec::new());
+    // A resample of one class is drawn again; at least half of all resamples have both.
+    while resamples.len() < RESAMPLES {
+        let mut weights = vec![0; count];
+        for _ in 0..count {
+            weights[(split_mix(&mut state) % count as u64) as usize] += 1;
+        }
+        resamples.extend(values(&weights));
+    }
+    let estimate = |at: usize| {
+        let mut sorted: Vec<f64> = resamples.iter().map(|values| values[at]).collect();
+        sorted.sort_by(f64::total_cmp);
+        let [low, high] = [RESAMPLES / 40 - 1, RESAMPLES - RESAMPLES / 40].map(|at| sorted[at]);
+        Estimate { value: Figure(observed[at]), low: Figure(low), high: Figure(high) }
+    };
+    let budget = |(at, percent)| Budget {
+        percent,
+        precision: estimate(1 + 2 * at),
+        recall: estimate(2 + 2 * at),
+    };
+    Some(Metrics {
+        auc: estimate(0),
+        budgets: BUDGETS.into_iter().enumerate().map(budget).collect(),
+    })
+}
+
+/// SplitMix64, so that the intervals of a card can be reproduced with any release.
+fn split_mix(state: &mut u64) -> u64 {
+    *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    mixed ^ (mixed >> 31)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn metrics_equal_those_computed_by_definition() {
+        // Of the 6 pairs of a finding and a clean case, 4 are in order and one is tied.
+        let cases = [(0.9, true), (0.7, false), (0.5, true), (0.5, false), (0.1, false)];
+        let curve = Ranking::new(cases.into_iter()).curve();
+        assert_eq!(curve.auc(), Some(4.5 / 6.0));
+        assert_eq!(
+            [20, 40, 60, 100].map(|it| curve.at(it)),
+            [(1.0, 0.5), (0.5, 0.5), (0.5, 0.75), (0.4, 1.0)]
+        );
+    }
+
+    #[test]
+    fn equal_scores_are_random_choice_and_one_class_has_no_metrics() {
+        let random = Ranking::new((0..200).map(|at| (0.0, at < 20))).curve();
+        assert_eq!((random.auc(), random.at(5)), (Some(0.5), (0.1, 0.05)));
+        assert_eq!(estimate(&Ranking::new([(0.3, true); 4].into_iter()), None), None);
+    }
+
+    #[test]
+    fn intervals_narrow_with_more_cases_and_differences_are_paired() {
+        let ranking = |count: u32| {
+            Ranking::new((0..count).map(|at| (f64::from(at % 100), at % 7 == 0 || at % 100 > 94)))
+        };
+        let width = |count| {
+            let auc = estimate(&ranking(count), None).unwrap().auc;
+            assert!(auc.low < auc.value && auc.value < auc.high);
+            auc.high.0 - auc.low.0
+        };
+        assert!((3.0..5.5).contains(&(width(500) / width(8_000))));
+        let none = estimate(&ranking(500), Some(&ranking(500))).unwrap().auc;
+        assert_eq!([none.low, none.high], [Figure(0.0); 2]);
+    }
+}

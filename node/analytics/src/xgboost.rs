@@ -1,0 +1,237 @@
+//! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
+
+use std::collections::BTreeMap;
+
+use forust_ml::{GradientBooster, tree::Tree};
+use precinto_protocol::hash::{Hash, sha256};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{FEATURES, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, ModelError};
+
+/// Attribute with the SHA-256 of the file as it is with zeros in the digest's place. It detects
+/// damage to a file that is used without the registry.
+const CHECKSUM: &str = "precinto_sha256";
+
+/// Smallest cover of a node: TreeSHAP divides by covers.
+const MIN_COVER: f32 = 1e-9;
+/// Largest cover of a node, and largest absolute leaf value.
+const MAX_MAGNITUDE: f32 = 1e12;
+
+/// XGBoost's index for "no child".
+const NO_CHILD: i64 = -1;
+
+#[derive(Deserialize)]
+struct File {
+    learner: Learner,
+}
+
+#[derive(Deserialize)]
+struct Learner {
+    #[serde(default)]
+    attributes: BTreeMap<String, String>,
+    #[serde(default)]
+    feature_names: Vec<String>,
+    gradient_booster: Booster,
+    learner_model_param: BTreeMap<String, String>,
+    objective: Objective,
+}
+
+#[derive(Deserialize)]
+struct Objective {
+    name: String,
+}
+
+#[derive(Deserialize)]
+struct Booster {
+    name: String,
+    model: Option<Forest>,
+}
+
+#[derive(Deserialize)]
+struct Forest {
+    #[serde(default)]
+    trees: Vec<Nodes>,
+}
+
+/// One tree, as parallel arrays indexed by node.
+#[derive(Default, Serialize, Deserialize)]
+struct Nodes {
+    left_children: Vec<i64>,
+    right_children: Vec<i64>,
+    split_indices: Vec<usize>,
+    /// The threshold of a split, or the value of a leaf.
+    split_conditions: Vec<f32>,
+    split_type: Vec<u8>,
+    default_left: Vec<u8>,
+    sum_hessian: Vec<f32>,
+    loss_changes: Vec<f32>,
+}
+
+fn ensure(holds: bool, problem: impl FnOnce() -> String) -> Result<(), ModelError> {
+    if holds { Ok(()) } else { Err(ModelError(problem())) }
+}
+
+/// Reads and validates a file.
+pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
+    ensure(file.len() <= MAX_MODEL_BYTES, || format!("the file exceeds {MAX_MODEL_BYTES} bytes"))?;
+    let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
+    let File { learner } = serde_json::from_slice(file).map_err(not_xgboost)?;
+    if let Some(stated) = learner.attributes.get(CHECKSUM) {
+        let blank = String::from_utf8_lossy(file).replacen(stated, &Hash::ZERO.to_hex(), 1);
+        ensure(sha256(&[blank.as_bytes()]).to_hex() == *stated, || {
+            "the file does not match its checksum: it was damaged or altered".into()
+        })?;
+    }
+    let kind = (learner.gradient_booster.name.as_str(), learner.objective.name.as_str());
+    ensure(kind == ("gbtree", "binary:logistic"), || {
+        format!(
+            "the model is {:?} with {:?}; it must be gbtree with binary:logistic",
+            kind.0, kind.1
+        )
+    })?;
+    let names = FEATURES.map(|it| it.name);
+    ensure(learner.feature_names == names, || {
+        format!("the model's feature names must be, in this order: {}", names.join(", "))
+    })?;
+    let parameter = |name: &str| learner.learner_model_param.get(name).map(String::as_str);
+    ensure(parameter("num_target").is_none_or(|it| it == "1"), || {
+        "the model has several targets; it must have one".into()
+    })?;
+    // XGBoost 3.1 and later write the base score as a list.
+    let base = parameter("base_score").and_then(|it| it.trim_matches(['[', ']']).parse().ok());
+    let base = base.map(|it: f32| f64::from(it)).filter(|it| *it > 0.0 && *it < 1.0);
+    let base = base.ok_or_else(|| ModelError("base_score must be between 0 and 1".into()))?;
+    let trees = learner.gradient_booster.model.map(|it| it.trees).unwrap_or_default();
+    ensure((1..=MAX_TREES).contains(&trees.len()), || {
+        format!("the model has {} trees; it must have 1 to {MAX_TREES}", trees.len())
+    })?;
+    let mut booster = GradientBooster::default().set_base_score((base / (1.0 - base)).ln());
+    for (at, nodes) in trees.iter().enumerate() {
+        booster
+            .trees
+            .push(nodes.tree().map_err(|error| ModelError(format!("tree {at}: {error}")))?);
+    }
+    Ok(booster)
+}
+
+impl Nodes {
+    /// Converts the nodes that the root leads to. XGBoost leaves pruned nodes in the arrays.
+    fn tree(&self) -> Result<Tree, ModelError> {
+        let count = self.left_children.len();
+        let lengths = [
+            self.right_children.len(),
+            self.split_indices.len(),
+            self.split_conditions.len(),
+            self.split_type.len(),
+            self.default_left.len(),
+            self.sum_hessian.len(),
+            self.loss_changes.len(),
+        ];
+        ensure(count > 0 && lengths == [count; 7], || "the node arrays differ in length".into())?;
+        // Breadth first: each node's index in the file, its depth, and its parent's cover.
+        let (mut queue, mut nodes) = (vec![(0, 0, MAX_MAGNITUDE)], Vec::new());
+        let mut reached = vec![false; count];
+        while let Some(&(at, depth, parent_cover)) = queue.get(nodes.len()) {
+            ensure(!std::mem::replace(&mut reached[at], true), || {
+                format!("node {at} is reached twice: the tree has a cycle or a shared node")
+            })?;
+            ensure(depth <= MAX_DEPTH, || format!("the tree is deeper than {MAX_DEPTH}"))?;
+            let (value, cover) = (self.split_conditions[at], self.sum_hessian[at]);
+            ensure((MIN_COVER..=parent_cover * 1.01).contains(&cover), || {
+                format!("node {at} has the impossible cover {cover}")
+            })?;
+            let children = [self.left_children[at], self.right_children[at]];
+            let (is_leaf, left) = (children == [NO_CHILD; 2], queue.len());
+            let limit = if is_leaf { MAX_MAGNITUDE } else { f32::MAX };
+            ensure(value.abs() <= limit && self.loss_changes[at].is_finite(), || {
+                format!("node {at} has a value that is out of range")
+            })?;
+            let feature = if is_leaf { 0 } else { self.split_indices[at] };
+            ensure(feature < FEATURES.len(), || format!("node {at} has no feature {feature}"))?;
+            ensure(self.split_type[at] == 0, || format!("node {at} has a categorical split"))?;
+            for child in children.into_iter().filter(|_| !is_leaf) {
+                let index = usize::try_from(child).ok().filter(|it| *it < count);
+                let wrong = || ModelError(format!("node {at} has the wrong child index {child}"));
+                queue.push((index.ok_or_else(wrong)?, depth + 1, cover));
+            }
+            nodes.push(json!({
+                "num": nodes.len(), "depth": depth, "is_leaf": is_leaf, "hessian_sum": cover,
+                "weight_value": if is_leaf { value } else { 0.0 },
+                "split_value": f64::from(value), "split_feature": feature,
+                "split_gain": self.loss_changes[at], "left_child": left, "right_child": left + 1,
+                "missing_node": left + usize::from(self.default_left[at] == 0),
+            }));
+        }
+        // forust does not export its node type; serde is the only way to build a tree.
+        serde_json::from_value(json!({ "nodes": nodes })).map_err(|it| ModelError(it.to_string()))
+    }
+}
+
+/// Writes a trained model. The same trees give the same bytes.
+pub(crate) fn write(booster: &GradientBooster) -> Vec<u8> {
+    let trees: Vec<Value> = booster.trees.iter().enumerate().map(write_tree).collect();
+    let (count, features) = (trees.len(), FEATURES.len().to_string());
+    let base = (1.0 / (1.0 + (-booster.base_score).exp())) as f32;
+    let blank = Hash::ZERO.to_hex();
+    let file = json!({
+        "learner": {
+            "attributes": { CHECKSUM: blank },
+            "feature_names": FEATURES.map(|it| it.name),
+            "feature_types": FEATURES.map(|_| "float"),
+            "gradient_booster": {
+                "name": "gbtree",
+                "model": {
+                    "gbtree_model_param": { "num_parallel_tree": "1", "num_trees": count.to_string() },
+                    "iteration_indptr": (0..=count).collect::<Vec<_>>(),
+                    "tree_info": vec![0; count],
+                    "trees": trees,
+                },
+            },
+            "learner_model_param": {
+                "base_score": format!("{base:E}"), "boost_from_average": "1", "num_class": "0",
+                "num_feature": features, "num_target": "1",
+            },
+            "objective": { "name": "binary:logistic", "reg_loss_param": { "scale_pos_weight": "1" } },
+        },
+        "version": [2, 1, 0],
+    });
+    let text = file.to_string();
+    text.replacen(&blank, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
+}
+
+fn write_tree((id, tree): (usize, &Tree)) -> Value {
+    let count = tree.nodes.len();
+    let (mut nodes, mut parents) = (Nodes::default(), vec![i32::MAX as usize; count]);
+    for (at, node) in tree.nodes.iter().enumerate() {
+        let child = |index: usize| if node.is_leaf { NO_CHILD } else { index as i64 };
+        nodes.left_children.push(child(node.left_child));
+        nodes.right_children.push(child(node.right_child));
+        nodes.split_type.push(0);
+        nodes.sum_hessian.push(node.hessian_sum.max(MIN_COVER));
+        let (feature, value, gain, default_left) = if node.is_leaf {
+            (0, node.weight_value, 0.0, false)
+        } else {
+            (parents[node.left_child], parents[node.right_child]) = (at, at);
+            // Thresholds are feature values, which are `f32`, or `f64::MAX`.
+            let threshold = (node.split_value as f32).clamp(f32::MIN, f32::MAX);
+            (node.split_feature, threshold, node.split_gain, node.missing_node == node.left_child)
+        };
+        nodes.split_indices.push(feature);
+        nodes.split_conditions.push(value);
+        nodes.loss_changes.push(gain);
+        nodes.default_left.push(default_left.into());
+    }
+    let mut written = json!(nodes);
+    written["id"] = json!(id);
+    written["parents"] = json!(parents);
+    written["base_weights"] = tree.nodes.iter().map(|it| json!(it.weight_value)).collect();
+    for unused in ["categories", "categories_nodes", "categories_segments", "categories_sizes"] {
+        written[unused] = json!([]);
+    }
+    written["tree_param"] = json!({
+        "num_deleted": "0", "num_feature": FEATURES.len().to_string(),
+        "num_nodes": count.to_string(), "size_leaf_vector": "1",
+    });
+    written
+}

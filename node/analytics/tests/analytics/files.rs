@@ -1,0 +1,100 @@
+//! Damaged and hostile model files.
+
+use precinto_analytics::{FEATURES, Model, Parameters, Part};
+use serde_json::{Value, json};
+
+use crate::POOLED;
+
+const TREE: &str = "/learner/gradient_booster/model/trees/0";
+
+fn small() -> Vec<u8> {
+    POOLED.fit(Part::All, Parameters { trees: 2, depth: 2, ..Parameters::default() }).unwrap()
+}
+
+/// The file as other software would write it: without the checksum.
+fn foreign() -> Value {
+    let mut file: Value = serde_json::from_slice(&small()).unwrap();
+    file["learner"]["attributes"] = json!({});
+    file
+}
+
+#[test]
+fn each_kind_of_invalid_file_is_refused_with_its_cause() {
+    let foreign = foreign();
+    Model::read(foreign.to_string().as_bytes()).unwrap();
+    let in_tree = |place: &str| format!("{TREE}/{place}");
+    for (place, value, cause) in [
+        (in_tree("left_children/0"), json!(99), "tree 0: node 0 has the wrong child index 99"),
+        (in_tree("right_children/0"), json!(-1), "wrong child index -1"),
+        (in_tree("left_children/0"), json!(0), "cycle"),
+        (in_tree("right_children/0"), json!(1), "shared node"),
+        (in_tree("split_indices/0"), json!(FEATURES.len()), "has no feature 20"),
+        (in_tree("split_type/0"), json!(1), "categorical"),
+        (in_tree("sum_hessian/1"), json!(0.0), "impossible cover"),
+        (in_tree("sum_hessian/1"), json!(1e9), "impossible cover"),
+        (in_tree("default_left"), json!([]), "differ in length"),
+        ("/learner/gradient_booster/model/trees".into(), json!([]), "has 0 trees"),
+        ("/learner/gradient_booster/name".into(), json!("dart"), "must be gbtree"),
+        ("/learner/objective/name".into(), json!("reg:squarederror"), "binary:logistic"),
+        ("/learner/feature_names/0".into(), json!("rate_exporter"), "in this order"),
+        ("/learner/learner_model_param/base_score".into(), json!("[1E0]"), "base_score"),
+        ("/learner/learner_model_param/num_target".into(), json!("2"), "several targets"),
+        ("/learner".into(), json!(7), "not an XGBoost JSON model"),
+    ] {
+        let mut file = foreign.clone();
+        *file.pointer_mut(&place).unwrap() = value;
+        let error = Model::read(file.to_string().as_bytes()).err().unwrap().to_string();
+        assert!(error.contains(cause), "{place}: {error}");
+    }
+}
+
+#[test]
+fn a_tree_that_is_too_deep_is_refused() {
+    let mut file = foreign();
+    let nodes = 0..20_001_i64;
+    let child = |offset| {
+        nodes.clone().map(move |it| if it % 2 == 0 && it < 20_000 { it + offset } else { -1 })
+    };
+    let all = |value: Value| vec![value; 20_001];
+    *file.pointer_mut(TREE).unwrap() = json!({
+        "left_children": child(1).collect::<Vec<_>>(), "right_children": child(2).collect::<Vec<_>>(),
+        "split_indices": all(json!(0)), "split_conditions": all(json!(1.0)), "split_type": all(json!(0)),
+        "default_left": all(json!(0)), "sum_hessian": all(json!(1.0)), "loss_changes": all(json!(0.0)),
+    });
+    let error = Model::read(file.to_string().as_bytes()).err().unwrap();
+    assert_eq!(error.to_string(), "tree 0: the tree is deeper than 10");
+}
+
+#[test]
+fn no_altered_byte_changes_a_score_unnoticed() {
+    let file = small();
+    let scores = |model: &Model| -> Vec<f64> {
+        POOLED.rows().step_by(50).map(|row| model.predict(row.features)).collect()
+    };
+    let original = scores(&Model::read(&file).unwrap());
+    for at in 0..file.len() {
+        let mut altered = file.clone();
+        altered[at] ^= 1;
+        // Only a change to the checksum's own name passes, and that leaves the trees as they are.
+        assert!(
+            Model::read(&altered).map_or(true, |model| scores(&model) == original),
+            "byte {at}"
+        );
+    }
+}
+
+#[test]
+fn no_altered_byte_of_a_file_without_checksum_causes_a_panic() {
+    let (file, row) = (foreign().to_string().into_bytes(), POOLED.rows().last().unwrap());
+    let mut loaded = 0;
+    for (at, byte) in (0..file.len()).flat_map(|at| b"-09e".map(|byte| (at, byte))) {
+        let mut altered = file.clone();
+        altered[at] = byte;
+        if let Ok(model) = Model::read(&altered) {
+            assert!((0.0..=1.0).contains(&model.predict(row.features)));
+            assert!(model.contributions(row.features).iter().all(|it| it.is_finite()));
+            loaded += 1;
+        }
+    }
+    assert!(loaded > 100);
+}

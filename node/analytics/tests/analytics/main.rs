@@ -1,0 +1,68 @@
+//! Training, scoring and model files, on synthetic samples.
+#![allow(clippy::unwrap_used, reason = "a test may panic")]
+
+mod features;
+mod files;
+mod scoring;
+mod training;
+
+use std::sync::LazyLock;
+
+use precinto_analytics::{ControlResult, Input, Parameters, Part, TrainingSet};
+use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
+use precinto_sample::{Options, Sample};
+use serde_json::{Value, json};
+
+const MEMBERS: [&str; 4] = ["uy-dna", "br-rfb", "pe-sunat", "cl-sna"];
+const OWN: &str = MEMBERS[0];
+
+fn sample(seed: u64, member: &str) -> Sample {
+    let [from, until] = ["2025-01-01", "2026-01-01"].map(|it| Date::parse(it).unwrap());
+    let member = member.into();
+    let (declarations, control_results, images) = (50_000, 5_000, 0);
+    Sample::new(Options { seed, member, from, until, declarations, control_results, images })
+        .unwrap()
+}
+
+fn input(member: &str, document: &Value) -> Input {
+    let commitment = sha256(&[document.to_string().as_bytes()]);
+    let id =
+        RecordId(*sha256(&[document["reference"].to_string().as_bytes()]).0.first_chunk().unwrap());
+    Input {
+        record: TrainingRecord { owner: member.into(), id, version: 1, commitment },
+        agreement: (member != OWN).then(|| "pool".into()),
+        findings_only: false,
+        result: ControlResult::read(document, member, 0),
+    }
+}
+
+/// Every fifth result of each member's sample: 1,000 a member.
+fn documents(seed: u64) -> Vec<(&'static str, Value)> {
+    let of = |member| -> Vec<_> {
+        let read = |text: String| (member, serde_json::from_str(&text).unwrap());
+        sample(seed, member).control_results().step_by(5).map(read).collect()
+    };
+    MEMBERS.into_iter().flat_map(of).collect()
+}
+
+static DOCUMENTS: LazyLock<Vec<(&str, Value)>> = LazyLock::new(|| documents(1));
+
+fn inputs(documents: &[(&str, Value)]) -> Vec<Input> {
+    documents.iter().map(|(member, document)| input(member, document)).collect()
+}
+
+static POOLED: LazyLock<TrainingSet> =
+    LazyLock::new(|| TrainingSet::new(OWN, inputs(&DOCUMENTS)).unwrap());
+
+static MODEL_FILE: LazyLock<Vec<u8>> =
+    LazyLock::new(|| POOLED.fit(Part::All, Parameters::default()).unwrap());
+
+/// A result on a day of 2025 with one line, whose goods are `kind`.
+fn result(number: u32, day: u32, kind: u32, found: bool) -> Value {
+    let time = format!("{}T12:00:00Z", Date(Date::parse("2025-01-01").unwrap().0 + day));
+    json!({
+        "reference": format!("R-{number}"), "controlled": time, "entered": time,
+        "result": if found { "A5" } else { "A1" },
+        "lines": [{"line": 1, "hs": "080390", "origin": "EC", "net_mass": format!("{}", 100 + kind)}],
+    })
+}

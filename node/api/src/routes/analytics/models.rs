@@ -1,0 +1,71 @@
+//! Changing the status of a registered model. Cards are filed and read as records of type `model`.
+
+use axum::extract::State;
+use precinto_protocol::{
+    cbor,
+    identity::Role,
+    records::{RecordId, model},
+};
+
+use crate::{
+    auth::Caller,
+    error::Problem,
+    extract::{ApiPath, ApiQuery},
+    model::{TransactionAnswer, WaitParams},
+    port::OfficerCall,
+    routes::{
+        aeo::commands::{Answer, run},
+        records::read_id,
+    },
+    state::AppState,
+};
+
+/// Makes a model the member's active one and retires the previous one.
+///
+/// Needs the role `supervisor` and another person than the model's author. The node first checks
+/// that it can load the model.
+#[utoipa::path(
+    post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
+    params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
+    responses(
+        (status = 200, description = "Committed", body = TransactionAnswer),
+        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn activate(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<String>,
+    ApiQuery(wait): ApiQuery<WaitParams>,
+) -> Answer {
+    let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
+    let id = read_id(&id)?;
+    state.analytics.check_model(id).await?;
+    run(&*state.node, supervisor, &wait, call("activate", id)).await
+}
+
+/// Takes a model out of use. Needs the role `supervisor`.
+#[utoipa::path(
+    post, path = "/v1/records/model/{id}/retire", operation_id = "retire_model", tag = "analytics",
+    params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
+    responses(
+        (status = 200, description = "Committed", body = TransactionAnswer),
+        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn retire(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<String>,
+    ApiQuery(wait): ApiQuery<WaitParams>,
+) -> Answer {
+    let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
+    run(&*state.node, supervisor, &wait, call("retire", read_id(&id)?)).await
+}
+
+fn call(method: &str, id: RecordId) -> OfficerCall {
+    let args = cbor::encode(&model::ChangeStatus { id });
+    OfficerCall { contract: model::CONTRACT.into(), method: method.into(), args }
+}

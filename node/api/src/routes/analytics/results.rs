@@ -1,0 +1,139 @@
+//! The purpose-bound read of control results.
+
+use axum::{Json, extract::State};
+use precinto_protocol::agreements::{RecordRef, reading::Content};
+use precinto_records::RecordType;
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{
+    analytics::{ResultsPage, ResultsQuery, TrainingResult},
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::ApiQuery,
+    reading::Reading,
+    routes::records::check_reader,
+    state::AppState,
+};
+
+/// Most results on a page.
+const MAX_RESULTS: usize = 1000;
+
+/// A page of training data.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ResultsParams {
+    /// Only the results of this member.
+    member: Option<String>,
+    /// `next` of the previous page.
+    cursor: Option<String>,
+    /// Most results on the page: 1 to 1000, default 1000.
+    limit: Option<usize>,
+    /// `true`: leave out the documents. No read is reported to the owners.
+    #[serde(default)]
+    outline: bool,
+    /// `true`: the client stores the results, so the owners see an ordinary read instead of a
+    /// training read.
+    #[serde(default)]
+    export: bool,
+}
+
+/// A page of training data.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ResultsAnswer {
+    /// The results, by owner and id.
+    results: Vec<ResultAnswer>,
+    /// `cursor` of the next page; absent on the last. A page may be short or empty although more follow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
+/// The newest version of a control result that may be used for training.
+#[derive(Serialize, ToSchema)]
+struct ResultAnswer {
+    /// The owner.
+    member: String,
+    /// Id of the record.
+    id: String,
+    /// Number of the version.
+    version: u32,
+    /// Commitment of the version.
+    commitment: String,
+    /// Ledger time of the version, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// The agreement that allows training; absent for own results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agreement: Option<String>,
+    /// Whether the agreement shares findings only. Such results must not enter rates.
+    findings_only: bool,
+    /// The document without the fields that the agreement withholds; absent in an outline.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    record: Option<Box<RawValue>>,
+}
+
+impl TryFrom<TrainingResult> for ResultAnswer {
+    type Error = ApiError;
+
+    fn try_from(result: TrainingResult) -> Result<ResultAnswer, ApiError> {
+        let TrainingResult { version, agreement, findings_only, document } = result;
+        let record = document.map(RawValue::from_string).transpose().map_err(|error| {
+            ApiError::new(codes::INTERNAL, format!("record {}: {error}", version.id))
+        })?;
+        Ok(ResultAnswer {
+            member: version.member,
+            id: version.id.to_string(),
+            version: version.number,
+            commitment: version.commitment.to_hex(),
+            recorded_ms: version.recorded_ms,
+            agreement,
+            findings_only,
+            record,
+        })
+    }
+}
+
+/// Lists the control results that the caller's member may use to train risk models.
+///
+/// These are the member's own results, and partners' results while an agreement in force names the
+/// purpose `risk-model-training`. Withdrawn results are left out.
+#[utoipa::path(
+    get, path = "/v1/analytics/results", operation_id = "list_training_results", tag = "analytics",
+    params(ResultsParams),
+    responses(
+        (status = 200, description = "A page", body = ResultsAnswer),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<ResultsParams>,
+) -> Result<Json<ResultsAnswer>, ApiError> {
+    let record_type = RecordType::ControlResult;
+    check_reader(&caller, record_type)?;
+    let ResultsParams { member, cursor, limit, outline, export } = params;
+    let limit = limit.unwrap_or(MAX_RESULTS);
+    if !(1..=MAX_RESULTS).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("1 to {MAX_RESULTS}")));
+    }
+    let asked = json!({ "member": member, "outline": outline, "export": export });
+    let query = ResultsQuery { member, after: cursor, limit, outline };
+    let ResultsPage { results, next } = state.analytics.results(query).await?;
+    reading.record(asked, None, results.len())?;
+    let read = results.iter().filter(|it| it.document.is_some());
+    let read = read.map(|it| (it.version.member.clone(), it.version.id));
+    let read = read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
+    if export {
+        let roles = caller.roles().iter().copied().collect();
+        state.records.note_reads(roles, Content::Document, read).await?;
+    } else {
+        state.records.note_training_reads(read).await?;
+    }
+    let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
+    Ok(Json(ResultsAnswer { results, next }))
+}

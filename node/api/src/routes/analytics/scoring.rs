@@ -1,0 +1,168 @@
+//! Scoring declarations.
+
+use axum::{Json, extract::State};
+use precinto_records::{Problem as Fault, RecordType};
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{
+    analytics::{ScoreReason, ScoreRequest, Scored, Scores},
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiJson, ApiQuery},
+    reading::Reading,
+    routes::{
+        records::{answers::FaultAnswer, check_reader},
+        transactions::check_count,
+    },
+    state::AppState,
+};
+
+const DEFAULT_REASONS: usize = 3;
+const MAX_REASONS: usize = 20;
+const DEFAULT_RANDOM_SHARE: f64 = 0.05;
+
+/// Options of scoring.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ScoreParams {
+    /// Name of a registered model of any status; default: the active model.
+    model: Option<String>,
+    /// Most reasons for each score: 0 to 20, default 3. Scoring without reasons is much faster.
+    reasons: Option<usize>,
+    /// Share of the declarations to draw for a random control: 0 to 1, default 0.05.
+    random_share: Option<f64>,
+}
+
+/// Several declarations. The body may also be a single declaration.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ScoreForm {
+    /// 1 to 1000 declarations (`schemas/declaration/1.json`).
+    #[schema(value_type = Vec<Object>)]
+    declarations: Vec<Box<RawValue>>,
+}
+
+/// The scores of a request.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ScoresAnswer {
+    /// Name of the model. Cite it as `selection.model` in the control result.
+    #[schema(example = "risk/1")]
+    model: String,
+    /// Number of control results behind the rates.
+    results: u64,
+    /// Number of declarations that were refused.
+    refused: usize,
+    /// One entry for each declaration, in the order of the request.
+    scores: Vec<ScoreAnswer>,
+}
+
+/// The score of a declaration, or its validation errors.
+#[derive(Default, Serialize, ToSchema)]
+struct ScoreAnswer {
+    /// The declaration's reference; absent if the declaration was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// Score of the riskiest line, from 0 to 1. Scores rank declarations; they are not probabilities.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    score: Option<f64>,
+    /// Number of the riskiest line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<u16>,
+    /// Whether the declaration is drawn for a random control, whatever its score. The same reference
+    /// always gets the same draw.
+    random: bool,
+    /// The features that moved the score most, the strongest first.
+    reasons: Vec<ScoreReason>,
+    /// Validation errors of a refused declaration.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    faults: Vec<FaultAnswer>,
+}
+
+impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
+    fn from(scored: Result<Scored, Vec<Fault>>) -> ScoreAnswer {
+        match scored {
+            Ok(Scored { reference, score, line, random, reasons }) => ScoreAnswer {
+                reference: Some(reference),
+                score: Some(score),
+                line: Some(line),
+                random,
+                reasons,
+                faults: Vec::new(),
+            },
+            Err(faults) => ScoreAnswer {
+                faults: faults.into_iter().map(FaultAnswer::from).collect(),
+                ..ScoreAnswer::default()
+            },
+        }
+    }
+}
+
+/// Scores declarations with a risk model and the node's current rates. The node stores no declaration.
+///
+/// The body is `{"declarations": [...]}` or a single declaration. An invalid declaration in a list
+/// gets `faults`, and the others are scored. An invalid single declaration is refused with
+/// `invalid-field`.
+#[utoipa::path(
+    post, path = "/v1/analytics/score", operation_id = "score_declarations", tag = "analytics",
+    params(ScoreParams),
+    request_body = ScoreForm,
+    responses(
+        (status = 200, description = "The scores", body = ScoresAnswer),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn score(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<ScoreParams>,
+    ApiJson(body): ApiJson<Box<RawValue>>,
+) -> Result<Json<ScoresAnswer>, ApiError> {
+    check_reader(&caller, RecordType::ControlResult)?;
+    let reasons = params.reasons.unwrap_or(DEFAULT_REASONS);
+    if reasons > MAX_REASONS {
+        return Err(ApiError::parameter("reasons", format!("0 to {MAX_REASONS}")));
+    }
+    let random_share = params.random_share.unwrap_or(DEFAULT_RANDOM_SHARE);
+    if !(0.0..=1.0).contains(&random_share) {
+        return Err(ApiError::parameter("random_share", "0 to 1"));
+    }
+    let list = read_list(body.get())?;
+    let is_single = list.is_none();
+    let declarations = list.unwrap_or_else(|| vec![body]);
+    check_count(declarations.len())?;
+    let declarations = declarations.into_iter().map(|it| Box::<str>::from(it).into()).collect();
+    let request = ScoreRequest { model: params.model, declarations, reasons, random_share };
+    let Scores { model, results, scores } = state.analytics.score(request).await?;
+    if let (true, Some(Err(faults))) = (is_single, scores.first()) {
+        let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
+        return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
+    }
+    let refused = scores.iter().filter(|it| it.is_err()).count();
+    reading.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
+    let scores = scores.into_iter().map(ScoreAnswer::from).collect();
+    Ok(Json(ScoresAnswer { model, results, refused, scores }))
+}
+
+/// Returns the declarations of a [`ScoreForm`]; `None` if the body is a single declaration.
+fn read_list(body: &str) -> Result<Option<Vec<Box<RawValue>>>, ApiError> {
+    #[derive(Deserialize)]
+    struct Probe {
+        declarations: Option<serde::de::IgnoredAny>,
+    }
+    let malformed = |detail: String| ApiError::new(codes::MALFORMED_BODY, detail);
+    if !body.starts_with('{') {
+        return Err(malformed(r#"expected a declaration or {"declarations": [...]}"#.into()));
+    }
+    match serde_json::from_str::<ScoreForm>(body) {
+        Ok(form) => Ok(Some(form.declarations)),
+        Err(_) if matches!(serde_json::from_str(body), Ok(Probe { declarations: None })) => {
+            Ok(None)
+        }
+        Err(error) => Err(malformed(error.to_string())),
+    }
+}

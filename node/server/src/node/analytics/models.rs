@@ -1,0 +1,99 @@
+//! Loading the member's registered models from the vault.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_analytics::{FEATURE_VERSION, MAX_MODEL_BYTES, Model, card::Card};
+use precinto_api::{NodeError, codes};
+use precinto_exchange::CHUNK_BYTES;
+use precinto_protocol::{
+    agreements::RecordRef,
+    hash::{Hash, sha256},
+    records::RecordId,
+};
+use precinto_records::RecordType;
+
+use crate::node::{exchange::Exchange, owner, records::Notarized};
+
+/// Models kept in memory: the active one, and a few that are being compared with it.
+const CACHED: usize = 4;
+
+/// A model that is ready to score.
+pub(super) struct Loaded {
+    /// Commitment of the model's card.
+    card: Hash,
+    pub(super) name: String,
+    pub(super) model: Model,
+}
+
+pub(super) struct Models {
+    exchange: Arc<Exchange>,
+    /// The most recently loaded model first.
+    cache: Mutex<VecDeque<Arc<Loaded>>>,
+}
+
+impl Models {
+    pub(super) fn new(exchange: Arc<Exchange>) -> Models {
+        Models { exchange, cache: Mutex::default() }
+    }
+
+    /// Returns a model of the member that is not withdrawn. Errors call it `name`.
+    pub(super) async fn load(&self, id: RecordId, name: &str) -> Result<Arc<Loaded>, NodeError> {
+        let owner = self.exchange.member.clone();
+        let record = RecordRef { owner, record_type: RecordType::Model, id };
+        let version = Notarized::newest(&self.exchange.ledger)?.version(&record)?;
+        let version = version.filter(|it| it.withdrawn.is_none()).ok_or_else(|| {
+            let message = format!("{} has no model {name:?}, or has withdrawn it", record.owner);
+            NodeError::new(codes::UNKNOWN_MODEL, message)
+        })?;
+        if let Some(loaded) = self.cache().iter().find(|it| it.card == version.commitment) {
+            return Ok(loaded.clone());
+        }
+        let loaded = Arc::new(self.read(record, version.commitment).await?);
+        let mut cache = self.cache();
+        cache.push_front(loaded.clone());
+        cache.truncate(CACHED);
+        Ok(loaded)
+    }
+
+    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
+        let invalid = |problem: &dyn std::fmt::Display| {
+            let message = format!("failed to load model {}: {problem}", record.id);
+            NodeError::new(codes::INVALID_MODEL, message)
+        };
+        let entry = self.exchange.readable(&commitment)?.ok_or_else(|| {
+            let message = format!("the card of model {} has not reached this node", record.id);
+            NodeError::new(codes::FILE_NOT_HERE, message).retryable()
+        })?;
+        let card: Card = serde_json::from_str(&entry.text).map_err(|error| invalid(&error))?;
+        if card.feature_version != FEATURE_VERSION {
+            let version = card.feature_version;
+            return Err(invalid(&format!(
+                "it needs features of version {version}, not {FEATURE_VERSION}"
+            )));
+        }
+        if card.file.bytes > MAX_MODEL_BYTES as u64 {
+            return Err(invalid(&format!("its file exceeds {MAX_MODEL_BYTES} bytes")));
+        }
+        let digest: Hash = card.file.sha256.parse().map_err(|error| invalid(&error))?;
+        let mut file = Vec::new();
+        for index in 0..card.file.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
+            file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
+        }
+        if sha256(&[&file]) != digest {
+            return Err(invalid(&"its file does not match the digest on its card"));
+        }
+        let model = owner::blocking(move || Model::read(&file)).await;
+        Ok(Loaded {
+            card: commitment,
+            name: card.reference,
+            model: model.map_err(|it| invalid(&it))?,
+        })
+    }
+
+    fn cache(&self) -> MutexGuard<'_, VecDeque<Arc<Loaded>>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

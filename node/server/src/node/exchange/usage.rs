@@ -1,0 +1,186 @@
+//! Purpose limitation: which records the node's member may use now, and with which fields.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_api::{Coverage, CoveredRecords, NodeError, Sharing};
+use precinto_exchange::{Entry, VaultError};
+use precinto_protocol::{
+    agreements::{Grant, Purpose},
+    hash::Hash,
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+use serde_json::Value;
+
+use super::{Agreed, Exchange, vault_error};
+use crate::node::{port::internal, raft::wall_clock_ms};
+
+/// The ground on which a record may be used: ownership (`None`), or an agreement in force.
+#[derive(Clone, Copy)]
+pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>);
+
+impl<'a> Basis<'a> {
+    /// Returns the id of the agreement; `None` for an own record.
+    pub(in crate::node) fn agreement(self) -> Option<String> {
+        self.0.map(|grant| grant.agreement.id.clone())
+    }
+
+    /// Whether the agreement shares only records with an irregularity.
+    pub(in crate::node) fn findings_only(self) -> bool {
+        self.0.is_some_and(|grant| !grant.share.categories.is_empty())
+    }
+
+    /// Returns the fields that the agreement withholds.
+    pub(in crate::node) fn withheld(self) -> &'a [String] {
+        self.0.map_or(&[], |grant| &grant.share.withheld)
+    }
+
+    /// Returns the end of the agreement's retention period for a version.
+    pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
+        Some(version.recorded_ms + self.0?.agreement.terms.kept_ms()?)
+    }
+
+    /// Removes the withheld fields from a copy that came under a wider agreement.
+    pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
+        let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
+        let more: Vec<String> = more.cloned().collect();
+        if !more.is_empty() {
+            let document = serde_json::from_str(&entry.text);
+            let mut document: Value = document.map_err(|error| internal(&error.into()))?;
+            for pattern in &more {
+                remove(&mut document, &pattern.split('/').skip(1).collect::<Vec<_>>());
+            }
+            entry.text = document.to_string();
+            entry.withheld.extend(more);
+        }
+        Ok(())
+    }
+}
+
+/// Removes the places that a path names; `*` stands for every field or entry.
+fn remove(value: &mut Value, path: &[&str]) {
+    let Some((name, rest)) = path.split_first() else { return *value = Value::Null };
+    let matches = |key: &str| *name == "*" || *name == key;
+    match value {
+        Value::Object(fields) if rest.is_empty() => fields.retain(|key, _| !matches(key)),
+        Value::Object(fields) => {
+            fields.iter_mut().filter(|(key, _)| matches(key)).for_each(|(_, it)| remove(it, rest));
+        }
+        Value::Array(entries) => {
+            let named = entries.iter_mut().enumerate().filter(|(at, _)| matches(&at.to_string()));
+            named.for_each(|(_, it)| remove(it, rest));
+        }
+        _ => {}
+    }
+}
+
+impl Exchange {
+    /// Returns the basis for using a version now, for one purpose or for any; `None` if there is none.
+    /// Of several agreements, one that shares clean results too goes first, then the one that
+    /// withholds least.
+    pub(in crate::node) fn basis<'a>(
+        &self,
+        agreed: &'a Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        if version.member == self.member {
+            return Ok(Some(Basis(None)));
+        }
+        let mut grants =
+            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
+        grants.retain(|it| {
+            purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
+        });
+        let bases = grants.into_iter().map(|grant| Basis(Some(grant)));
+        Ok(bases.min_by_key(|it| (it.findings_only(), it.withheld().len())))
+    }
+
+    /// Returns the terms of use of a partner's record with the fields that `entry` has.
+    pub(in crate::node) fn sharing(
+        &self,
+        agreed: &Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+        entry: &Entry,
+    ) -> Result<Option<Sharing>, NodeError> {
+        if version.member == self.member {
+            return Ok(None);
+        }
+        let mut grants =
+            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
+        grants.retain(|it| it.share.withheld.iter().all(|field| entry.withheld.contains(field)));
+        let purposes: BTreeSet<_> =
+            grants.iter().flat_map(|it| &it.agreement.terms.purposes).collect();
+        let ends = grants.iter().filter_map(|grant| Basis(Some(*grant)).keep_until_ms(version));
+        Ok(Some(Sharing {
+            agreements: grants.iter().map(|it| it.agreement.id.clone()).collect(),
+            purposes: purposes.into_iter().map(|it| it.name()).collect(),
+            keep_until_ms: ends.chain(entry.keep_until_ms).min(),
+        }))
+    }
+
+    /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it
+    /// does not fail a whole search; so does an entry whose retention period is over.
+    pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
+        match self.vault.get(commitment) {
+            Err(error @ VaultError::Damaged(_)) => {
+                tracing::error!(%error, "a record cannot be read, and is taken for missing");
+                Ok(None)
+            }
+            Err(error) => Err(vault_error(error)),
+            Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
+        }
+    }
+
+    /// Counts the usable records of a type, and those among them that are not here yet.
+    pub(in crate::node) fn coverage(
+        &self,
+        record_type: RecordType,
+        purpose: Option<Purpose>,
+    ) -> Result<Coverage, NodeError> {
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let (mut sources, mut not_covered) = (BTreeMap::new(), 0);
+        agreed.ledger.each_after(record_type, None, None, |version| {
+            if version.withdrawn.is_some() {
+                return Ok(true);
+            }
+            let here = self.vault.has(&version.commitment).map_err(vault_error)?;
+            match self.basis(&agreed, (record_type, &version), purpose)? {
+                None => not_covered += u64::from(here),
+                Some(basis) => {
+                    let counts: &mut (u64, u64) =
+                        sources.entry((version.member, basis.agreement())).or_default();
+                    *(if here { &mut counts.0 } else { &mut counts.1 }) += 1;
+                }
+            }
+            Ok(true)
+        })?;
+        let source = |((member, agreement), (held, missing))| CoveredRecords {
+            member,
+            agreement,
+            held,
+            missing,
+        };
+        Ok(Coverage { sources: sources.into_iter().map(source).collect(), not_covered })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn withheld_places_are_removed_at_any_depth() {
+        let mut document = json!({
+            "author": {"remarks": "x"}, "result": "A1", "via": ["PA", "CO"],
+            "lines": [{"hs": "08", "value": {"amount": "1"}}, {"hs": "09"}],
+        });
+        for path in [&["author"][..], &["lines", "*", "value"], &["via", "*"], &["absent", "x"]] {
+            remove(&mut document, path);
+        }
+        let lines = json!([{"hs": "08"}, {"hs": "09"}]);
+        assert_eq!(document, json!({"result": "A1", "via": [null, null], "lines": lines}));
+    }
+}

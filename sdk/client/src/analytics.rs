@@ -1,0 +1,67 @@
+//! Training data, scoring and the model registry. Model cards are records of type `model`.
+
+use std::time::Duration;
+
+use reqwest::Method;
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use crate::{
+    client::{Client, answer},
+    error::ClientError,
+    types::{ResultsAnswer, ResultsQuery, ScoreOptions, ScoresAnswer, TransactionAnswer},
+};
+
+impl Client {
+    /// Returns a page of the control results that the node's member may use for training.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn training_results(
+        &self,
+        query: &ResultsQuery,
+    ) -> Result<ResultsAnswer, ClientError> {
+        self.get(&["v1", "analytics", "results"], query).await
+    }
+
+    /// Scores 1 to 1000 declarations.
+    ///
+    /// # Errors
+    /// `no-active-model`, `unknown-model`. The validation errors of a declaration are in the response.
+    pub async fn score(
+        &self,
+        declarations: &[Box<RawValue>],
+        options: &ScoreOptions,
+    ) -> Result<ScoresAnswer, ClientError> {
+        #[derive(Serialize)]
+        struct Body<'a> {
+            declarations: &'a [Box<RawValue>],
+        }
+        let request = self.request(Method::POST, &["v1", "analytics", "score"]);
+        answer(request.query(options).json(&Body { declarations })).await
+    }
+
+    /// Activates the model with this record id. Needs the role `supervisor`.
+    ///
+    /// # Errors
+    /// `same-person`, `invalid-model`, `wrong-model-status`, `unknown-model`.
+    pub async fn activate_model(
+        &self,
+        id: &str,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        self.post(&["v1", "records", "model", id, "activate"], wait, &()).await
+    }
+
+    /// Retires the model with this record id. Needs the role `supervisor`.
+    ///
+    /// # Errors
+    /// `wrong-model-status`, `unknown-record`.
+    pub async fn retire_model(
+        &self,
+        id: &str,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        self.post(&["v1", "records", "model", id, "retire"], wait, &()).await
+    }
+}
