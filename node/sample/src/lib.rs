@@ -42,7 +42,7 @@
 //! | one declarant | about 6 % | 5 % |
 //!
 //! # Invariants
-//! * The same options draw the same bytes, on every machine, for ever: no clock, no floats, and nothing
+//! * The same options draw the same bytes, on every machine, within a release: no clock, no floats, and nothing
 //!   that a library may do differently one day.
 //! * Every record is valid under its newest schema, check digits included.
 //! * Memory does not grow with the sample.

@@ -6,6 +6,7 @@ pub mod audit;
 pub mod block;
 pub mod channel;
 pub mod completions;
+pub mod coverage;
 pub mod document;
 pub mod events;
 pub mod evidence;
@@ -16,6 +17,7 @@ pub mod identity;
 pub mod import;
 pub mod input;
 pub mod login;
+pub mod model;
 pub mod named;
 pub mod network;
 pub mod node;
@@ -27,6 +29,7 @@ pub mod receipt;
 pub mod record;
 pub mod reference;
 pub mod sample;
+pub mod score;
 pub mod statement;
 pub mod suggest;
 pub mod table;
@@ -98,6 +101,11 @@ enum Command {
     /// How records travel between your member and the others
     #[command(subcommand)]
     Exchange(exchange::ExchangeCommand),
+    /// Train, inspect, approve and trace risk models
+    #[command(subcommand)]
+    Model(model::ModelCommand),
+    /// Score declarations with a risk model, and give the reasons
+    Score(score::ScoreArgs),
     /// Certificates, carnets and bills of lading: whether they are genuine, in force, and whose
     #[command(subcommand)]
     Document(document::DocumentCommand),
@@ -195,6 +203,8 @@ impl Cli {
             Command::Record(command) => record::run(command, &target, json).await,
             Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
             Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
+            Command::Model(command) => model::run(command, &of(&target)?.client()?, json).await,
+            Command::Score(args) => args.run(&of(&target)?.client()?, json).await,
             Command::Document(command) => document::run(command, &target, json).await,
             Command::Table(command) => table::run(command, &of(&target)?, json).await,
             Command::Tx(command) => tx::run(command, &of(&target)?, json).await,

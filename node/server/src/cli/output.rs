@@ -20,8 +20,8 @@ pub fn notice(text: fmt::Arguments<'_>) {
 
 /// A table for people.
 pub struct Table {
-    headings: Vec<String>,
-    rows: Vec<Vec<String>>,
+    pub(super) headings: Vec<String>,
+    pub(super) rows: Vec<Vec<String>>,
 }
 
 impl Table {
@@ -58,6 +58,11 @@ pub fn table(table: &Table) {
 pub fn json<T: serde::Serialize>(value: &T) {
     let text = serde_json::to_string_pretty(value).expect("our own types serialize");
     line(format_args!("{text}"));
+}
+
+/// Prints a value as one line of JSON, for streams.
+pub fn json_line<T: serde::Serialize>(value: &T) {
+    line(format_args!("{}", serde_json::to_string(value).expect("our own types serialize")));
 }
 
 /// The beginning of a tag or hash, enough to tell it from others on one page.

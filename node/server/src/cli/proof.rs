@@ -34,26 +34,32 @@ impl ProofArgs {
     /// Writes it, if that was asked for, after the answer that it is to prove.
     pub async fn write(&self, client: &Client, of: ProofOf<'_>) -> anyhow::Result<()> {
         let Some(file) = &self.proof else { return Ok(()) };
-        // The answer came before, so it is of no later state.
-        let answered = client.status().await?.as_of.height;
-        let asked = Instant::now();
-        let (bundle, proven) = loop {
-            let bundle = client.proof(of).await?;
-            let proven = ProofBundle::decode(&bundle)?.head.block.height;
-            if proven >= answered || asked.elapsed() > SIGNED_WITHIN {
-                break (bundle, proven);
-            }
-            sleep(PAUSE).await;
-        };
+        let bundle = fetch(client, of).await?;
         let name = file.display();
         std::fs::write(file, &bundle).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!("{name}: {} bytes; see precinto verify {name}", bundle.len()));
-        if proven < answered {
+        self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
+    }
+}
+
+/// Returns a proof of the node's present state, or with a notice an older one if members do not sign in time.
+pub async fn fetch(client: &Client, of: ProofOf<'_>) -> anyhow::Result<Vec<u8>> {
+    // The answer came before, so it is of no later state.
+    let answered = client.status().await?.as_of.height;
+    let asked = Instant::now();
+    loop {
+        let bundle = client.proof(of).await?;
+        let proven = ProofBundle::decode(&bundle)?.head.block.height;
+        if proven >= answered {
+            return Ok(bundle);
+        }
+        if asked.elapsed() > SIGNED_WITHIN {
             output::notice(format_args!(
-                "{name} proves how things stood at height {proven}, not {answered}: too few members have signed what \
+                "This file proves how things stood at height {proven}, not {answered}: too few members have signed what \
                  came since"
             ));
+            return Ok(bundle);
         }
-        self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
+        sleep(PAUSE).await;
     }
 }

@@ -6,20 +6,26 @@ use std::{
 };
 
 use clap::Args;
-use precinto_protocol::{aeo::Date, commitment::RecordType};
+use precinto_client::types::{NewAgreement, Share, SharingTerms};
+use precinto_protocol::{aeo::Date, agreements::Purpose, commitment::RecordType};
 use precinto_sample::{Options, SampleError, write};
 
 use super::{
+    WAIT,
     exit::Failure,
     import,
     input::day,
     output,
     record::{File, attach},
     target::Target,
+    tx,
 };
 
 /// The list of a sample that `precinto aeo import` takes.
 const OPERATORS: &str = "operators.jsonl";
+
+/// Id of the pooling agreement of a network with samples.
+const POOL: &str = "pool";
 
 /// Make up operators, declarations, control results and X-ray images of an administration. The same options give the
 /// same files; nothing in them is of a real operator, container or person
@@ -86,7 +92,7 @@ impl SampleArgs {
 }
 
 /// Where a network on this machine has the sample of a member.
-fn folder(network: &Path, member: &str) -> PathBuf {
+pub fn folder(network: &Path, member: &str) -> PathBuf {
     network.join("samples").join(member)
 }
 
@@ -110,8 +116,8 @@ pub async fn first_of_a_network(
         member: member.into(),
         from: Date(until.0.saturating_sub(365)),
         until,
-        declarations: 2_000,
-        control_results: 200,
+        declarations: 50_000,
+        control_results: 1_000,
         images: 5,
     };
     let folder = folder(network, member);
@@ -131,6 +137,42 @@ pub async fn first_of_a_network(
     for image in std::fs::read_dir(folder.join("images"))? {
         attach(&image?.path(), &client, true).await?;
     }
+    Ok(())
+}
+
+/// Concludes an agreement under which the members of a new network pool their control results for
+/// training. `supervisors` has one account of each member.
+///
+/// # Errors
+/// If a node refuses it.
+pub async fn pool_results(supervisors: &[(String, Target)]) -> anyhow::Result<()> {
+    let [(_, proposer), signers @ ..] = supervisors else { return Ok(()) };
+    if signers.is_empty() {
+        return Ok(());
+    }
+    let share = Share {
+        record_type: RecordType::ControlResult.to_string(),
+        withheld: vec!["/author".into()],
+        ..Share::default()
+    };
+    let terms = SharingTerms {
+        shares: vec![share],
+        purposes: vec![Purpose::RiskModels.to_string()],
+        valid_from: Date(today().0.saturating_sub(1)).to_string(),
+        valid_until: None,
+        text: None,
+        keep_days: None,
+        replaces: None,
+        onward: None,
+        two_persons: false,
+    };
+    let parties = supervisors.iter().map(|(member, _)| member.clone()).collect();
+    let agreement = NewAgreement { id: POOL.into(), parties, terms };
+    tx::check_final(&proposer.client()?.propose_agreement(&agreement, Some(WAIT)).await?)?;
+    for (_, signer) in signers {
+        tx::check_final(&signer.client()?.change_agreement(POOL, "sign", Some(WAIT)).await?)?;
+    }
+    output::line(format_args!("The members share control results for training: agreement {POOL}"));
     Ok(())
 }
 

@@ -104,7 +104,8 @@ impl Target {
         Self::of_account(dir, node, "officer")
     }
 
-    fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
+    /// An account at a node on this machine.
+    pub fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
         let config = NodeConfig::read(&node_dir(dir, node).join(NODE_FILE))?;
         let token_file = token_file(dir, node, account);
         if !token_file.exists() {

@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use precinto_client::Client;
-use precinto_protocol::{genesis::Genesis, registry::Node};
+use precinto_protocol::{agreements, genesis::Genesis, records::model, registry::Node};
 use precinto_vm::{Engine, ModuleCache};
 use tokio::{
     process::{Child, Command},
@@ -48,7 +48,8 @@ pub struct RunArgs {
     /// Directory with the built contract modules
     #[arg(long)]
     contracts: PathBuf,
-    /// When the network is made, give each member some made-up AEOs, control results and X-ray images
+    /// When the network is made, give each member synthetic AEOs, control results and X-ray images, and
+    /// conclude an agreement to pool the control results
     #[arg(long)]
     samples: bool,
 }
@@ -129,9 +130,15 @@ async fn serve(
         }
         let mut members = BTreeSet::new();
         let one_each = network.nodes.iter().filter(|node| members.insert(&node.member));
+        let mut supervisors = Vec::new();
         for node in one_each.filter(|_| samples) {
+            supervisors
+                .push((node.member.clone(), Target::of_account(dir, node.id, "supervisor")?));
             let target = Target::of_node(dir, node.id)?;
             sample::first_of_a_network(&target, &node.member, dir).await?;
+        }
+        if has_contract(network.genesis, agreements::CONTRACT) {
+            sample::pool_results(&supervisors).await?;
         }
         present(network).await
     };
@@ -227,6 +234,10 @@ async fn present(network: Network<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn has_contract(genesis: &Genesis, name: &str) -> bool {
+    genesis.contracts.iter().any(|contract| contract.name == name)
+}
+
 /// What to try next, with an operator of the first node's sample.
 fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     let owner = genesis.nodes[0].member.as_str();
@@ -241,6 +252,19 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     };
     let me = std::env::current_exe().map(|path| path.display().to_string());
     let me = me.unwrap_or_else(|_| "precinto".into());
+    let sample = sample::folder(dir, owner);
+    let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
+        false => String::new(),
+        true => format!(
+            "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
+             \n      train a risk model on the pooled results, and see what pooling gains\
+             \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
+             \n      a second person approves the model\
+             \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\
+             \n      the three riskiest declarations, with reasons",
+            sample = sample.display()
+        ),
+    };
     format!(
         "\nThe network runs. In another terminal, try:\n\
          \n  alias precinto={me}\n\
@@ -253,7 +277,8 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
          \n  precinto {at}--at {other} events follow --from 0\
          \n      news as they are committed\
          \n  precinto {at}--at {owner} record find control-result --finding discrepancy\
-         \n      what controls found; nobody else can read it\
+         \n      what controls found, here and at partners that share their results\
+         {analytics}\
          \n  precinto {at}status\
          \n      all nodes, and what each one signed\n\
          \nCtrl-C stops the network; started again, it goes on with the same ledger."

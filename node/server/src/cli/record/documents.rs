@@ -21,16 +21,16 @@ const MAX_FILE_BYTES: usize = 2 * 1024 * 1024 * 1024;
 const PARQUET: &[u8] = b"PAR1";
 
 /// A document, and the line on which it begins.
-pub(super) struct Document {
-    pub(super) line: usize,
-    pub(super) text: String,
+pub(in crate::cli) struct Document {
+    pub(in crate::cli) line: usize,
+    pub(in crate::cli) text: String,
 }
 
 /// Reads the documents of `file`: one that may span lines, or one on each line.
 ///
 /// # Errors
 /// If it cannot be read, is a table, or holds none.
-pub(super) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
+pub(in crate::cli) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
     let table = || {
         let hint = "its rows are filed with `python -m precinto.records import` (docs/RECORDS.md)";

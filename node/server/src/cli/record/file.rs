@@ -189,7 +189,7 @@ impl File {
 }
 
 /// Whether a text can be a record as far as its bytes tell.
-fn is_fit(text: &str) -> bool {
+pub(in crate::cli) fn is_fit(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
@@ -249,7 +249,9 @@ impl Report {
 }
 
 /// Documents as they go into requests.
-fn batches(mut documents: &[documents::Document]) -> Vec<&[documents::Document]> {
+pub(in crate::cli) fn batches(
+    mut documents: &[documents::Document],
+) -> Vec<&[documents::Document]> {
     let mut batches = Vec::new();
     while !documents.is_empty() {
         let mut bytes = 0;

@@ -17,8 +17,18 @@ use crate::cli::{exit::Failure, output, progress::Progress};
 
 /// Sends a file to the node, from where it was interrupted. `quiet`: without showing how far it is.
 pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result<Hash> {
-    let name = path.display();
-    let (digest, bytes) = digest(path).with_context(|| format!("cannot read {name}"))?;
+    let unreadable = || format!("cannot read {}", path.display());
+    let sent = upload(&mut File::open(path).with_context(unreadable)?, client, quiet).await;
+    sent.map_err(|error| if error.is::<io::Error>() { error.context(unreadable()) } else { error })
+}
+
+/// Sends the content of `file` to the node, as [`attach`] does.
+pub(in crate::cli) async fn upload(
+    file: &mut (impl Read + Seek),
+    client: &Client,
+    quiet: bool,
+) -> anyhow::Result<Hash> {
+    let (digest, bytes) = digest(file)?;
     let chunks = bytes.div_ceil(CHUNK_BYTES as u64);
     let mut state = match client.file(&digest).await {
         Err(error) if error.code() == Some("unknown-file") => {
@@ -28,20 +38,20 @@ pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result
     };
     let mut progress = Progress::new("Sending", Some(chunks as usize), !quiet);
     progress.add(state.chunks as usize);
-    let mut file = File::open(path).with_context(|| format!("cannot read {name}"))?;
     file.seek(SeekFrom::Start(u64::from(state.chunks) * CHUNK_BYTES as u64))?;
     while !state.complete {
-        let chunk = next_chunk(&mut file)?;
+        let chunk = next_chunk(file)?;
         state = client.add_chunk(&digest, bytes, state.chunks, chunk).await?;
         progress.add(1);
     }
     Ok(digest)
 }
 
-fn digest(path: &Path) -> anyhow::Result<(Hash, u64)> {
-    let (mut file, mut digest, mut bytes) = (File::open(path)?, Sha256::new(), 0);
+/// Returns the SHA-256 and the size of a file's content.
+pub(in crate::cli) fn digest(file: &mut impl Read) -> io::Result<(Hash, u64)> {
+    let (mut digest, mut bytes) = (Sha256::new(), 0);
     loop {
-        let chunk = next_chunk(&mut file)?;
+        let chunk = next_chunk(file)?;
         if chunk.is_empty() {
             return Ok((Hash(digest.finalize().into()), bytes));
         }
@@ -51,7 +61,7 @@ fn digest(path: &Path) -> anyhow::Result<(Hash, u64)> {
 }
 
 /// Empty at the end.
-fn next_chunk(file: &mut File) -> io::Result<Vec<u8>> {
+fn next_chunk(file: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut chunk = Vec::with_capacity(CHUNK_BYTES);
     file.take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
     Ok(chunk)
@@ -110,31 +120,47 @@ pub(super) async fn fetch(
 /// A file that is there is whole, and the right one.
 async fn write(
     client: &Client,
-    (record_type, id, member): (&str, &str, &str),
+    record: (&str, &str, &str),
     listed: &ListedFile,
     target: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let digest: Hash = listed.sha256.parse()?;
-    let chunks = listed.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
-    let mut progress = Progress::new("Fetching", Some(chunks as usize), !json);
     let part = target.with_extension("part");
     let mut file =
         File::create(&part).with_context(|| format!("cannot write {}", part.display()))?;
+    if let Err(error) =
+        download(client, record, (&listed.sha256, listed.bytes), &mut file, json).await
+    {
+        fs::remove_file(&part)?;
+        return Err(error);
+    }
+    file.sync_all()?;
+    Ok(fs::rename(&part, target)?)
+}
+
+/// Writes a record's file of this SHA-256 and size to `to`, and checks the digest at the end.
+pub(in crate::cli) async fn download(
+    client: &Client,
+    (record_type, id, member): (&str, &str, &str),
+    (sha256, bytes): (&str, u64),
+    to: &mut impl Write,
+    json: bool,
+) -> anyhow::Result<()> {
+    let digest: Hash = sha256.parse()?;
+    let chunks = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
+    let mut progress = Progress::new("Fetching", Some(chunks as usize), !json);
     let mut found = Sha256::new();
     for index in 0..chunks {
         let content: Result<_, ClientError> =
             client.chunk(record_type, id, member, (&digest, index)).await;
         let content = content?;
         found.update(&content);
-        file.write_all(&content)?;
+        to.write_all(&content)?;
         progress.add(1);
     }
     if found.finalize()[..] != digest.as_bytes()[..] {
-        fs::remove_file(&part)?;
         let message = format!("what came is not the file {digest}");
         return Err(Failure::failed("wrong-digest", message, "tell the record's owner").into());
     }
-    file.sync_all()?;
-    Ok(fs::rename(&part, target)?)
+    Ok(())
 }

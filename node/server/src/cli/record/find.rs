@@ -4,9 +4,10 @@ use clap::Args;
 use futures::{StreamExt, stream};
 use precinto_client::{
     Client,
-    types::{Delay, KeptRecord, RecordFilter},
+    types::{Delay, KeptRecord, RecordFilter, RecordScope},
 };
 use precinto_protocol::{
+    agreements::Purpose,
     commitment::RecordType,
     records::{Category, Finding},
 };
@@ -15,6 +16,7 @@ use serde::Serialize;
 use serde_json::{Value, value::RawValue};
 
 use crate::cli::{
+    coverage::Needed,
     named::Named,
     output::{self, Table},
 };
@@ -51,10 +53,10 @@ pub(super) struct Filter {
     /// Category of irregularities
     #[arg(long, value_parser = Named(Category::ALL, Category::name))]
     category: Option<Category>,
-    /// From this day or time on
+    /// Earliest day (UTC) or time of the control or image, not of its recording
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// Until this day or time
+    /// Latest day (UTC) or time of the control or image
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
 }
@@ -73,6 +75,16 @@ pub struct Find {
     /// With each the node's receipt that its transaction is in the log, a COSE statement in hexadecimal
     #[arg(long, requires = "export")]
     receipts: bool,
+    /// Only own records, and partners' records that an agreement in force shares for this purpose
+    #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
+    purpose: Option<Purpose>,
+    /// Only records filed, corrected, withdrawn or received since a day, a time, or the resume point that an
+    /// earlier export printed
+    #[arg(long, value_name = "POINT")]
+    changed_since: Option<String>,
+    /// Export although some partners' records have not arrived yet; by default the export waits for them
+    #[arg(long, requires = "export")]
+    incomplete: bool,
 }
 
 impl Filter {
@@ -100,10 +112,21 @@ impl Find {
         let (kind, filter) = self.filter.read();
         let limit = if self.export { usize::MAX } else { self.limit };
         let (mut found, mut cursor): (Vec<KeptRecord>, Option<String>) = (Vec::new(), None);
-        let mut count = 0;
+        let (mut count, mut excluded, mut resume) = (0, 0, None);
+        if self.export {
+            let member = filter.member.as_deref();
+            let needed = Needed { record_type: kind, purpose: self.purpose, member };
+            needed.wait(client, self.incomplete).await?;
+        }
+        let purpose = self.purpose.map(|it| it.to_string());
+        let scope = RecordScope { purpose, changed_since: self.changed_since };
         loop {
             let wanted = PAGE.min(u32::try_from(limit - count).unwrap_or(PAGE));
-            let page = client.find_records(kind, &filter, cursor.as_deref(), Some(wanted)).await?;
+            let page = client
+                .find_records_in(kind, (&filter, &scope), cursor.as_deref(), Some(wanted))
+                .await?;
+            excluded += page.excluded;
+            resume = resume.or(page.resume);
             count += page.records.len();
             if self.export {
                 let rows = page.records.iter().map(|it| row(client, it, self.receipts));
@@ -119,8 +142,16 @@ impl Find {
                 break;
             }
         }
+        if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
+            output::notice(format_args!(
+                "Left out {excluded} records that are not shared for {purpose}"
+            ));
+        }
         if self.export {
             output::notice(format_args!("{count} records"));
+            resume.inspect(|it| {
+                output::notice(format_args!("For later changes: --changed-since {it}"))
+            });
         } else if json {
             output::json(&serde_json::json!({ "records": found, "complete": cursor.is_none() }));
         } else {
@@ -216,6 +247,15 @@ pub(super) fn print(record: &KeptRecord) {
     }
     if !record.public.endorsed_by.is_empty() {
         output::line(format_args!("agreed with {}", record.public.endorsed_by.join(", ")));
+    }
+    if let Some(sharing) = &record.sharing {
+        let terms = match &sharing.agreements[..] {
+            [] => "no agreement in force covers this copy".into(),
+            ids => format!("{}, under {}", sharing.purposes.join(", "), ids.join(", ")),
+        };
+        let until =
+            sharing.keep_until_ms.map(|it| format!("; retained until {} UTC", output::time(it)));
+        output::line(format_args!("shared for  {terms}{}", until.unwrap_or_default()));
     }
     match &record.record {
         Some(document) => output::line(format_args!("\n{}", document.get())),

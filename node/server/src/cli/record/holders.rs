@@ -50,5 +50,6 @@ fn cells(reads: &Reads) -> [String; 4] {
         [] => "nothing agreed".into(),
         purposes => purposes.join(", "),
     };
-    [reads.roles.join(", "), reads.content.clone(), purposes, reads.count.to_string()]
+    let by = if reads.training { "model training".into() } else { reads.roles.join(", ") };
+    [by, reads.content.clone(), purposes, reads.count.to_string()]
 }

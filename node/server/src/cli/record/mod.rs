@@ -3,7 +3,7 @@
 mod approval;
 mod codes;
 mod delays;
-mod documents;
+pub(super) mod documents;
 mod file;
 mod files;
 mod find;
@@ -11,14 +11,16 @@ mod history;
 mod holders;
 
 pub use file::File;
+pub(super) use file::{batches, is_fit};
 pub use files::attach;
+pub(super) use files::{digest, download, upload};
 
 use std::path::PathBuf;
 
 use clap::Subcommand;
 use precinto_client::ProofOf;
 use precinto_protocol::{commitment::RecordType, records::WithdrawalReason};
-use precinto_records::{CodeList, FILED, Schema};
+use precinto_records::{CodeList, FILED, NOTARIZED, Schema};
 
 use super::{
     WAIT,
@@ -159,7 +161,7 @@ pub enum RecordCommand {
     /// document destroy it, too. Needs the role `supervisor`
     Withdraw {
         /// What it is
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
         record_type: RecordType,
         /// Its id
         id: String,

@@ -8,6 +8,7 @@ mod record;
 mod shown;
 mod subject;
 mod tables;
+mod trace;
 mod trust;
 
 use std::path::{Path, PathBuf};
@@ -17,7 +18,7 @@ use clap::Args;
 use precinto_protocol::{
     aeo::{self, AsOf, Scheme},
     evidence::Evidence,
-    proof::{MAX_BUNDLE_BYTES, ProofBundle, ProofError, Proven},
+    proof::{MAX_BUNDLE_BYTES, ProofBundle, ProofError, Proven, trace::Trace},
 };
 use serde::Serialize;
 
@@ -65,14 +66,15 @@ pub struct Verify {
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
     /// End with exit code 5 unless an authorization, or the document, is in force; where an operator is named, one
-    /// of its own: others to whom an alias leads do not count
+    /// of its own: others to whom an alias leads do not count. For a proof of `model trace`: unless the record is
+    /// in the training set
     #[arg(long)]
     check: bool,
 }
 
 /// What was found, for machines.
 #[derive(Serialize)]
-struct Report<'a> {
+struct Report<'a, T> {
     channel: String,
     signed_by: Vec<SignedBy<'a>>,
     height: u64,
@@ -86,7 +88,7 @@ struct Report<'a> {
     /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is proven is no answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     about: Option<&'a str>,
-    proves: &'a [Shown],
+    proves: &'a [T],
 }
 
 #[derive(Serialize)]
@@ -104,6 +106,10 @@ impl Verify {
         let mut trusted = TrustFile::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
+        match Trace::decode(&file) {
+            Err(ProofError::UnknownFormat) => {}
+            trace => return self.trace(&trace.map_err(|error| refused(&error))?, trusted, json),
+        }
         match Evidence::decode(&file) {
             Err(ProofError::UnknownFormat) => {}
             _ if self.check || self.operator.is_some() || self.document.is_some() => {
@@ -136,6 +142,28 @@ impl Verify {
         let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
         let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+    }
+
+    /// Verifies the proof of `precinto model trace`.
+    fn trace(&self, trace: &Trace, trusted: TrustFile, json: bool) -> anyhow::Result<()> {
+        let about_more = self.operator.is_some() || self.document.is_some();
+        if about_more || self.effective.is_some() || self.known.is_some() {
+            let message = "the file is a proof about a model's training set";
+            let hint = "leave out --operator, --document, --effective and --known";
+            return Err(Failure::failed("no-proof", message, hint).into());
+        }
+        let (traced, proven) = trace::verify(trace, &trusted)?;
+        let as_of = self.as_of(trace.model.head.block.time_ms)?;
+        if json {
+            output::json(&report(&trace.model, &proven, as_of, None, &[&traced]));
+        } else {
+            print(&trace.model, &proven, as_of);
+            traced.print(trace);
+        }
+        if let Some(file) = &self.remember {
+            trusted.remember(&proven.pin(), file)?;
+        }
+        if self.check && !traced.included { Err(Negative.into()) } else { Ok(()) }
     }
 
     /// What the proof must be about, if that is said.
@@ -230,13 +258,13 @@ fn signed_by<'a>(
     })
 }
 
-fn report<'a>(
+fn report<'a, T>(
     bundle: &'a ProofBundle,
     proven: &'a Proven,
     as_of: AsOf,
     subject: Option<&'a Subject>,
-    shown: &'a [Shown],
-) -> Report<'a> {
+    shown: &'a [T],
+) -> Report<'a, T> {
     let block = &bundle.head.block;
     Report {
         channel: proven.checkpoint.genesis.to_hex(),

@@ -7,8 +7,8 @@ use precinto_protocol::{
     commitment::Value,
     proof::{Listing, ProofBundle, Record, RecordValue},
     records::{
-        self, AnyFacts, Category, ControlFacts, DetailFacts, DocumentFacts, ReferenceFacts,
-        TableFacts, Version, control, details, document, reference, table,
+        self, AnyFacts, Category, ControlFacts, DetailFacts, DocumentFacts, ModelFacts,
+        ReferenceFacts, TableFacts, Version, control, details, document, model, reference, table,
     },
 };
 use serde::Serialize;
@@ -20,26 +20,26 @@ type Facts = BTreeMap<&'static str, String>;
 /// A version of a record that its owner keeps.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownVersion {
-    member: String,
-    id: String,
-    number: u32,
-    commitment: String,
+    pub(super) member: String,
+    pub(super) id: String,
+    pub(super) number: u32,
+    pub(super) commitment: String,
     schema: String,
     /// What everybody may know, by name.
-    facts: Facts,
-    recorded_ms: u64,
+    pub(super) facts: Facts,
+    pub(super) recorded_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
-    withdrawn: Option<&'static str>,
+    pub(super) withdrawn: Option<&'static str>,
 }
 
 /// Fields of a record, and of which version.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownFields {
-    member: String,
-    id: String,
+    pub(super) member: String,
+    pub(super) id: String,
     number: u32,
     /// By JSON pointer.
-    fields: BTreeMap<String, serde_json::Value>,
+    pub(super) fields: BTreeMap<String, serde_json::Value>,
 }
 
 /// The versions of a listing of this contract; `None` if it is of something else.
@@ -58,6 +58,7 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
             |value: &[u8]| Some(version(cbor::decode(value).ok()?, document_facts))
         }
         table::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, table_facts)),
+        model::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, model_facts)),
         _ => return None,
     };
     listing.records().iter().flat_map(values).map(shown).collect()
@@ -113,6 +114,10 @@ fn document_facts(it: &DocumentFacts) -> Facts {
 
 fn table_facts(it: &TableFacts) -> Facts {
     BTreeMap::from([("kind", it.kind.to_string())])
+}
+
+fn model_facts(it: &ModelFacts) -> Facts {
+    BTreeMap::from([("status", it.status.to_string())])
 }
 
 fn names(categories: &[Category]) -> String {

@@ -1,0 +1,69 @@
+//! Waiting until a node has all records that an export or a training run should include.
+
+use std::time::{Duration, Instant};
+
+use precinto_client::{Client, types::Coverage};
+use precinto_protocol::agreements::Purpose;
+use tokio::time::sleep;
+
+use super::{exit::Failure, output, progress::Progress};
+
+/// How long no record may arrive before the wait ends: longer than a node's pause between attempts.
+const STALLED_AFTER: Duration = Duration::from_secs(20);
+
+const POLL: Duration = Duration::from_millis(500);
+
+/// The records that a command needs.
+#[derive(Clone, Copy)]
+pub struct Needed<'a> {
+    /// Name of the record type.
+    pub record_type: &'a str,
+    /// The purpose, if only records shared for it count.
+    pub purpose: Option<Purpose>,
+    /// The owner, if only one member's records count.
+    pub member: Option<&'a str>,
+}
+
+impl Needed<'_> {
+    /// Returns the node's counts of these records.
+    pub async fn coverage(self, client: &Client) -> anyhow::Result<Coverage> {
+        let mut coverage =
+            client.coverage(self.record_type, self.purpose.map(Purpose::name)).await?;
+        coverage.sources.retain(|it| self.member.is_none_or(|member| it.member == member));
+        Ok(coverage)
+    }
+
+    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them.
+    ///
+    /// # Errors
+    /// `incomplete` if records are missing and none has arrived for a while.
+    pub async fn wait(self, client: &Client, incomplete: bool) -> anyhow::Result<Coverage> {
+        let count = |coverage: &Coverage| coverage.sources.iter().map(|it| it.missing).sum::<u64>();
+        let mut coverage = self.coverage(client).await?;
+        let Some(missing) = describe_missing(&coverage) else { return Ok(coverage) };
+        let action = if incomplete { "continuing without them" } else { "waiting" };
+        output::notice(format_args!("{missing}; {action}"));
+        let (mut least, mut since) = (count(&coverage), Instant::now());
+        let mut progress = Progress::new("Receiving", Some(least as usize), true);
+        while let Some(missing) = describe_missing(&coverage).filter(|_| !incomplete) {
+            if since.elapsed() > STALLED_AFTER {
+                let hint = "check `precinto exchange status` and try again, or pass --incomplete";
+                return Err(Failure::retry("incomplete", missing, hint).into());
+            }
+            sleep(POLL).await;
+            coverage = self.coverage(client).await?;
+            if count(&coverage) < least {
+                progress.add((least - count(&coverage)) as usize);
+                (least, since) = (count(&coverage), Instant::now());
+            }
+        }
+        Ok(coverage)
+    }
+}
+
+/// Says how many records of which member are missing; `None` if none is.
+pub fn describe_missing(coverage: &Coverage) -> Option<String> {
+    let missing = coverage.sources.iter().filter(|it| it.missing > 0);
+    let missing: Vec<_> = missing.map(|it| format!("{} of {}", it.missing, it.member)).collect();
+    (!missing.is_empty()).then(|| format!("Records have not arrived yet: {}", missing.join(", ")))
+}

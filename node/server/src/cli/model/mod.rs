@@ -1,0 +1,93 @@
+//! `precinto model`: training and the registry. Training runs in this process, as a client of a node.
+
+mod card;
+pub(super) mod data;
+mod import;
+mod monitor;
+mod plots;
+mod registry;
+mod report;
+mod show;
+pub(super) mod table;
+pub(super) mod trace;
+mod train;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Subcommand;
+use precinto_analytics::{MAX_MODEL_BYTES, Model};
+use precinto_client::Client;
+
+use super::{exit::Failure, input};
+
+/// Risk models of your administration. docs/ANALYTICS.md describes the whole job.
+#[derive(Debug, Subcommand)]
+pub enum ModelCommand {
+    /// Train a model on your own and your partners' control results, and register it as a candidate.
+    /// Needs the role `analyst`
+    Train(train::Train),
+    /// List the registered models
+    List,
+    /// Show a model's card and status history
+    Show(show::Show),
+    /// Write the feature table, to train a model with other software
+    Table {
+        /// New directory for features.csv, table.json and manifest.cbor
+        directory: PathBuf,
+        /// Continue although some partners' results have not arrived yet
+        #[arg(long)]
+        incomplete: bool,
+    },
+    /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
+    Import(import::Import),
+    /// Approve a model for scoring, and retire the previous one. Needs the role `supervisor` and another
+    /// person than the model's author
+    Activate {
+        /// Name of the model, such as risk/1
+        model: String,
+    },
+    /// Take a model out of use. Needs the role `supervisor`
+    Retire {
+        /// Name of the model, such as risk/1
+        model: String,
+    },
+    /// Write a proof that a control result is, or is not, in a model's training set
+    Trace(trace::Trace),
+    /// Compare, by month, the hit rates of controls that models selected with those of random controls
+    Monitor {
+        /// Show only this model beside the random controls
+        model: Option<String>,
+    },
+}
+
+/// Runs a command.
+pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::Result<()> {
+    match command {
+        ModelCommand::Train(train) => train.run(client, json).await,
+        ModelCommand::List => registry::list(client, json).await,
+        ModelCommand::Show(show) => show.run(client, json).await,
+        ModelCommand::Table { directory, incomplete } => {
+            table::write(client, &directory, incomplete, json).await
+        }
+        ModelCommand::Import(import) => import.run(client, json).await,
+        ModelCommand::Activate { model } => registry::activate(client, &model, json).await,
+        ModelCommand::Retire { model } => registry::retire(client, &model, json).await,
+        ModelCommand::Trace(trace) => trace.run(client, json).await,
+        ModelCommand::Monitor { model } => monitor::run(client, model.as_deref(), json).await,
+    }
+}
+
+/// Reads and validates a model file.
+pub(super) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
+    let file = input::whole(path, MAX_MODEL_BYTES)?;
+    let model = Model::read(&file).map_err(|error| {
+        let hint = "docs/ANALYTICS.md describes the model file";
+        Failure::failed("invalid-model", format!("{}: {error}", path.display()), hint)
+    })?;
+    Ok((file, model))
+}
+
+fn write_file(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+    std::fs::write(path, content).with_context(|| format!("cannot write {}", path.display()))
+}

@@ -1,0 +1,89 @@
+//! The plots of the HTML model card, as inline SVG.
+
+use maud::{Markup, html};
+use precinto_analytics::card::{Evaluation, Importance, Method, Segment};
+
+/// Width of every plot, in SVG units.
+const WIDTH: f64 = 720.0;
+
+/// Colours that readers with colour blindness can tell apart.
+const BLUE: &str = "#0072b2";
+const ORANGE: &str = "#d55e00";
+
+/// The methods of the gain chart, each with its colour and dash pattern.
+const CURVES: [(Method, &str, &str); 4] = [
+    (Method::Pooled, BLUE, "none"),
+    (Method::Local, ORANGE, "8 4"),
+    (Method::HsOrigin, "#009e73", "2 4"),
+    (Method::Random, "#77808c", "1 3"),
+];
+
+/// Plots recall against the share of cases that is inspected.
+pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
+    let x = |share: f64| (60.0 + 640.0 * share).round();
+    let y = |share: f64| (330.0 - 315.0 * share).round();
+    let drawn = CURVES.iter().filter_map(|it| Some((evaluation.of(it.0)?, it.1, it.2)));
+    html! {
+        svg viewBox=(format!("0 0 {WIDTH} 380")) role="img" aria-label="Gain curves: recall by share of cases inspected" {
+            @for percent in (0..=100).step_by(20) {
+                @let share = f64::from(percent) / 100.0;
+                path.grid d=(format!("M{} {}H{}M{} {}V{}", x(0.0), y(share), x(1.0), x(share), y(0.0), y(1.0))) {}
+                text x=(x(0.0) - 6.0) y=(y(share) + 4.0) text-anchor="end" { (percent) " %" }
+                text x=(x(share)) y=(y(0.0) + 18.0) text-anchor="middle" { (percent) " %" }
+            }
+            text x=(x(0.5)) y="372" text-anchor="middle" { "Cases inspected, highest score first" }
+            text transform="translate(12 172) rotate(-90)" text-anchor="middle" { "Irregular cases found" }
+            @for (at, (performance, colour, dashes)) in drawn.enumerate() {
+                @let steps = performance.curve.len() as f64;
+                @let points = performance.curve.iter().zip(1..).map(|(recall, step)| {
+                    format!("L{} {}", x(f64::from(step) / steps), y(recall.0))
+                });
+                @let legend = 250.0 + 20.0 * at as f64;
+                path fill="none" stroke=(colour) stroke-width="2.5" stroke-dasharray=(dashes)
+                    d=(format!("M{} {}{}M460 {legend}h34", x(0.0), y(0.0), points.collect::<String>())) {}
+                text x="502" y=(legend + 4.0) { (performance.method) }
+            }
+        }
+    }
+}
+
+/// Plots each feature's share of the gain.
+pub(super) fn importance(features: &[Importance]) -> Markup {
+    let rows = features.iter().map(|it| (it.feature.as_str(), vec![it.share.0]));
+    bars("Feature importance", &[("Share of the gain", BLUE)], &rows.collect::<Vec<_>>())
+}
+
+/// Plots how often the cases of each origin are irregular, and how often they are selected.
+pub(super) fn origins(origins: &[&Segment]) -> Markup {
+    let rows = origins.iter().map(|it| {
+        let shares = [it.findings, it.selected].map(|count| count as f64 / it.cases.max(1) as f64);
+        (it.origin.as_deref().unwrap_or_default(), shares.into())
+    });
+    let series = [("Irregular", ORANGE), ("In the top 5 % of scores", BLUE)];
+    bars("Results by origin", &series, &rows.collect::<Vec<_>>())
+}
+
+/// Plots shares as horizontal bars: one bar of each series for each row.
+fn bars(title: &str, series: &[(&str, &str)], rows: &[(&str, Vec<f64>)]) -> Markup {
+    const BAR: f64 = 14.0;
+    let left = 16.0 + 7.5 * rows.iter().map(|it| it.0.len()).max().unwrap_or(0) as f64;
+    let largest = rows.iter().flat_map(|it| &it.1).fold(0.01, |a, b| b.max(a));
+    let top = |row: usize| 28.0 + row as f64 * (BAR * series.len() as f64 + 8.0);
+    html! {
+        svg viewBox=(format!("0 0 {WIDTH} {}", top(rows.len()))) role="img" aria-label=(title) {
+            @for (at, (name, colour)) in series.iter().enumerate() {
+                rect x=(left + 130.0 * at as f64) y="3" width="12" height="12" fill=(colour) {}
+                text x=(left + 130.0 * at as f64 + 18.0) y="14" { (name) }
+            }
+            @for (row, (name, shares)) in rows.iter().enumerate() {
+                text x=(left - 8.0) y=(top(row) + BAR * series.len() as f64 / 2.0 + 4.0) text-anchor="end" { (name) }
+                @for (at, (share, (_, colour))) in shares.iter().zip(series).enumerate() {
+                    @let y = top(row) + BAR * at as f64;
+                    @let width = ((WIDTH - left - 60.0) * share / largest).round().max(0.0);
+                    rect x=(left) y=(y) width=(width) height=(BAR - 1.0) fill=(colour) {}
+                    text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (format!("{:.1} %", 100.0 * share)) }
+                }
+            }
+        }
+    }
+}

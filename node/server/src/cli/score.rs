@@ -1,0 +1,242 @@
+//! `precinto score`: scoring declarations at the node, or locally with a model file.
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
+
+use clap::{Args, builder::RangedU64ValueParser};
+use futures::{StreamExt, stream};
+use precinto_analytics::{Consignment, FEATURES};
+use precinto_client::{
+    Client,
+    types::{Fault, Score, ScoreOptions},
+};
+use precinto_records::{Problem, read_declaration};
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use super::{
+    exit::{Failure, Found},
+    model::{data, read_model, table},
+    output,
+    progress::Progress,
+    record::{
+        batches,
+        documents::{self, Document},
+        is_fit,
+    },
+};
+
+/// Requests in flight: while the node scores one batch, the next is sent.
+const IN_FLIGHT: usize = 3;
+
+/// Options of `precinto score`.
+#[derive(Debug, Args)]
+pub struct ScoreArgs {
+    /// A file with one declaration (schemas/declaration/1.json), or with one on each line; - for standard input
+    file: PathBuf,
+    /// Name of a registered model; default: the active model
+    #[arg(long, value_name = "NAME")]
+    model: Option<String>,
+    /// Score in this process with a model file, for a network without a model registry. No declaration is
+    /// drawn for a random control
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
+    model_file: Option<PathBuf>,
+    /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
+    #[arg(long, default_value_t = 3, value_parser = RangedU64ValueParser::<usize>::new().range(..=20))]
+    reasons: usize,
+    /// Share of the declarations to draw for a random control, from 0 to 1; default: 0.05
+    #[arg(long, value_name = "SHARE")]
+    random_share: Option<f64>,
+    /// Print only this many declarations: those with the highest scores, the highest first
+    #[arg(long, value_name = "NUMBER")]
+    top: Option<usize>,
+    /// Print the features of every line as CSV instead of scores
+    #[arg(long, conflicts_with_all = ["model", "model_file", "random_share", "top", "reasons"])]
+    features: bool,
+}
+
+/// The outcome for one declaration.
+#[derive(Serialize)]
+struct Outcome {
+    /// The line of the file on which the declaration begins.
+    input_line: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    model: Option<String>,
+    #[serde(flatten)]
+    score: Score,
+}
+
+impl ScoreArgs {
+    /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let documents =
+            documents::read(&self.file).map_err(|error| match error.is::<Failure>() {
+                true => {
+                    let hint =
+                        "convert each declaration to JSON, as in examples/korean-declarations";
+                    Failure::failed("is-a-table", error.to_string(), hint).into()
+                }
+                false => error,
+            })?;
+        if self.features {
+            return print_features(client, &documents).await;
+        }
+        let mut outcomes = match (&self.model_file, self.top) {
+            (Some(file), _) => self.locally(client, file, &documents, json).await?,
+            (None, None) => self.at_node(client, &documents, self.reasons, json).await?,
+            (None, Some(top)) => self.top_at_node(client, documents, top, json).await?,
+        };
+        let refused = outcomes.iter().filter(|it| it.score.score.is_none()).count();
+        if let Some(top) = self.top {
+            keep_top(&mut outcomes, top + refused);
+        }
+        outcomes.iter().for_each(|it| if json { output::json_line(it) } else { print(it) });
+        conclude(refused)
+    }
+
+    /// Scores all declarations without reasons, then explains only the highest.
+    async fn top_at_node(
+        &self,
+        client: &Client,
+        mut documents: Vec<Document>,
+        top: usize,
+        json: bool,
+    ) -> anyhow::Result<Vec<Outcome>> {
+        let mut outcomes = self.at_node(client, &documents, 0, json).await?;
+        let refused = outcomes.iter().filter(|it| it.score.score.is_none()).count();
+        keep_top(&mut outcomes, top + refused);
+        outcomes.sort_by_key(|it| it.input_line);
+        documents.retain(|it| outcomes.binary_search_by_key(&it.line, |it| it.input_line).is_ok());
+        self.at_node(client, &documents, self.reasons, json).await
+    }
+
+    async fn at_node(
+        &self,
+        client: &Client,
+        documents: &[Document],
+        reasons: usize,
+        json: bool,
+    ) -> anyhow::Result<Vec<Outcome>> {
+        let (model, random_share) = (self.model.clone(), self.random_share);
+        let options = ScoreOptions { model, reasons: Some(reasons), random_share };
+        let send = async |batch: &[Document]| {
+            // A text that is not JSON cannot be part of a request.
+            let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_fit(&it.text));
+            let refuse =
+                |it: &Document| Some(refused(it, read_declaration(it.text.as_bytes()).err()?));
+            let mut outcomes: Vec<Outcome> = unfit.into_iter().filter_map(refuse).collect();
+            if !fit.is_empty() {
+                let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
+                let answer = client.score(&texts.collect::<Result<Vec<_>, _>>()?, &options).await?;
+                outcomes.extend(fit.iter().zip(answer.scores).map(|(document, score)| Outcome {
+                    input_line: document.line,
+                    model: Some(answer.model.clone()),
+                    score,
+                }));
+            }
+            outcomes.sort_by_key(|it| it.input_line);
+            anyhow::Ok(outcomes)
+        };
+        let mut progress = Progress::new("Scoring", Some(documents.len()), !json);
+        let mut answers =
+            stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
+        let mut outcomes = Vec::new();
+        while let Some(batch) = answers.next().await.transpose()? {
+            progress.add(batch.len());
+            outcomes.extend(batch);
+        }
+        Ok(outcomes)
+    }
+
+    async fn locally(
+        &self,
+        client: &Client,
+        file: &Path,
+        documents: &[Document],
+        json: bool,
+    ) -> anyhow::Result<Vec<Outcome>> {
+        let (_, model) = read_model(file)?;
+        let (member, counts) = (client.status().await?.member, data::counts(client, json).await?);
+        let mut progress = Progress::new("Scoring", Some(documents.len()), !json);
+        let score = |document: &Document| {
+            progress.add(1);
+            let declaration = match read_declaration(document.text.as_bytes()) {
+                Ok(declaration) => declaration,
+                Err(faults) => return Ok(refused(document, faults)),
+            };
+            let consignment = Consignment::of_declaration(&declaration, &member);
+            let scored = precinto_analytics::score(&model, &counts, &consignment, self.reasons);
+            let reference = declaration["reference"].as_str().map(str::to_owned);
+            let score =
+                Score { reference, ..serde_json::from_value(serde_json::to_value(scored)?)? };
+            Ok(Outcome { input_line: document.line, model: None, score })
+        };
+        documents.iter().map(score).collect()
+    }
+}
+
+/// Keeps the refused declarations and the highest scores, `count` in all.
+fn keep_top(outcomes: &mut Vec<Outcome>, count: usize) {
+    let rank = |it: &Outcome| it.score.score.unwrap_or(f64::INFINITY);
+    outcomes.sort_by(|a, b| rank(b).total_cmp(&rank(a)));
+    outcomes.truncate(count);
+}
+
+fn refused(document: &Document, faults: Vec<Problem>) -> Outcome {
+    let fault =
+        |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
+    let score = Score { faults: faults.into_iter().map(fault).collect(), ..Score::default() };
+    Outcome { input_line: document.line, model: None, score }
+}
+
+fn print(Outcome { input_line, model, score }: &Outcome) {
+    for Fault { pointer, code, hint } in &score.faults {
+        output::notice(format_args!("line {input_line}: {pointer:?} {hint} [{code}]"));
+    }
+    let (Some(reference), Some(value), Some(line)) = (&score.reference, score.score, score.line)
+    else {
+        return;
+    };
+    let model = model.as_ref().map_or_else(String::new, |name| format!(" by {name}"));
+    let random = if score.random { ", drawn for a random control" } else { "" };
+    output::line(format_args!("{reference}: score {value:.3}{model}, line {line}{random}"));
+    for reason in &score.reasons {
+        output::line(format_args!("  {:+.2}  {}", reason.contribution, reason.text));
+    }
+}
+
+fn conclude(refused: usize) -> anyhow::Result<()> {
+    if refused == 0 {
+        return Ok(());
+    }
+    output::notice(format_args!("Invalid declarations that were not scored: {refused}"));
+    Err(Found.into())
+}
+
+async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Result<()> {
+    let (member, counts) = (client.status().await?.member, data::counts(client, false).await?);
+    let (mut rows, mut invalid) = (csv::Writer::from_writer(io::stdout()), 0);
+    rows.write_record(["reference", "line"].into_iter().chain(FEATURES.map(|it| it.name)))?;
+    for document in documents {
+        match read_declaration(document.text.as_bytes()) {
+            Err(faults) => {
+                print(&refused(document, faults));
+                invalid += 1;
+            }
+            Ok(declaration) => {
+                let reference = declaration["reference"].as_str().unwrap_or_default();
+                // A reference may begin with a hyphen, which a spreadsheet takes for a formula.
+                let quote = if reference.starts_with('-') { "'" } else { "" };
+                let consignment = Consignment::of_declaration(&declaration, &member);
+                for (line, features) in counts.features_by_line(&consignment) {
+                    let keys = [format!("{quote}{reference}"), line.to_string()];
+                    rows.write_record(keys.into_iter().chain(table::cells(&features)))?;
+                }
+            }
+        }
+    }
+    rows.flush()?;
+    conclude(invalid)
+}

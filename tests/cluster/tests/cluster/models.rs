@@ -1,0 +1,263 @@
+//! The analyst's whole job: train, approve, score with live rates, and prove the training set.
+
+use std::{fs, path::PathBuf};
+
+use precinto_client::{
+    Client,
+    types::{ResultsQuery, ScoreOptions, ScoresAnswer, Share, SharingTerms},
+};
+use precinto_cluster_tests::{NODES, Network, eventually, terms};
+use precinto_protocol::{aeo::DAY_MS, proof::trace::Trace, records::RecordId};
+use serde_json::{
+    Value, json,
+    value::{RawValue, to_raw_value},
+};
+
+use crate::{
+    commands::{assert_fails, json, run},
+    exchange::{TYPE, WAIT, file, finding},
+    purposes::agree,
+};
+
+const TRAIN: [&str; 4] = ["--account", "analyst", "model", "train"];
+
+/// Files a sample of 600 results at a member's node; returns the sample's directory.
+fn fill(network: &Network, member: &str) -> PathBuf {
+    let sample = network.root().join(member);
+    let size = "--control-results 600 --images 0 --from 2025-01-01 --until 2026-01-01";
+    let size: Vec<&str> = size.split(' ').collect();
+    json(network, &[&["sample", sample.to_str().unwrap(), "--member", member][..], &size].concat());
+    let results = sample.join("control-results.jsonl");
+    json(network, &["--at", member, "record", "file", TYPE, results.to_str().unwrap()]);
+    sample
+}
+
+/// A declaration of the consignment that [`finding`] is about.
+fn declaration() -> Value {
+    let found: Value = serde_json::from_str(finding("-", "-").get()).unwrap();
+    json!({
+        "reference": "D-1", "accepted": "2026-04-01T08:00:00Z", "direction": "import",
+        "transport_mode": "1", "hs_edition": "2022", "operators": found["operators"],
+        "lines": [{"line": 1, "hs": "970191"}, {"line": 2, "hs": "080390", "origin": "EC"}],
+    })
+}
+
+async fn score(client: &Client) -> ScoresAnswer {
+    client.score(&[to_raw_value(&declaration()).unwrap()], &ScoreOptions::default()).await.unwrap()
+}
+
+/// Returns the score once the rates rest on this many results.
+async fn score_with(client: &Client, results: u64) -> f64 {
+    let current = async || Some(score(client).await).filter(|it| it.results == results);
+    eventually("the rates", WAIT, current).await.scores[0].score.unwrap()
+}
+
+fn path(network: &Network, name: &str) -> String {
+    network.root().join(name).to_str().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn a_model_is_trained_approved_used_and_traced() {
+    let mut network = Network::start().await;
+    assert_fails(&network, &TRAIN, 1, &["[no-results]"]);
+    assert_fails(&network, &TRAIN[2..], 4, &["analyst", "[role-required]"]);
+    let first = file(&network.client(1), finding("F-0", "Routine.")).await;
+    assert_fails(&network, &TRAIN, 1, &["[one-class]"]);
+    let sample = fill(&network, "uy-dna");
+    fill(&network, "br-rfb");
+    network.pool(TYPE, &[2, 1]).await;
+
+    // The partner's results are still arriving: training waits for them.
+    let trained = json(&network, &TRAIN);
+    let (card, data) = (&trained["card"], &trained["card"]["data"]);
+    assert_eq!((&card["reference"], &trained["status"]), (&json!("risk/1"), &json!("candidate")));
+    let used: u64 =
+        data["sources"].as_array().unwrap().iter().map(|it| it["results"].as_u64().unwrap()).sum();
+    assert_eq!(used + data["unlabelled"].as_u64().unwrap(), 1_201);
+    assert_eq!(data["sources"][0]["agreement"], "pool");
+    assert_eq!(card["evaluation"]["methods"][1]["method"], "local");
+
+    let declarations = sample.join("declarations.jsonl");
+    assert_fails(&network, &["score", declarations.to_str().unwrap()], 1, &["[no-active-model]"]);
+    assert_fails(
+        &network,
+        &["--account", "analyst", "model", "activate", "risk/1"],
+        4,
+        &["supervisor"],
+    );
+    assert_fails(&network, &["--at", "br-rfb", "model", "show", "risk/1"], 1, &["[unknown-model]"]);
+    json(&network, &["--account", "supervisor", "model", "activate", "risk/1"]);
+    invalid_declarations_do_not_stop_the_others(&network).await;
+    the_rates_follow_the_ledger(&network, used).await;
+    an_import_keeps_the_lineage_of_its_table(&network).await;
+
+    let report = path(&network, "card.html");
+    let shown = json(&network, &["model", "show", "risk/1", "--report", &report]);
+    assert_eq!(
+        shown["changes"],
+        json!({"unusable": data["sources"][0]["results"], "corrected": 0})
+    );
+    let history: Vec<_> =
+        shown["history"].as_array().unwrap().iter().map(|it| &it["status"]).collect();
+    assert_eq!(history, ["candidate", "active", "retired"]);
+    assert!(shown["history"][1]["approved_by"].is_string());
+    assert!(fs::read_to_string(report).unwrap().contains("Pooling changes recall"));
+    assert!(!json(&network, &["model", "monitor"])["months"].as_array().unwrap().is_empty());
+
+    let [inside, outside, forged] = ["in", "out", "forged"].map(|it| path(&network, it));
+    let late = file(&network.client(1), finding("F-late", "Routine.")).await;
+    assert_eq!(
+        json(&network, &["model", "trace", "risk/1", "F-0", "--proof", &inside])["id"],
+        *first
+    );
+    json(&network, &["model", "trace", "risk/1", &late, "--proof", &outside]);
+    let unknown = RecordId([0; 16]).to_string();
+    assert_fails(
+        &network,
+        &["model", "trace", "risk/1", &unknown, "--proof", &forged],
+        1,
+        &["[unknown-record]"],
+    );
+    NODES.into_iter().for_each(|node| network.kill(node));
+    let proven = &json(&network, &["verify", &inside, "--check"])["proves"][0];
+    assert_eq!((&proven["model"], &proven["version"]), (&json!("risk/1"), &json!(1)));
+    assert_eq!(json(&network, &["verify", &outside])["proves"][0]["included"], false);
+    assert_fails(&network, &["verify", &outside, "--check"], 5, &[]);
+    let [inside, outside] =
+        [inside, outside].map(|it| Trace::decode(&fs::read(it).unwrap()).unwrap());
+    let mut denied = inside.clone();
+    denied.membership.leaf = None;
+    for trace in [denied, Trace { record: inside.record, ..outside }] {
+        fs::write(&forged, trace.encode()).unwrap();
+        assert_fails(&network, &["verify", &forged], 1, &["PROVES NOTHING"]);
+    }
+}
+
+async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
+    let mut bad = declaration();
+    bad["colour"] = "red".into();
+    let list = path(network, "mixed.jsonl");
+    fs::write(&list, format!("{bad}\n{{broken\n{}\n", declaration())).unwrap();
+    let output = run(network, &["--json", "score", &list]);
+    let lines = String::from_utf8(output.stdout).unwrap();
+    let lines: Vec<Value> = lines.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let codes: Vec<_> = lines.iter().map(|it| it["faults"][0]["code"].as_str()).collect();
+    assert_eq!(
+        (output.status.code(), codes),
+        (Some(1), vec![Some("unknown-field"), Some("not-json"), None])
+    );
+    assert_eq!(lines[2]["reasons"].as_array().unwrap().len(), 3);
+
+    let numbered = |number: u32| -> Box<RawValue> {
+        let mut declaration = declaration();
+        declaration["reference"] = format!("D-{number}").into();
+        to_raw_value(&declaration).unwrap()
+    };
+    let (many, client): (Vec<_>, _) = ((0..1_000).map(numbered).collect(), network.client(1));
+    let options = ScoreOptions { reasons: Some(0), random_share: Some(0.2), model: None };
+    let scores = client.score(&many, &options).await.unwrap().scores;
+    assert!((120..280).contains(&scores.iter().filter(|it| it.random).count()));
+    assert_eq!(
+        client.score(&many, &options).await.unwrap().scores,
+        scores,
+        "the draw is repeatable"
+    );
+}
+
+async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
+    let (client, partner) = (network.client(1), network.client(2));
+    let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
+    let before = score_with(&client, results).await;
+    let mut ids = Vec::new();
+    for number in 1..=6 {
+        ids.push(file(&partner, finding(&format!("F-{number}"), "Routine.")).await);
+    }
+    assert!(score_with(&client, results + 6).await > before);
+    for (id, reason) in ids.iter().zip(["rights", "mistake"].into_iter().cycle()) {
+        partners_chief.withdraw_record(TYPE, id, reason, Some(WAIT)).await.unwrap();
+    }
+    assert_eq!(score_with(&client, results).await, before);
+
+    // The node that commits the suspension stops using the results with the very next request.
+    chief.change_agreement("pool", "suspend", Some(WAIT)).await.unwrap();
+    let query = ResultsQuery { member: Some("br-rfb".into()), ..ResultsQuery::default() };
+    assert!(score(&client).await.results <= 601);
+    assert!(client.training_results(&query).await.unwrap().results.is_empty());
+    chief.change_agreement("pool", "resume", Some(WAIT)).await.unwrap();
+    assert_eq!(score_with(&client, results).await, before);
+}
+
+async fn an_import_keeps_the_lineage_of_its_table(network: &Network) {
+    let [table, model, broken] = ["table", "model.json", "broken.json"].map(|it| path(network, it));
+    let lineage = json(network, &["model", "table", &table]);
+    json(network, &["model", "show", "--model-file", &model]);
+    let import = |file| ["--account", "analyst", "model", "import", file, "--table", &table];
+    let card = &json(network, &import(&model))["card"];
+    assert_eq!((&card["reference"], &card["table"]), (&json!("risk/2"), &lineage["sha256"]));
+    assert_eq!(
+        (&card["data"], &card["manifest_root"]),
+        (&lineage["data"], &lineage["manifest_root"])
+    );
+    let before = score(&network.client(1)).await;
+    json(network, &["--account", "supervisor", "model", "activate", "risk/2"]);
+    let after = score(&network.client(1)).await;
+    assert_eq!((&*after.model, after.scores), ("risk/2", before.scores));
+
+    fs::write(&broken, fs::read_to_string(&model).unwrap().replacen("[1,", "[0,", 1)).unwrap();
+    assert_fails(network, &import(&broken), 1, &["[invalid-model]"]);
+    network
+        .node(1)
+        .client("supervisor")
+        .change_agreement("pool", "leave", Some(WAIT))
+        .await
+        .unwrap();
+    assert_fails(network, &import(&model), 1, &["pool with br-rfb", "[agreement-ended]"]);
+    fs::write(network.root().join("table/features.csv"), "member\n").unwrap();
+    assert_fails(network, &import(&model), 1, &["features.csv", "[invalid-table]"]);
+}
+
+#[tokio::test]
+async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
+    let mut network = Network::make_of("bconnect").await;
+    // Nodes 1 and 6 are Brazil's.
+    let (first, second, partner) = (1, 6, 2);
+    network.boot_all().await;
+    fill(&network, "br-rfb");
+    let share = Share { record_type: TYPE.into(), ..Share::default() };
+    agree(&network, [partner, first], "day", SharingTerms { keep_days: Some(1), ..terms(share) })
+        .await;
+    file(&network.client(partner), finding("F-1", "Routine.")).await;
+    network.reached(first, network.status(partner).await.as_of.height).await;
+    json(&network, &[&["--at", "br-rfb"][..], &TRAIN].concat());
+    json(&network, &["--at", "br-rfb", "--account", "supervisor", "model", "activate", "risk/1"]);
+
+    let [one, other] = [first, second].map(|node| network.client(node));
+    let (expected, declarations) = (score(&one).await, [to_raw_value(&declaration()).unwrap()]);
+    let same = async || {
+        other.score(&declarations, &ScoreOptions::default()).await.ok().filter(|it| *it == expected)
+    };
+    eventually("the model and the results at the second node", WAIT, same).await;
+    file(&one, finding("F-2", "Routine.")).await;
+    score_with(&other, expected.results + 1).await;
+    network.node(second).shift_clock(DAY_MS as i64 + 1_000);
+    score_with(&other, expected.results).await;
+}
+
+#[tokio::test]
+async fn a_network_without_the_registry_trains_and_scores_with_a_file() {
+    let shipped = include_str!("../../../../network-configs/dev.toml");
+    let directory = tempfile::tempdir().unwrap();
+    let config = directory.path().join("old.toml");
+    fs::write(&config, shipped.replace("[contracts.models]\n", "")).unwrap();
+    let mut network = Network::make_of(config.to_str().unwrap()).await;
+    network.boot_all().await;
+    fill(&network, "uy-dna");
+    let [model, one] = ["model.json", "one.json"].map(|it| path(&network, it));
+    fs::write(&one, declaration().to_string()).unwrap();
+    assert_fails(&network, &TRAIN, 1, &["no model registry", "--out FILE", "[unknown-contract]"]);
+    assert_fails(&network, &["score", &one], 1, &["--model-file", "[unknown-contract]"]);
+    let card = &json(&network, &["model", "train", "--out", &model])["card"];
+    assert!(card["warnings"].as_array().unwrap().iter().any(|it| it["code"] == "no-partners"));
+    let scored = json(&network, &["score", &one, "--model-file", &model]);
+    assert!(scored["score"].is_f64() && scored["reasons"][0]["text"].is_string(), "{scored}");
+}

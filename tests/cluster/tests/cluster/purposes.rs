@@ -1,0 +1,197 @@
+//! Purpose limitation, completeness and incremental pulls of partners' control results.
+
+use precinto_client::{
+    Client,
+    types::{
+        BatchMode, KeptRecord, NewAgreement, RecordFilter, RecordScope, ResultsQuery, Share,
+        SharingTerms, TrainingResult,
+    },
+};
+use precinto_cluster_tests::{Network, eventually, terms};
+use serde_json::Value;
+
+use crate::{
+    commands::run,
+    exchange::{TYPE, WAIT, arrived, file, finding},
+    reading::in_time,
+};
+
+const TRAINING: &str = "risk-model-training";
+
+/// Concludes an agreement between the members of two nodes; the second signs last.
+pub(crate) async fn agree(network: &Network, nodes: [u64; 2], id: &str, terms: SharingTerms) {
+    let parties = nodes.map(|node| network.member(node).into()).into();
+    let agreement = NewAgreement { id: id.into(), parties, terms };
+    let [first, second] = nodes.map(|node| network.node(node).client("supervisor"));
+    first.propose_agreement(&agreement, Some(WAIT)).await.unwrap();
+    eventually("the signature", WAIT, async || {
+        second.change_agreement(id, "sign", Some(WAIT)).await.ok()
+    })
+    .await;
+}
+
+fn results(withheld: &[&str]) -> Share {
+    Share {
+        record_type: TYPE.into(),
+        withheld: withheld.iter().map(|it| (*it).into()).collect(),
+        ..Share::default()
+    }
+}
+
+/// Brazil's results that the node may train on.
+async fn usable(client: &Client) -> Vec<TrainingResult> {
+    let (mut all, mut query) =
+        (Vec::new(), ResultsQuery { member: Some("br-rfb".into()), ..Default::default() });
+    loop {
+        let page = client.training_results(&query).await.unwrap();
+        all.extend(page.results);
+        query.cursor = page.next;
+        if query.cursor.is_none() {
+            return all;
+        }
+    }
+}
+
+/// All changes since a point, in pages of two, and the point to resume from.
+async fn changes(client: &Client, since: &str) -> (Vec<KeptRecord>, String) {
+    let scope = RecordScope { changed_since: Some(since.into()), purpose: None };
+    let (mut all, mut cursor, mut resume) = (Vec::new(), None::<String>, None);
+    loop {
+        let query = (&RecordFilter::default(), &scope);
+        let page = client.find_records_in(TYPE, query, cursor.as_deref(), Some(2)).await.unwrap();
+        all.extend(page.records);
+        (cursor, resume) = (page.next, resume.or(page.resume));
+        if cursor.is_none() {
+            return (all, resume.unwrap());
+        }
+    }
+}
+
+#[tokio::test]
+async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_such() {
+    let network = Network::start_with_parameters(&[("reading-period-ms", 2_000)]).await;
+    let (analyst, owner) = (network.node(1).client("analyst"), network.client(2));
+    let school = SharingTerms { purposes: vec!["operator-training".into()], ..terms(results(&[])) };
+    agree(&network, [2, 1], "school", school).await;
+    // More than the 1,000 ordinary reads that raise the alarm.
+    let many: Vec<_> = (0..1_100).map(|it| finding(&format!("M-{it}"), "Routine.")).collect();
+    for batch in many.chunks(550) {
+        owner.file_records(TYPE, batch, BatchMode::Strict, Some(WAIT)).await.unwrap();
+    }
+    let id = file(&owner, finding("A-1", "Routine.")).await;
+    let complete = async || {
+        let coverage = analyst.coverage(TYPE, Some(TRAINING)).await.unwrap();
+        (coverage.not_covered == 1_101).then_some(coverage.sources)
+    };
+    assert_eq!(eventually("all copies", WAIT, complete).await, []);
+    assert!(usable(&analyst).await.is_empty(), "the copies were shared for another purpose");
+    let filter = RecordFilter { reference: Some("A-1".into()), ..RecordFilter::default() };
+    let scope = RecordScope { purpose: Some(TRAINING.into()), changed_since: None };
+    let find = async || analyst.find_records_in(TYPE, (&filter, &scope), None, None).await.unwrap();
+    let page = find().await;
+    assert_eq!((page.records.len(), page.excluded), (0, 1));
+
+    // The copy is whole, but the agreement for training withholds the operators.
+    let pool =
+        SharingTerms { keep_days: Some(30), ..terms(results(&["/lines/*/value", "/operators"])) };
+    agree(&network, [2, 1], "pool", pool).await;
+    let read = usable(&analyst).await;
+    assert_eq!(
+        (read.len(), read[0].agreement.as_deref(), read[0].findings_only),
+        (1_101, Some("pool"), false)
+    );
+    let found = find().await.records.remove(0);
+    for document in [&read[0].record, &found.record] {
+        let document: Value = serde_json::from_str(document.as_ref().unwrap().get()).unwrap();
+        let line = &document["lines"][0];
+        assert!(
+            document["operators"].is_null() && line["value"].is_null() && line["hs"].is_string()
+        );
+    }
+    let sharing = found.sharing.unwrap();
+    assert_eq!(sharing.keep_until_ms, Some(found.recorded_ms + 30 * 86_400_000));
+    assert_eq!(sharing.agreements, ["pool", "school"]);
+    assert_eq!(arrived(&analyst, "A-1").await.sharing.unwrap().purposes, ["operator-training"]);
+
+    let reported = async || {
+        let holders = owner.holders(TYPE, &id).await.unwrap().holders;
+        holders.into_iter().flat_map(|it| it.readers).find(|it| it.reads.training)
+    };
+    let reads = in_time("the report of the training read", &owner, reported).await.reads;
+    assert_eq!((reads.count, reads.purposes), (1, vec![TRAINING.to_owned()]));
+    let alarms = network.node(2).metrics().await.get("precinto_alarms_total{kind=\"reading\"}");
+    assert_eq!(alarms.unwrap_or(0.0), 0.0);
+
+    network
+        .node(1)
+        .client("supervisor")
+        .change_agreement("pool", "leave", Some(WAIT))
+        .await
+        .unwrap();
+    assert!(usable(&analyst).await.is_empty(), "the agreement has ended");
+    let refused =
+        network.node(1).client("annotator").training_results(&ResultsQuery::default()).await;
+    assert_eq!(refused.unwrap_err().code(), Some("role-required"));
+}
+
+#[tokio::test]
+async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
+    let mut network = Network::start().await;
+    let (analyst, owner) = (network.node(1).client("analyst"), network.client(2));
+    let mut ids = Vec::new();
+    for reference in ["A-1", "A-2", "A-3", "A-4", "A-5"] {
+        ids.push(file(&owner, finding(reference, "Routine.")).await);
+    }
+    network.reached(1, network.status(2).await.as_of.height).await;
+    let (nothing, resume) = changes(&analyst, "2020-01-01").await;
+    assert!(nothing.is_empty());
+
+    // Records that were recorded before the last pull, and arrive after it.
+    agree(&network, [2, 1], "pool", terms(results(&[]))).await;
+    for reference in ["A-1", "A-2", "A-3", "A-4", "A-5"] {
+        arrived(&analyst, reference).await;
+    }
+    let (arrivals, resume) = changes(&analyst, &resume).await;
+    assert_eq!(arrivals.len(), 5);
+    assert!(changes(&analyst, &resume).await.0.is_empty());
+
+    let chief = network.node(2).client("supervisor");
+    file(&owner, finding("A-1", "Corrected.")).await;
+    chief.withdraw_record(TYPE, &ids[1], "mistake", Some(WAIT)).await.unwrap();
+    chief.withdraw_record(TYPE, &ids[2], "rights", Some(WAIT)).await.unwrap();
+    let three = async || Some(changes(&analyst, &resume).await.0).filter(|it| it.len() == 3);
+    let mut changed = eventually("three changes", WAIT, three).await;
+    changed.sort_by_key(|it| ids.iter().position(|id| *id == it.id));
+    let changed: Vec<_> = changed
+        .iter()
+        .map(|it| (it.version, it.withdrawn.as_deref(), it.record.is_some()))
+        .collect();
+    assert_eq!(changed, [(2, None, true), (2, Some("mistake"), true), (2, Some("rights"), false)]);
+
+    // A correction that takes a record out of a search is a change, too.
+    let filter = RecordFilter { text: Some("routine".into()), ..RecordFilter::default() };
+    let scope = RecordScope { changed_since: Some(resume), purpose: None };
+    let found = analyst.find_records_in(TYPE, (&filter, &scope), None, None).await.unwrap().records;
+    assert!(found.iter().any(|it| it.id == ids[0] && it.record.is_none()), "{found:?}");
+
+    // The owner's node is off while a second partner joins: its records cannot arrive.
+    let parties = ["br-rfb", "pe-sunat"].map(Into::into).into();
+    let late = NewAgreement { id: "late".into(), parties, terms: terms(results(&[])) };
+    chief.propose_agreement(&late, Some(WAIT)).await.unwrap();
+    network.terminate(2);
+    network.ended(2).await;
+    let peru = network.node(3).client("supervisor");
+    eventually("the signature", WAIT, async || {
+        peru.change_agreement("late", "sign", Some(WAIT)).await.ok()
+    })
+    .await;
+    let export = ["--at", "pe-sunat", "record", "find", TYPE, "--export", "--incomplete"];
+    let notices = String::from_utf8(run(&network, &export).stderr).unwrap();
+    assert!(notices.contains("have not arrived yet: 3 of br-rfb"), "{notices}");
+    network.boot(2);
+    let export = run(&network, &export[..export.len() - 1]);
+    assert_eq!(
+        (export.status.code(), export.stdout.split(|it| *it == b'\n').count()),
+        (Some(0), 4)
+    );
+}
