@@ -9,7 +9,7 @@ use std::{
 
 use precinto_api::SessionLimits;
 use precinto_protocol::{genesis::is_member_id, identity::NodeId};
-use precinto_records::{RecordType, contract};
+use precinto_records::{FILED, RecordType};
 use toml::Table;
 
 use crate::{
@@ -239,7 +239,7 @@ fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {
 /// Of the types that are filed at a node.
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
-    for other in types.iter().filter(|it| contract(**it).is_none()) {
+    for other in types.iter().filter(|it| !FILED.contains(it)) {
         fields.problem("approval", format_args!("records of the type {other} are not filed"));
     }
     fields.finish();

@@ -5,9 +5,10 @@ use precinto_core::LedgerCell;
 use precinto_exchange::Ledger;
 use precinto_protocol::{
     agreements::{Agreement, Grant, Obstacle, RecordRef},
+    outcome::code::UNKNOWN_CONTRACT,
     records::Version,
 };
-use precinto_records::{Facts, RecordType, contract};
+use precinto_records::{Facts, RecordType};
 
 use crate::node::{port::internal, records::Notarized};
 
@@ -30,10 +31,11 @@ impl Ledger for Agreed {
     type Error = anyhow::Error;
 
     fn version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
-        if contract(record.record_type).is_none() {
-            return Ok(None);
+        match self.ledger.version(record) {
+            // A peer may ask for a model on a network that has no model registry.
+            Err(error) if error.code == UNKNOWN_CONTRACT => Ok(None),
+            version => Ok(version?),
         }
-        Ok(self.ledger.version(record)?)
     }
 
     fn grant(
