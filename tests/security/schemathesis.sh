@@ -7,14 +7,14 @@ cd "$(dirname "$0")/../.."
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-# Per role, so that all of them take a minute and a half.
+# Per role, so that all of them take two minutes.
 readonly SECONDS_PER_ROLE=20
 # Away from the development network and from the cluster tests, which use 127.<pid>.
 readonly ADDRESS=127.254.254.1
 readonly API="http://$ADDRESS:8701"
-readonly READY_SECONDS=60
+readonly READY_SECONDS=180
 readonly CHECKS=not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance
-readonly ROLES=(officer supervisor auditor admin)
+readonly ROLES=(officer analyst supervisor auditor admin)
 
 requirements=tests/security/requirements.txt
 venv="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/schemathesis-$(sha256sum <"$requirements" | cut -c1-16)"
