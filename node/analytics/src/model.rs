@@ -2,7 +2,6 @@
 
 use forust_ml::{
     GradientBooster, Matrix, constraints::Constraint, gradientbooster::ContributionsMethod,
-    tree::Tree,
 };
 
 use crate::{FEATURES, Features, features::RATES, xgboost};
@@ -54,22 +53,29 @@ impl Model {
         rows: &[(&Features, bool)],
         parameters: Parameters,
     ) -> Result<Vec<u8>, ModelError> {
-        let column = |at: usize| rows.iter().map(move |(features, _)| f64::from(features[at]));
-        let columns: Vec<f64> = (0..FEATURES.len()).flat_map(column).collect();
+        // More findings in a group must never lower the score. forust keeps that promise only below
+        // splits on constrained columns, so each amount is offered twice: rising and falling.
+        let rising = (0..FEATURES.len()).map(|at| (at, Constraint::Positive));
+        let falling = (RATES..FEATURES.len()).map(|at| (at, Constraint::Negative));
+        let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
+        let column = |at: &usize| {
+            let at = *at;
+            rows.iter().map(move |(features, _)| f64::from(features[at]))
+        };
+        let columns: Vec<f64> = features.iter().flat_map(column).collect();
         let labels: Vec<f64> = rows.iter().map(|(_, label)| f64::from(*label)).collect();
-        // More findings in a group must never lower the score.
-        let monotone = (0..RATES).map(|at| (at, Constraint::Positive)).collect();
+        let monotone = constraints.into_iter().enumerate().collect();
         let mut booster = GradientBooster::default()
             .set_iterations(parameters.trees)
             .set_max_depth(parameters.depth)
             .set_learning_rate(parameters.learning_rate)
             .set_monotone_constraints(Some(monotone))
             .set_parallel(false);
-        let data = Matrix::new(&columns, rows.len(), FEATURES.len());
+        let data = Matrix::new(&columns, rows.len(), features.len());
         let fitted = booster.fit_unweighted(&data, &labels, None);
         fitted.map_err(|error| ModelError(format!("training failed: {error}")))?;
-        for tree in &mut booster.trees {
-            enforce_monotone(tree, 0, (f32::MIN, f32::MAX));
+        for node in booster.trees.iter_mut().flat_map(|tree| &mut tree.nodes) {
+            node.split_feature = features[node.split_feature];
         }
         Ok(xgboost::write(&booster))
     }
@@ -112,19 +118,4 @@ impl Model {
     pub fn nodes(&self) -> usize {
         self.0.trees.iter().map(|tree| tree.nodes.len()).sum()
     }
-}
-
-/// Clamps the weights of a subtree to the bounds that the splits on rates above it imply. forust
-/// ignores these bounds at splits on unconstrained features, so its trees are not quite monotone.
-fn enforce_monotone(tree: &mut Tree, at: usize, (low, high): (f32, f32)) {
-    let node = &mut tree.nodes[at];
-    node.weight_value = node.weight_value.clamp(low, high);
-    if node.is_leaf {
-        return;
-    }
-    let (left, right, is_rate) = (node.left_child, node.right_child, node.split_feature < RATES);
-    let middle =
-        tree.nodes[left].weight_value.midpoint(tree.nodes[right].weight_value).clamp(low, high);
-    enforce_monotone(tree, left, (low, if is_rate { middle } else { high }));
-    enforce_monotone(tree, right, (if is_rate { middle } else { low }, high));
 }
