@@ -91,8 +91,9 @@ pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
         )
     })?;
     let names = FEATURES.map(|it| it.name);
+    // Not `names.join`: LLVM 22 unrolls it for 20 names, and then an optimized build never ends.
     ensure(learner.feature_names == names, || {
-        format!("the model's feature names must be, in this order: {}", names.join(", "))
+        format!("the model's feature names must be, in this order: {names:?}")
     })?;
     let parameter = |name: &str| learner.learner_model_param.get(name).map(String::as_str);
     ensure(parameter("num_target").is_none_or(|it| it == "1"), || {
