@@ -9,8 +9,8 @@ scripts/setup.sh
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-quick=() given=20000
-if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) given=500; fi
+quick=() given=20000 pooled=100000
+if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) given=500 pooled=4000; fi
 sizes="${BENCH_SIZES:-10000 100000}"
 [ ${#quick[@]} -eq 0 ] || sizes=2000
 
@@ -38,6 +38,7 @@ if [ -d benches/steps ]; then
 fi
 load network "${quick[@]}" --out "$results/network.json"
 load exchange --records "$given" --out "$results/exchange.json"
+load analytics --results "$pooled" --out "$results/analytics.json"
 for records in $sizes; do
   load growth --records "$records" "${quick[@]}" --out "$results/growth-$records.json"
 done

@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context, ensure};
 use futures::{StreamExt, TryStreamExt, future::join_all, stream};
 use precinto_bench_report::results::{Exchange, Latency};
-use precinto_client::{EventFilter, EventStream, types::BatchMode};
+use precinto_client::{Client, EventFilter, EventStream, types::BatchMode};
 use precinto_cluster_tests::{LEARNER, NODES, Network, eventually};
 use serde_json::value::RawValue;
 use tokio::time::timeout;
@@ -50,7 +50,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
 
     let (first, second) = lists.split_at(records);
     let began = Instant::now();
-    file(&network, first).await?;
+    file(&network.client(OWNER), first).await?;
     let filed_s = began.elapsed().as_secs_f64();
     verified(&network, &NODES[1..], SINGLES + records).await;
     let copied_s = began.elapsed().as_secs_f64();
@@ -60,7 +60,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
 
     network.terminate(LEARNER);
     ensure!(network.ended(LEARNER).await.success(), "node {LEARNER} did not stop in order");
-    file(&network, second).await?;
+    file(&network.client(OWNER), second).await?;
     verified(&network, &NODES[1..NODES.len() - 1], SINGLES + lists.len()).await;
     let began = Instant::now();
     network.boot(LEARNER);
@@ -93,8 +93,7 @@ async fn one_by_one(network: &Network, documents: &[&str]) -> anyhow::Result<Lat
 }
 
 /// Files them as a national system does: in batches, some of them at a time.
-async fn file(network: &Network, documents: &[&str]) -> anyhow::Result<()> {
-    let owner = network.client(OWNER);
+pub(crate) async fn file(owner: &Client, documents: &[&str]) -> anyhow::Result<()> {
     let file = async |batch: &[&str]| {
         let records = batch.iter().map(|it| RawValue::from_string((*it).to_owned()));
         let records = records.collect::<Result<Vec<_>, _>>()?;
@@ -108,7 +107,7 @@ async fn file(network: &Network, documents: &[&str]) -> anyhow::Result<()> {
 }
 
 /// Waits until each of these nodes has verified so many records since its start.
-async fn verified(network: &Network, partners: &[u64], records: usize) {
+pub(crate) async fn verified(network: &Network, partners: &[u64], records: usize) {
     for partner in partners {
         let node = network.node(*partner);
         eventually("a partner has verified copies of all records", PATIENCE, async || {

@@ -16,6 +16,7 @@
 //! * Nothing outlives the program: networks end with it.
 #![forbid(unsafe_code)]
 
+mod analytics;
 mod drive;
 mod exchange;
 mod failover;
@@ -78,6 +79,12 @@ enum Command {
         /// Records filed at once
         #[arg(long, default_value_t = 20_000)]
         records: usize,
+    },
+    /// Quality, training time and scoring speed of risk models
+    Analytics {
+        /// Control results of all members together
+        #[arg(long, default_value_t = 100_000)]
+        results: usize,
     },
     /// One workload
     Point(PointArgs),
@@ -168,6 +175,11 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
         Command::Exchange { records } => serde_json::to_value(exchange::measure(*records).await?)?,
+        Command::Analytics { results } => {
+            let figures = analytics::measure(*results).await?;
+            say(format_args!("{}", figures.table()))?;
+            serde_json::to_value(figures)?
+        }
         Command::Point(args) => {
             let bench =
                 if args.unsigned { Bench::unsigned().await } else { Bench::start(None).await? };

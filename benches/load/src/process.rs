@@ -65,10 +65,19 @@ fn parse(text: &str) -> Option<(String, f64)> {
 
 /// Memory that a process has in use, bytes.
 pub(crate) fn rss_bytes(pid: u32) -> anyhow::Result<u64> {
+    memory(pid, "VmRSS:")
+}
+
+/// Returns the most memory that a process has had in use, in bytes.
+pub(crate) fn peak_bytes(pid: u32) -> anyhow::Result<u64> {
+    memory(pid, "VmHWM:")
+}
+
+fn memory(pid: u32, field: &str) -> anyhow::Result<u64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let line = status.lines().find_map(|line| line.strip_prefix(field));
     let kib = line.and_then(|line| line.trim().strip_suffix(" kB"));
-    Ok(kib.context("no VmRSS")?.trim().parse::<u64>()? * 1024)
+    Ok(kib.with_context(|| format!("no {field}"))?.trim().parse::<u64>()? * 1024)
 }
 
 /// Bytes of all files below a directory. Files that come and go meanwhile may be missed.

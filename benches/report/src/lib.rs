@@ -11,6 +11,7 @@
 //! * What misses its target is marked.
 #![forbid(unsafe_code)]
 
+pub mod analytics;
 pub mod document;
 pub mod results;
 pub mod steps;

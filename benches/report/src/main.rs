@@ -48,6 +48,7 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "machine.json" => results.machine = Some(parse(&path)?),
             "network.json" => results.network = Some(parse(&path)?),
             "exchange.json" => results.exchange = Some(parse(&path)?),
+            "analytics.json" => results.analytics = Some(parse(&path)?),
             name if name.starts_with("growth-") => results.growth.push(parse(&path)?),
             _ => {}
         }

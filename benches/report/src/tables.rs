@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fmt::Display};
 
 use crate::{
+    analytics::Analytics,
     results::{
         Arrival, At, Done, Exchange, GrowthRun, Keys, Kind, Latency, Lists, Machine, NetworkRun,
         NodeCost, Point,
@@ -28,6 +29,8 @@ pub struct Results {
     pub network: Option<NetworkRun>,
     /// What partners are given.
     pub exchange: Option<Exchange>,
+    /// Risk models.
+    pub analytics: Option<Analytics>,
     /// Growing networks, by their records.
     pub growth: Vec<GrowthRun>,
 }
@@ -52,6 +55,9 @@ impl Results {
             "lists" => network(|run| lists(&run.lists)),
             "records" => network(|run| lists(&run.records)),
             "exchange" => self.exchange.as_ref().map_or_else(|| MISSING.to_owned(), exchange),
+            "analytics" => {
+                self.analytics.as_ref().map_or_else(|| MISSING.to_owned(), Analytics::table)
+            }
             "news" => network(news),
             "growth" => growth(&self.growth),
             "growth-latency" => growth_latency(&self.growth),
@@ -382,7 +388,7 @@ mod tests {
             tables += 1;
             assert!(name.contains(MISSING), "{name}");
         }
-        assert_eq!(tables, 16, "a table is missing from the document");
+        assert_eq!(tables, 17, "a table is missing from the document");
     }
 
     #[test]
