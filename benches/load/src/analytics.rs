@@ -35,6 +35,9 @@ const SINGLES: usize = 2_000;
 /// Commits on the idle network.
 const IDLE_COMMITS: usize = 300;
 
+/// Longest wait for one commit; a node allows 30 seconds at most.
+const COMMITTED_WITHIN: Duration = Duration::from_secs(20);
+
 /// Pause between two commits.
 const PAUSE: Duration = Duration::from_millis(20);
 
@@ -176,7 +179,7 @@ async fn commits(
             ..CertifyRequest::default()
         };
         let began = Instant::now();
-        client.aeo_certify(&request, Some(WAIT)).await?;
+        client.aeo_certify(&request, Some(COMMITTED_WITHIN)).await?;
         times.push(began.elapsed());
         sleep(PAUSE).await;
     }
