@@ -15,13 +15,14 @@ import hmac
 import json
 import sys
 import time
+from email.message import Message
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 TOLERANCE_S = 300
 MAX_BODY_BYTES = 1 << 20
 
 
-def signed(secret: str, headers, body: bytes) -> bool:
+def signed(secret: str, headers: Message, body: bytes) -> bool:
     """Whether the delivery was signed with the secret (Standard Webhooks, v1), and lately."""
     delivery, timestamp = headers.get("webhook-id", ""), headers.get("webhook-timestamp", "")
     if not timestamp.isdigit() or abs(time.time() - int(timestamp)) > TOLERANCE_S:
@@ -33,7 +34,7 @@ def signed(secret: str, headers, body: bytes) -> bool:
     return any(hmac.compare_digest(expected, one) for one in given)
 
 
-def place(event) -> tuple[int, int]:
+def place(event: dict[str, str]) -> tuple[int, int]:
     """Where the event stands in the ledger: events are compared by it."""
     height, index = event["id"].split("-")
     return int(height), int(index)
@@ -43,7 +44,7 @@ class Receiver(BaseHTTPRequestHandler):
     secret = ""
     seen = (0, -1)
 
-    def do_POST(self):
+    def do_POST(self) -> None:
         length = int(self.headers.get("content-length", 0))
         if length > MAX_BODY_BYTES:
             return self.answer(413)
@@ -60,11 +61,11 @@ class Receiver(BaseHTTPRequestHandler):
                 Receiver.seen = place(event)
         self.answer(204)
 
-    def answer(self, status: int):
+    def answer(self, status: int) -> None:
         self.send_response(status)
         self.end_headers()
 
-    def log_message(self, *args):
+    def log_message(self, *args: object) -> None:
         pass
 
 
