@@ -65,7 +65,7 @@ def test_a_table_is_compared_with_the_ledger_offline(
     genesis = ["--genesis", str(network.directory / "genesis.cbor")]
     table = tmp_path / "rice.csv"
     assert main(["export", str(table), "--hs", "1006", "--proofs", *node]) == 0
-    assert len(list((tmp_path / "rice.proofs").iterdir())) == ROWS // 1_000
+    assert len(list((tmp_path / "rice.proofs").glob("*.precinto"))) == ROWS // 1_000
     capsys.readouterr()
     assert main(["verify", str(table), *genesis]) == 0
     said = capsys.readouterr()
@@ -74,13 +74,15 @@ def test_a_table_is_compared_with_the_ledger_offline(
     # Somebody improves a label, and a row is of no record.
     lines = table.read_text().splitlines()
     lines[1] = lines[1].replace("conforming", "discrepancy")
-    lines[2] = lines[2].replace(lines[2].split(",")[1], "0" * 32)
+    replaced = lines[2].split(",")[1]
+    lines[2] = lines[2].replace(replaced, "0" * 32)
     table.write_text("\n".join(lines))
     assert main(["verify", str(table), *genesis]) == 1
     problems = capsys.readouterr().err.splitlines()
     assert problems == [
         "row 2: finding discrepancy, which the ledger has as conforming",
         "row 3: no proof has this version of this record",
+        f"result {replaced} of uy-dna: the table has no row of it",
     ]
     (tmp_path / "rice.proofs/0001.precinto").write_bytes(b"\0")
     assert main(["verify", str(table), *genesis]) == 1

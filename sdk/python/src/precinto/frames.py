@@ -111,7 +111,8 @@ def control_results_frame(results: Iterable[ControlResult], *, lines: bool = Fal
     the owner withholds.
     """
     rows = [row for it in results for row in result_columns.rows(it, lines=lines)]
-    return _frame(rows, result_columns.dtypes(lines=lines))
+    kinds = result_columns.kinds(lines=lines)
+    return _frame(rows, {name: result_columns.dtype(it) for name, it in kinds.items()})
 
 
 def _values(it: Authorization) -> tuple[object, ...]:

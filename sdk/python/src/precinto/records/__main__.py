@@ -12,10 +12,10 @@ from collections import Counter
 from collections.abc import Sequence
 
 from precinto import BatchMode, Client, PrecintoError
+from precinto.records.comparison import compare, scope
 from precinto.records.exporting import export
 from precinto.records.options import TYPES, parse
 from precinto.records.progress import shown
-from precinto.records.provenance import compare
 from precinto.records.tables import Row, TableError, read_table
 from precinto.records.types import Filing, Outcome
 from precinto.verify import ProofError, Trust
@@ -96,10 +96,13 @@ def _verify(asked: Namespace) -> int:
     )
     found = compare(asked.file, trust)
     _show(found.problems)
-    oldest = min(found.proofs, key=lambda it: it.time)
-    signed = ", ".join(it.member for it in oldest.signed_by)
     print(f"{asked.file}: {found.rows} rows, {len(found.problems)} not as the ledger has them")
-    print(f"Signed by {signed}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
+    if found.proofs:
+        oldest = min(found.proofs, key=lambda it: it.time)
+        signed = ", ".join(it.member for it in oldest.signed_by)
+        print(f"Signed by {signed}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
+    for line in scope(found):
+        print(line)
     return 1 if found.problems else 0
 
 

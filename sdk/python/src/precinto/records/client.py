@@ -145,13 +145,13 @@ class Records(Generic[R]):
                 return
             query["from"] = page["next"]
 
-    def prove(self, id: str, *fields: str) -> bytes:
+    def prove(self, id: str, *fields: str, version: int | None = None) -> bytes:
         """A proof bundle of all versions of a record: see `precinto.verify`.
 
         Of the document itself it shows the `fields` alone: JSON pointers, such as `/result` or
-        `/lines/0`, which stands for all within.
+        `/lines/0`, which stands for all within. The fields are those of `version`, by default the newest.
         """
-        query = {"proof": "bundle", "fields": ",".join(fields) or None}
+        query = {"proof": "bundle", "fields": ",".join(fields) or None, "version": version}
         return self._transport.get_bytes(*self._path, id, query=query)
 
     def prove_all(self, records: Iterable[tuple[str, str]]) -> Iterator[bytes]:

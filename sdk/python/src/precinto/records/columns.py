@@ -1,26 +1,39 @@
-"""The columns of a table of control results, and the rows of one result (needs pandas).
+"""The columns of a table of control results, and the rows of one result.
 
 docs/RECORDS.md describes the columns. Their names and order are public: append new ones.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
-
-import pandas as pd
 
 from precinto.records.types import Category, ControlResult, Finding, WithdrawalReason
 
-TIME = pd.DatetimeTZDtype("ms", "UTC")
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """The type of a column that has one of a few words."""
+
+    values: Sequence[str]
+    ordered: bool = False
+
+
+Kind = str | Choice
+"""The type of a column; text is the name of a pandas type. Verifying a CSV table needs no pandas."""
+Cell = Callable[[Callable[[], object]], object]
+"""A hook that receives the function that computes a cell, and returns the cell."""
+
+TIME = "datetime64[ms, UTC]"
 DATE = "datetime64[s]"
-TEXT = pd.StringDtype()
+TEXT = "string"
 
 _SEVERITIES = ("minor", "major", "serious")
-_SEVERITY = pd.CategoricalDtype(list(_SEVERITIES), ordered=True)
-_VERDICT = pd.CategoricalDtype(["right", "wrong"])
+_SEVERITY = Choice(_SEVERITIES, ordered=True)
+_VERDICT = Choice(["right", "wrong"])
 _ROLES = ("importer", "exporter", "declarant", "seller", "buyer", "carrier", "courier")
 _CHECKED = (
     "hs",
@@ -49,7 +62,7 @@ class _Source:
 
 
 _Value = Callable[[_Source], object]
-_Columns = dict[str, tuple[Any, _Value]]
+_Columns = dict[str, tuple[Kind, _Value]]
 """Type and value of each column, by name."""
 
 
@@ -85,19 +98,19 @@ def _highest(severities: Iterable[str | None]) -> str | None:
     return max(filter(None, severities), key=_SEVERITIES.index, default=None)
 
 
-def _field(path: str, dtype: Any = TEXT) -> tuple[Any, _Value]:
-    return dtype, lambda row: _at(row.document, path)
+def _field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
+    return kind, lambda row: _at(row.document, path)
 
 
-def _line_field(path: str, dtype: Any = TEXT) -> tuple[Any, _Value]:
-    return dtype, lambda row: _at(row.line, path)
+def _line_field(path: str, kind: Kind = TEXT) -> tuple[Kind, _Value]:
+    return kind, lambda row: _at(row.line, path)
 
 
-def _codes(path: str) -> tuple[Any, _Value]:
+def _codes(path: str) -> tuple[Kind, _Value]:
     return TEXT, lambda row: _commas(_entries(row, path))
 
 
-def _time(path: str) -> tuple[Any, _Value]:
+def _time(path: str) -> tuple[Kind, _Value]:
     return TIME, lambda row: (it := _at(row.document, path)) and _parse_time(it).astimezone(UTC)
 
 
@@ -106,13 +119,13 @@ def _parse_time(text: str) -> datetime:
     return datetime.fromisoformat(text.upper())
 
 
-def _identifiers(scheme: str) -> tuple[Any, _Value]:
+def _identifiers(scheme: str) -> tuple[Kind, _Value]:
     return TEXT, lambda row: _distinct(
         it.get("value") for it in _entries(row, "identifiers", scheme=scheme)
     )
 
 
-def _parallel(path: str, field: str, **having: object) -> tuple[Any, _Value]:
+def _parallel(path: str, field: str, **having: object) -> tuple[Kind, _Value]:
     """A column with one item per list entry, so that the columns of a list match by position."""
 
     def value(row: _Source) -> str | None:
@@ -124,7 +137,7 @@ def _parallel(path: str, field: str, **having: object) -> tuple[Any, _Value]:
     return TEXT, value
 
 
-def _verdict(field: str) -> tuple[Any, _Value]:
+def _verdict(field: str) -> tuple[Kind, _Value]:
     path = f"checked/{field}/verdict"
     return _VERDICT, lambda row: None if (it := _at(row.line, path)) == "not-checked" else it
 
@@ -133,7 +146,7 @@ def _is_labelled(row: _Source) -> bool:
     return row.result.finding is not Finding.NOT_VERIFIED and row.result.withdrawn is None
 
 
-def _category(category: Category) -> tuple[Any, _Value]:
+def _category(category: Category) -> tuple[Kind, _Value]:
     return "boolean", lambda row: category in row.result.categories if _is_labelled(row) else None
 
 
@@ -145,12 +158,12 @@ _RESULT: _Columns = {
     "commitment": (TEXT, lambda row: row.result.commitment),
     "recorded": (TIME, lambda row: row.result.recorded),
     "withdrawn": (
-        pd.CategoricalDtype([it.value for it in WithdrawalReason]),
+        Choice([it.value for it in WithdrawalReason]),
         lambda row: row.result.withdrawn and row.result.withdrawn.value,
     ),
     "partial": ("bool", lambda row: row.result.partial),
     "finding": (
-        pd.CategoricalDtype([it.value for it in Finding if it is not Finding.NOT_VERIFIED]),
+        Choice([it.value for it in Finding if it is not Finding.NOT_VERIFIED]),
         lambda row: row.result.finding.value if _is_labelled(row) else None,
     ),
     **{f"category_{it.value}": _category(it) for it in Category},
@@ -160,12 +173,12 @@ _RESULT: _Columns = {
     ),
     **{it: _identifiers(it) for it in ("container", "mrn", "ucr", "parcel")},
     "reference": _field("reference"),
-    "kind": _field("kind", pd.CategoricalDtype(["control", "dismissal", "post-clearance"])),
+    "kind": _field("kind", Choice(["control", "dismissal", "post-clearance"])),
     "controlled": _time("controlled"),
     "entered": _time("entered"),
     "office": _field("office"),
     "place": _field("place"),
-    "direction": _field("direction", pd.CategoricalDtype(["import", "export", "transit"])),
+    "direction": _field("direction", Choice(["import", "export", "transit"])),
     "transport_mode": _field("transport_mode"),
     "departure": _field("route/departure"),
     "destination": _field("route/destination"),
@@ -178,7 +191,7 @@ _RESULT: _Columns = {
     "recovered": _field("recovered/amount"),
     "recovered_currency": _field("recovered/currency"),
     "method": _field("author/method"),
-    "confidence": _field("author/confidence", pd.CategoricalDtype(["low", "medium", "high"], ordered=True)),
+    "confidence": _field("author/confidence", Choice(["low", "medium", "high"], ordered=True)),
 }
 
 _LINE: _Columns = {
@@ -215,7 +228,7 @@ _RESULT_DETAILS: _Columns = {
     "suspicion_line": _parallel("selection/suspicions", "line"),
     "suspicion_verdict": _parallel("selection/suspicions", "verdict"),
     "controls": _codes("controls"),
-    "seals": _field("seals", pd.CategoricalDtype(["intact", "broken", "missing", "none-expected"])),
+    "seals": _field("seals", Choice(["intact", "broken", "missing", "none-expected"])),
     "severity": (
         _SEVERITY,
         lambda row: _highest(_at(it, "severity") for it in _entries(row, "irregularities")),
@@ -240,27 +253,55 @@ _LINE_DETAILS: _Columns = {
 }
 
 
-def dtypes(*, lines: bool) -> dict[str, Any]:
-    """Returns the pandas type of each column, in the order of the table."""
+LEDGER = (
+    *(
+        "member",
+        "id",
+        "version",
+        "transaction",
+        "commitment",
+        "recorded",
+        "withdrawn",
+        "finding",
+        "chapter",
+    ),
+    *(f"category_{it.value}" for it in Category),
+)
+"""Columns whose values follow from the ledger entry alone."""
+TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
+"""Columns that describe the exporting node's copy of the record."""
+
+
+def kinds(*, lines: bool) -> dict[str, Kind]:
+    """Returns the type of each column, in the order of the table."""
     groups = (_RESULT, _LINE, _RESULT_DETAILS, _LINE_DETAILS) if lines else (_RESULT, _RESULT_DETAILS)
-    return {name: dtype for group in groups for name, (dtype, _) in group.items()}
+    return {name: kind for group in groups for name, (kind, _) in group.items()}
 
 
-def rows(result: ControlResult, *, lines: bool) -> Iterator[tuple[object, ...]]:
-    """Yields the rows of a result, at least one, in the order of `dtypes`."""
-    document = result.document or {}
+def dtype(kind: Kind) -> Any:
+    """Returns the pandas type of a column."""
+    import pandas as pd  # noqa: PLC0415, pandas is optional
+
+    return pd.CategoricalDtype(list(kind.values), kind.ordered) if isinstance(kind, Choice) else kind
+
+
+def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Iterator[tuple[object, ...]]:
+    """Yields the rows of a result, at least one, in the order of `kinds`."""
+
+    def values(columns: _Columns, row: _Source) -> list[object]:
+        if cell is None:
+            return [value(row) for _, value in columns.values()]
+        return [cell(partial(value, row)) for _, value in columns.values()]
+
+    document = {} if result.document is None else result.document
     if result.withdrawn:
         # An allow-list, so that no present or future column can show a withdrawn label.
         document = {"reference": document.get("reference")}
     whole = _Source(result, document)
-    first, details = _values(_RESULT, whole), _values(_RESULT_DETAILS, whole)
+    first, details = values(_RESULT, whole), values(_RESULT_DETAILS, whole)
     if not lines:
         yield (*first, *details)
         return
     for line in document.get("lines") or [None]:
         row = _Source(result, document, line)
-        yield (*first, *_values(_LINE, row), *details, *_values(_LINE_DETAILS, row))
-
-
-def _values(columns: _Columns, row: _Source) -> list[object]:
-    return [value(row) for _, value in columns.values()]
+        yield (*first, *values(_LINE, row), *details, *values(_LINE_DETAILS, row))

@@ -7,12 +7,14 @@ from argparse import Namespace
 from contextlib import ExitStack
 from datetime import date
 from importlib.util import find_spec
+from pathlib import Path
 
 from precinto import Client
 from precinto.records.arrival import still_to_come
 from precinto.records.exports import write_export
+from precinto.records.manifest import MANIFEST, Manifest
 from precinto.records.options import FILTERS
-from precinto.records.provenance import folder_of, wait_until_signed, write_proofs
+from precinto.records.provenance import fetch_manifest, folder_of, wait_until_signed, write_proofs
 from precinto.records.pulls import PullState, load_state
 from precinto.records.staging import staged
 from precinto.records.tables import TableError
@@ -41,14 +43,21 @@ def export(client: Client, asked: Namespace) -> int:
     if asked.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
+    manifest = None
+    if asked.proofs:
+        own = client.status().member
+        manifest = fetch_manifest(results, listing.records, member=own, lines=asked.lines)
+        notes += _proof_notes(manifest, own, folder_of(asked.file))
     # Files are replaced in reverse order: the state advances only after the table is in place.
     with ExitStack() as files:
         if asked.state:
             state = PullState(scope=scope, agreements=agreements, resume=listing.resume)
             files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
-        write_export(frame, files.enter_context(staged(asked.file)))
-        if asked.proofs:
-            count = write_proofs(results, ((it.member, it.id) for it in listing.records), asked.file)
+        table = files.enter_context(staged(asked.file))
+        write_export(frame, table)
+        if manifest:
+            ids = ((it.member, it.id) for it in listing.records)
+            count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)
     print(f"{asked.file}: {len(frame)} rows")
     if asked.proofs:
         print(f"{folder_of(asked.file)}: {count} proofs of them")
@@ -92,6 +101,22 @@ def _continue_from(before: PullState, agreements: tuple[str, ...], notes: list[s
     # A new or resumed agreement changes the terms of records that have not changed themselves.
     notes.append(f"The table has all results again, because of the agreement {', '.join(new)}.")
     return date(1970, 1, 1)
+
+
+def _proof_notes(manifest: Manifest, own: str, folder: Path) -> list[str]:
+    """Returns notes on the private content of the proofs, and on the results that they cover in part."""
+    notes = []
+    if disclosed := sum(1 for it in manifest.results if it.disclosure):
+        notes.append(
+            f"{folder / MANIFEST} has the exported fields of {disclosed} private records:"
+            " protect and delete it like the table."
+        )
+    if partners := sum(1 for it in manifest.results if it.member != own):
+        notes.append(
+            f"For {partners} results of partners, the proofs cover only the columns from the ledger:"
+            " only a record's owner can disclose its fields."
+        )
+    return notes
 
 
 def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:

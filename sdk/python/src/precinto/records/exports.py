@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
+from precinto.records import columns
 from precinto.records.staging import staged
 from precinto.records.tables import TableError, harmless, read_cells
 
@@ -47,44 +49,44 @@ def read_export(path: str | Path) -> pd.DataFrame:
     """
     import pandas as pd  # noqa: PLC0415, pandas is optional
 
-    from precinto.records import columns  # noqa: PLC0415
-
-    known = columns.dtypes(lines=True)
+    known = columns.kinds(lines=True)
     names, numbered = read_cells(Path(path))
-    dtypes = {name: known.get(name, columns.TEXT) for name in names}
-    kinds = [(name, str(it), tuple(getattr(it, "categories", ()))) for name, it in dtypes.items()]
+    kinds = {name: known.get(name, columns.TEXT) for name in names}
     rows = []
     for number, cells in numbered:
         row = []
-        for (name, kind, categories), cell in zip(kinds, cells, strict=True):
+        for (name, kind), cell in zip(kinds.items(), cells, strict=True):
             try:
-                row.append(_typed(cell, kind, categories))
+                row.append(typed(cell, kind))
             except ValueError as error:
                 raise TableError(f"{path}: row {number}, {name}: {error}") from None
         rows.append(row)
+    dtypes = {name: columns.dtype(it) for name, it in kinds.items()}
     return pd.DataFrame(rows, columns=names, dtype="object").astype(dtypes)
 
 
-def _typed(cell: object, kind: str, categories: tuple[Any, ...]) -> object:
-    """Converts a cell to a value of the pandas type named `kind`."""
+def typed(cell: object, kind: columns.Kind) -> object:
+    """Converts a cell of a CSV or Parquet file to a value of its column's type, or raises `ValueError`."""
     if cell is None or cell == "":
         if kind in ("int64", "bool"):
             raise ValueError("the cell is empty")
         return None
     text = str(cell)
+    if isinstance(kind, columns.Choice):
+        return _one_of(text, kind.values)
     if kind in ("int64", "Int64"):
         return int(text)
     if kind in ("bool", "boolean"):
         return _one_of(text.lower(), ("true", "false")) == "true"
-    if kind.startswith("datetime64"):
-        time = datetime.fromisoformat(text)
-        if ("UTC" in kind) != (time.tzinfo is not None):
-            raise ValueError(f"{text!r}: expected {'a time with its zone' if 'UTC' in kind else 'a date'}")
+    if kind in (columns.TIME, columns.DATE):
+        time, zoned = datetime.fromisoformat(text), kind == columns.TIME
+        if zoned != (time.tzinfo is not None):
+            raise ValueError(f"{text!r}: expected {'a time with its zone' if zoned else 'a date'}")
         return time
-    return _one_of(text, categories) if categories else text
+    return text
 
 
-def _one_of(text: str, allowed: tuple[Any, ...]) -> str:
+def _one_of(text: str, allowed: Sequence[str]) -> str:
     if text not in allowed:
         raise ValueError(f"{text!r} is not one of {', '.join(allowed)}")
     return text

@@ -87,7 +87,9 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "--withdrawn", action="store_true", help="include withdrawn results, as rows without labels"
     )
     parser.add_argument(
-        "--proofs", action="store_true", help="write beside it what proves its rows offline (see verify)"
+        "--proofs",
+        action="store_true",
+        help="write proofs for `verify` beside the table; they contain the table's private values",
     )
     parser.add_argument("--member", help="whose: all that the node has if not given, also what others gave")
     parser.add_argument("--reference", help="the administration's own reference")
@@ -148,9 +150,9 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
 
 def _add_verify(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Compares a table that `export --proofs` has written with the proofs beside it, without a network:"
-        " whether the ledger has these versions of these records, with these commitments, transactions and"
-        " findings. What else a document says is proven by `client.control_results.prove`."
+        "Compares each cell of a table that `export --proofs` wrote with the proofs beside it, without a"
+        " network. Exit status 1 reports altered cells, and missing, repeated or unknown rows. The last"
+        " lines of the output name the columns and rows that the proofs do not cover."
     )
     parser.add_argument("file", type=_table, help="the table")
     trust = parser.add_mutually_exclusive_group(required=True)

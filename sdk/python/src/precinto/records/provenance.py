@@ -1,39 +1,47 @@
-"""Proofs beside a table: whoever has both can check offline that its rows are what the ledger has.
+"""Writing the proofs with which anyone can check an exported table offline.
 
-A table `results.csv` has them in the folder `results.proofs`: proof bundles of the records that its rows
-were made of, which any verifier of bundles reads.
+A table `results.csv` has its proofs in the directory `results.proofs`: proof bundles of the ledger entries,
+which any verifier of bundles reads, and a manifest with disclosures of the documents' exported fields.
 """
 
 from __future__ import annotations
 
+import shutil
 import time
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from typing import Any
 
 from precinto.errors import PrecintoError, Retry
-from precinto.records.client import Records
+from precinto.records import columns
+from precinto.records.client import REQUESTS, Records
+from precinto.records.comparison import COMPARED, Compared, Notarized, compare
+from precinto.records.disclosed import exported_fields
+from precinto.records.manifest import MANIFEST, Exported, Manifest, folder_of
 from precinto.records.staging import staged
-from precinto.records.tables import TableError, read_table
-from precinto.records.types import Finding
-from precinto.verify import MAX_BYTES, Proof, Record, RecordVersion, Trust, verify
-from precinto.verify.bundle import claimed_time
-from precinto.verify.notarized import versions
+from precinto.records.types import ControlResult
+from precinto.verify import verify_disclosure
+from precinto.verify.bundle import claimed_disclosure, claimed_time
+from precinto.verify.commitments import narrow_disclosure
 
-COMPARED = ("commitment", "transaction", "finding")
-"""Columns that must say what the ledger says of the version."""
+__all__ = [
+    "COMPARED",
+    "Compared",
+    "Notarized",
+    "compare",
+    "fetch_manifest",
+    "folder_of",
+    "wait_until_signed",
+    "write_proofs",
+]
+
 SIGNED_WITHIN = 60.0
 """Seconds that members may take to sign the newest row: a large import leaves their nodes behind."""
 PAUSE = 0.2
 """Seconds before a proof is asked for again."""
-
-
-def folder_of(table: Path) -> Path:
-    """Where the proofs of a table are."""
-    return table.with_suffix(".proofs")
 
 
 def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
@@ -52,8 +60,42 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
         time.sleep(PAUSE)
 
 
-def write_proofs(records: Records[Any], named: Iterable[tuple[str, str]], table: Path) -> int:
-    """Writes proofs of records, each named by its member and id, beside a table; how many files."""
+def fetch_manifest(
+    records: Records[Any], results: Sequence[ControlResult], *, member: str, lines: bool
+) -> Manifest:
+    """Returns the manifest of a table of `results`, with one request for each document of `member`.
+
+    A node discloses only the documents of its own member, so other results get no disclosure.
+    """
+
+    def entry(result: ControlResult) -> Exported:
+        disclosure = None
+        if result.member == member and (fields := exported_fields(result, lines=lines)):
+            # The pointers of all fields can exceed the length of a URL: request more, and narrow it here.
+            parents = sorted({"/" + it.split("/")[1] for it in fields})
+            bundle = records.prove(result.id, *parents, version=result.version)
+            disclosure = narrow_disclosure(claimed_disclosure(bundle), fields)
+            verify_disclosure(disclosure, result.commitment)
+        rows = sum(1 for _ in columns.rows(result, lines=True)) if lines else 1
+        return Exported(result.member, result.id, result.version, rows, disclosure)
+
+    with ThreadPoolExecutor(REQUESTS) as requests:
+        return Manifest(lines, tuple(requests.map(entry, results)))
+
+
+def write_proofs(
+    records: Records[Any],
+    named: Iterable[tuple[str, str]],
+    table: Path,
+    *,
+    manifest: Manifest | None = None,
+    mode_of: Path | None = None,
+) -> int:
+    """Writes proofs of records, each named by its member and id, beside a table; returns the bundle count.
+
+    Without a `manifest`, the proofs cover only the columns that come from the ledger. The manifest gets the
+    permissions of the file `mode_of`, by default the table.
+    """
     folder = folder_of(table)
     # All are fetched first: if a request fails, an earlier table keeps its proofs.
     bundles = {folder / f"{n:04}.precinto": it for n, it in enumerate(records.prove_all(named), 1)}
@@ -61,81 +103,13 @@ def write_proofs(records: Records[Any], named: Iterable[tuple[str, str]], table:
     with ExitStack() as files:
         for path, bundle in bundles.items():
             files.enter_context(staged(path)).write_bytes(bundle)
+        if manifest:
+            private = files.enter_context(staged(folder / MANIFEST))
+            shutil.copymode(mode_of or table, private)
+            manifest.write(private)
     # Those of an earlier table of the same name say nothing of this one.
     for old in set(folder.glob("*.precinto")) - set(bundles):
         old.unlink()
+    if not manifest:
+        (folder / MANIFEST).unlink(missing_ok=True)
     return len(bundles)
-
-
-@dataclass(frozen=True, slots=True)
-class Notarized:
-    """What proofs say of a version of a record."""
-
-    commitment: str
-    transaction: str
-    finding: str | None
-    """`None` where nobody looked at the goods."""
-
-
-@dataclass(frozen=True, slots=True)
-class Compared:
-    """A table beside its proofs."""
-
-    rows: int
-    problems: tuple[str, ...]
-    """Each with its row."""
-    proofs: tuple[Proof, ...]
-
-
-def compare(table: Path, trust: Trust) -> Compared:
-    """Compares a table with the proofs beside it.
-
-    Raises:
-        ProofError: a proof proves nothing.
-        TableError: there are no proofs, or the file is no table.
-
-    """
-    files = sorted(folder_of(table).glob("*.precinto"))
-    if not files:
-        raise TableError(f"{folder_of(table)}: there are no proofs; `export --proofs` writes them")
-    proofs = tuple(verify(_read(file), trust) for file in files)
-    known: dict[tuple[str, str, str], Notarized] = {}
-    for proof in proofs:
-        for version, notarized in _notarized(proof):
-            known[version.member, version.id, str(version.number)] = notarized
-    rows, problems = 0, []
-    for row in read_table(table):
-        rows += 1
-        member, record, number = (str(row.fields.get(name)) for name in ("member", "id", "version"))
-        problem = _difference(row.fields, known.get((member, record, number)))
-        if problem:
-            problems.append(f"row {row.number}: {problem}")
-    return Compared(rows, tuple(problems), proofs)
-
-
-def _read(file: Path) -> bytes:
-    with file.open("rb") as bundle:
-        return bundle.read(MAX_BYTES + 1)
-
-
-def _notarized(proof: Proof) -> Iterator[tuple[RecordVersion, Notarized]]:
-    """All versions of the records in a proof."""
-    for listing in proof.listings:
-        for record in listing.records:
-            for entry in () if isinstance(record.value, bytes) else record.value:
-                for version in versions(Record(record.key, (entry,)), listing.contract):
-                    finding = version.facts.get("finding")
-                    known = None if finding in (None, Finding.NOT_VERIFIED) else str(finding)
-                    yield version, Notarized(version.commitment, entry.transaction, known)
-
-
-def _difference(fields: Mapping[str, Any], notarized: Notarized | None) -> str | None:
-    """What a row says otherwise than the ledger; `None` if nothing."""
-    if notarized is None:
-        return "no proof has this version of this record"
-    for name in COMPARED:
-        said, proven = fields.get(name), getattr(notarized, name)
-        # What was withdrawn before the export has no finding to learn from.
-        if said != proven and not (name == "finding" and said is None and fields.get("withdrawn")):
-            return f"{name} {said or 'nothing'}, which the ledger has as {proven or 'nothing'}"
-    return None

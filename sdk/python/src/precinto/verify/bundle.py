@@ -76,6 +76,20 @@ def claimed_time(bundle: bytes) -> datetime:
     return read_block_leaf(reader).time
 
 
+def claimed_disclosure(bundle: bytes) -> bytes:
+    """Returns the encoded disclosure of a bundle, unverified: check it with `verify_disclosure`.
+
+    Raises:
+        ProofError: the file is not a bundle with a disclosure.
+
+    """
+    body = read_all(bundle, "bundle", _read_file)
+    reader = Reader(body, "body of the bundle")
+    reader.array(4)
+    _, before = reader.encoding(lambda it: it.skip(3))  # seals, head and claims
+    return body[1 + len(before) :]
+
+
 def _read_file(reader: Reader) -> bytes:
     reader.array(3)
     if reader.text() != _FORMAT:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import hashlib
 import hmac
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 from itertools import pairwise
 
-from precinto.cbor import encode
+from precinto.cbor import decode, encode
 from precinto.signer import tagged
 from precinto.verify.fields import MAX_FIELDS, read_fields, unfit_field
 from precinto.verify.log import leaf_hash, node_hash, root_of
@@ -40,6 +40,8 @@ class Disclosure:
     """By JSON pointer."""
     commitment: str
     """Of the record that has these fields."""
+    indexes: tuple[int, ...] = ()
+    """Position of each field among all fields of the record, which are sorted by pointer."""
 
 
 def commitment_of(document: str, secret: bytes, record_type: RecordType, schema: str) -> str:
@@ -78,14 +80,27 @@ def read_disclosure(reader: Reader) -> Disclosure:
     shown = reader.items(_read_shown)
     _check_order([(index, pointer) for index, pointer, _, _ in shown], size)
     level = {index: leaf_hash(leaf) for index, _, _, leaf in shown}
-    root = _root(level, size, list(reader.items(Reader.hash)))
+    root = _levels(level, size, list(reader.items(Reader.hash)))[-1][0]
     return Disclosure(
         record_type=record_type,
         schema=schema.hex(),
         most_fields=size,
         fields={pointer: value for _, pointer, value, _ in shown},
         commitment=_commitment(record_type, schema, size, root).hex(),
+        indexes=tuple(index for index, _, _, _ in shown),
     )
+
+
+def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
+    """Returns a disclosure of the same record that has only the fields at `pointers`, at least one."""
+    record_type, schema, size, fields, beside = decode(disclosure)
+    leaves = {index: leaf_hash(_leaf(salt, *field)) for index, salt, field in fields}
+    kept = [it for it in fields if it[2][0] in pointers]
+    known, hashes = {it[0] for it in kept}, []
+    for level in _levels(leaves, size, beside)[:-1]:
+        hashes += [level[it ^ 1] for it in sorted(known) if it ^ 1 not in known]
+        known = {it // 2 for it in known}
+    return encode([record_type, schema, size, kept, hashes])
 
 
 def _read_shown(reader: Reader) -> tuple[int, str, Scalar, bytes]:
@@ -110,19 +125,21 @@ def _check_order(places: list[tuple[int, str]], size: int) -> None:
             raise ProofError(f"{pointer!a} is within another field")
 
 
-def _root(level: dict[int, bytes], size: int, beside: list[bytes]) -> bytes:
-    """The root of a tree of this size, from some nodes of its lowest level and the hashes beside them."""
+def _levels(level: dict[int, bytes], size: int, beside: list[bytes]) -> list[dict[int, bytes]]:
+    """Returns the nodes that follow from some leaves and the hashes beside them, level by level."""
     beside.reverse()
+    levels = [level]
     while size > 1:
         for index in [it for it in level if it ^ 1 not in level]:
             if not beside:
                 raise ProofError("a hash is missing")
             level[index ^ 1] = beside.pop()
         level = {it // 2: node_hash(level[it], level[it + 1]) for it in sorted(level) if it % 2 == 0}
+        levels.append(level)
         size //= 2
     if beside:
         raise ProofError("a hash that is not needed")
-    return level[0]
+    return levels
 
 
 def _leaf(salt: bytes, pointer: str, value: Scalar) -> bytes:

@@ -1,0 +1,319 @@
+"""Offline comparison of an exported table with its proofs (`python -m precinto.records verify`).
+
+The expected rows are computed from the proven ledger entries and the disclosures, by the functions that
+computed the export. Each cell is then either compared with its expected value, or reported as unchecked.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import date, datetime, time
+from itertools import groupby
+from pathlib import Path
+from typing import Any
+
+from precinto.records import columns
+from precinto.records.disclosed import Unproven, disclosed_rows
+from precinto.records.exports import typed
+from precinto.records.manifest import MANIFEST, Exported, Manifest, folder_of, read_manifest
+from precinto.records.tables import TableError, read_cells
+from precinto.records.types import ControlResult, WithdrawalReason
+from precinto.verify import MAX_BYTES, Proof, ProofError, Record, Trust, verify, verify_disclosure
+from precinto.verify.notarized import versions
+
+COMPARED = ("commitment", "transaction", "finding")
+"""Columns that a table must have, besides those that identify its rows."""
+
+_KEY = ("member", "id", "version")
+_CONTRACT = "control-results"
+_MAX_TEXT = 80
+"""Characters of a value in a message."""
+_MAX_RANGES = 50
+"""Ranges of row numbers in a message."""
+
+_ADDED = "not a column of the export"
+_FORMAT_1 = f"proofs of format 1, without {MANIFEST}, cover only the ledger entries"
+_UNDISCLOSED = "the proofs have only the ledger entry: a partner's result, or one without a document"
+_ABSENCE = "no value was added or changed, but the proofs cannot show that none was removed"
+
+_Key = tuple[str, str]
+"""Member and id of a record."""
+_Cells = Mapping[str, object]
+
+
+@dataclass(frozen=True, slots=True)
+class Notarized:
+    """The values of `COMPARED` for a version of a record. Kept for callers of earlier releases."""
+
+    commitment: str
+    transaction: str
+    finding: str | None
+    """`None` where nobody looked at the goods."""
+
+
+@dataclass(frozen=True, slots=True)
+class Unchecked:
+    """Cells that the proofs do not cover for one reason: at most these columns of these rows."""
+
+    reason: str
+    columns: tuple[str, ...]
+    rows: tuple[int, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Compared:
+    """The result of comparing a table with its proofs."""
+
+    rows: int
+    problems: tuple[str, ...]
+    """One for each row that differs, and one for each result with missing rows."""
+    proofs: tuple[Proof, ...]
+    columns: tuple[str, ...] = ()
+    """The table's columns."""
+    removed: tuple[str, ...] = ()
+    """Columns of an export that the table does not have."""
+    superseded: tuple[int, ...] = ()
+    """Rows whose result has a later version in the proofs."""
+    unchecked: tuple[Unchecked, ...] = ()
+
+
+def compare(table: Path, trust: Trust) -> Compared:
+    """Compares a table with the proofs beside it.
+
+    Raises:
+        ProofError: a bundle or a disclosure is invalid.
+        TableError: there are no proofs, or the file is not an exported table.
+
+    """
+    folder = folder_of(table)
+    manifest, files = read_manifest(folder), sorted(folder.glob("*.precinto"))
+    if not files and not manifest:
+        raise TableError(f"{folder}: there are no proofs; `export --proofs` writes them")
+    if _CONTRACT not in trust.contracts:
+        raise ProofError(f"the trust file does not name the contract {_CONTRACT}: use --genesis")
+    proofs = tuple(_verified(it, trust) for it in files)
+    names, rows = read_cells(table)
+    check = _Check(names, manifest)
+    for name in (*_KEY, *COMPARED, *(["line"] if check.lines else [])):
+        if name not in names:
+            raise TableError(f"{table}: the column {name} is missing, and verification needs it")
+    by_record: dict[_Key, list[tuple[int, Sequence[object]]]] = defaultdict(list)
+    member, own = names.index("member"), names.index("id")
+    for number, cells in rows:
+        by_record[str(cells[member]), str(cells[own])].append((number, cells))
+    history = _history(proofs)
+    for key in dict.fromkeys((*by_record, *history, *check.exported)):
+        numbered = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
+        check.record(key, history.get(key, {}), numbered)
+    return Compared(
+        rows=sum(map(len, by_record.values())),
+        problems=(*(f"row {n}: {it}" for n, it in sorted(check.problems.items())), *check.missing),
+        proofs=proofs,
+        columns=tuple(names),
+        removed=tuple(it for it in check.kinds if it not in names) if manifest else (),
+        superseded=tuple(sorted(check.superseded)),
+        unchecked=tuple(
+            Unchecked(reason, tuple(it for it in names if it in affected), tuple(sorted(numbers)))
+            for reason, (affected, numbers) in check.unchecked.items()
+        ),
+    )
+
+
+def scope(found: Compared) -> Iterator[str]:
+    """Yields the lines of text that state the limits of a comparison."""
+    if found.superseded:
+        yield f"Corrected or withdrawn by a later version in the proofs: {_ranges(found.superseded)}"
+    if found.removed:
+        yield f"Exported columns that the table does not have: {_names(found.removed)}"
+    yield "Not checked: that the export had every result that matched its filters"
+    for it in found.unchecked:
+        rows = "all rows" if len(it.rows) == found.rows else _ranges(it.rows)
+        others = [name for name in found.columns if name not in it.columns]
+        named = f"all columns but {_names(others)}" if len(others) < len(it.columns) else _names(it.columns)
+        yield f"Not checked in {rows} ({it.reason}): {named}"
+    if not found.unchecked and not found.problems:
+        yield "Every column was checked in every row"
+
+
+def _verified(file: Path, trust: Trust) -> Proof:
+    with file.open("rb") as bundle:
+        try:
+            return verify(bundle.read(MAX_BYTES + 1), trust)
+        except ProofError as error:
+            raise ProofError(f"{file}: {error}") from None
+
+
+def _history(proofs: Iterable[Proof]) -> dict[_Key, dict[int, ControlResult]]:
+    """Returns the proven versions of each control result by number, without documents."""
+    history: dict[_Key, dict[int, ControlResult]] = defaultdict(dict)
+    listings = (it for proof in proofs for it in proof.listings if it.contract == _CONTRACT)
+    for record in (it for listing in listings for it in listing.records):
+        for entry in () if isinstance(record.value, bytes) else record.value:
+            for it in versions(Record(record.key, (entry,)), _CONTRACT):
+                facts: Mapping[str, Any] = it.facts
+                history[it.member, it.id][it.number] = ControlResult(
+                    member=it.member,
+                    id=it.id,
+                    version=it.number,
+                    transaction=entry.transaction,
+                    recorded=it.recorded,
+                    withdrawn=WithdrawalReason(it.withdrawn) if it.withdrawn else None,
+                    commitment=it.commitment,
+                    schema=it.schema,
+                    tags=it.tags,
+                    endorsed_by=it.endorsed_by,
+                    document=None,
+                    **facts,
+                )
+    return history
+
+
+@dataclass(frozen=True, slots=True)
+class _Expected:
+    """The rows that a table must have for one result."""
+
+    count: int | None
+    """`None` if the proofs do not determine the number of rows."""
+    by_line: Mapping[object, _Cells] = field(default_factory=dict)
+    """The rows by their `line`, if the lines are disclosed."""
+    common: _Cells | None = None
+    """Otherwise, the proven cells of every row."""
+
+
+class _Check:
+    """The findings of a comparison, collected record by record."""
+
+    def __init__(self, names: Sequence[str], manifest: Manifest | None) -> None:
+        self.manifest = manifest
+        self.lines = manifest.lines if manifest else "line" in names
+        self.kinds = columns.kinds(lines=self.lines)
+        self.exported = {(it.member, it.id): it for it in manifest.results} if manifest else {}
+        self.problems: dict[int, str] = {}
+        self.missing: list[str] = []
+        self.superseded: list[int] = []
+        self.unchecked: dict[str, tuple[set[str], set[int]]] = defaultdict(lambda: (set(), set()))
+
+    def record(
+        self, key: _Key, history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
+    ) -> None:
+        """Compares the rows of one record, and reports the rows that are missing or repeated."""
+        name, exported = f"result {_text(key[1])} of {_text(key[0])}", self.exported.get(key)
+        if not rows:
+            self.missing.append(f"{name}: the table has no row of it")
+            return
+        result = history.get(exported.version) if exported else _named_version(history, rows)
+        if result is None or (self.manifest and not exported):
+            problem = (
+                f"the manifest does not list {name}"
+                if result
+                else "no proof has this version of this record"
+            )
+            self.problems |= {number: problem for number, _ in rows}
+            return
+        try:
+            expected = self._expected(result, exported)
+        except ProofError as error:
+            raise ProofError(f"{MANIFEST}, {name}: {error}") from None
+        seen: dict[object, int] = {}
+        matched = 0
+        for number, cells in rows:
+            line = _value(cells["line"], "Int64") if self.lines else None
+            # An agreement can withhold the line numbers; then only the count shows a repeated row.
+            numbered = line is not None or not self.lines or expected.common is None
+            proven = expected.common or expected.by_line.get(line)
+            if numbered and seen.setdefault(line, number) != number:
+                self.problems[number] = f"repeats row {seen[line]}"
+            elif proven is None:
+                self.problems[number] = f"line {_text(cells['line'])}, which {name} does not have"
+            elif matched == expected.count:
+                self.problems[number] = f"the export had only {expected.count} rows of {name}"
+            else:
+                matched += 1
+                self._row(number, cells, proven)
+            if result.version < max(history):
+                self.superseded.append(number)
+        if lines := [_text(it) for it in expected.by_line if it is not None and it not in seen]:
+            self.missing.append(f"{name}: the table has no row of line {', '.join(lines)}")
+        elif matched < (expected.count or 0):
+            self.missing.append(f"{name}: the table has {matched} of its {expected.count} rows")
+
+    def _expected(self, result: ControlResult, exported: Exported | None) -> _Expected:
+        if exported and exported.disclosure is not None:
+            shown = verify_disclosure(exported.disclosure, result.commitment)
+            found = disclosed_rows(result, shown, lines=self.lines)
+            rows = [dict(zip(self.kinds, it, strict=True)) for it in found]
+            return _Expected(len(rows), by_line={_plain(it.get("line")): it for it in rows})
+        cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.lines)), strict=True))
+        if exported and result.withdrawn:
+            # The row of a withdrawn result is empty whatever the document says. Format 1 had no such rule.
+            unknown = {"reference", *columns.TERMS} - {"usable"}
+            return _Expected(1, common={name: it for name, it in cells.items() if name not in unknown})
+        return _Expected(
+            exported.rows if exported else None, common={it: cells[it] for it in columns.LEDGER}
+        )
+
+    def _row(self, number: int, cells: _Cells, proven: _Cells) -> None:
+        differences = []
+        for name, cell in cells.items():
+            if name not in proven:
+                reason = _ADDED if name not in self.kinds else _UNDISCLOSED if self.manifest else _FORMAT_1
+                self._skip(reason, name, number)
+            elif _value(cell, self.kinds[name]) != (value := _plain(proven[name])):
+                source = "the ledger has" if name in columns.LEDGER else "the proofs have"
+                differences.append(f"{name} {_text(cell)}, which {source} as {_text(value)}")
+            elif isinstance(proven[name], Unproven):
+                self._skip(_ABSENCE, name, number)
+        if differences:
+            self.problems[number] = "; ".join(differences)
+
+    def _skip(self, reason: str, name: str, number: int) -> None:
+        names, numbers = self.unchecked[reason]
+        names.add(name)
+        numbers.add(number)
+
+
+def _named_version(
+    history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
+) -> ControlResult | None:
+    """Returns the first proven version that one of the rows names."""
+    named = (_value(cells["version"], "int64") for _, cells in rows)
+    return next((history[it] for it in named if isinstance(it, int) and it in history), None)
+
+
+def _value(cell: object, kind: columns.Kind) -> object:
+    """Returns the value of a cell; for a cell of another type, a value that equals no other."""
+    try:
+        return typed(cell, kind)
+    except ValueError:
+        return object()
+
+
+def _plain(value: object) -> object:
+    """Returns a computed cell as a table stores it."""
+    if isinstance(value, Unproven):
+        value = value.value
+    if type(value) is date:
+        return datetime.combine(value, time())
+    return None if value == "" else value
+
+
+def _text(value: object) -> str:
+    """Returns a value for a message: short, and without control characters."""
+    text = "nothing" if value is None or value == "" else str(value)
+    text = text if len(text) <= _MAX_TEXT else text[:_MAX_TEXT] + "..."
+    return text if text.isprintable() and text == text.strip() else json.dumps(text)
+
+
+def _names(names: Iterable[str]) -> str:
+    return ", ".join(map(_text, names))
+
+
+def _ranges(numbers: Sequence[int]) -> str:
+    """Returns ascending row numbers as `rows 2-5, 9`."""
+    runs = [[n for _, n in run] for _, run in groupby(enumerate(numbers), lambda it: it[1] - it[0])]
+    shown = ", ".join(f"{it[0]}-{it[-1]}" if len(it) > 1 else str(it[0]) for it in runs[:_MAX_RANGES])
+    more = sum(map(len, runs[_MAX_RANGES:]))
+    return f"{'rows' if len(numbers) > 1 else 'row'} {shown}" + (f" and {more} more" if more else "")

@@ -1,0 +1,151 @@
+"""The relation between the cells of a table and the fields of a private document.
+
+The column functions of `columns` run on a document that records which pointers they read. An export
+discloses exactly the fields that were read. A verification computes the cells again from the disclosure.
+
+A cell also depends on the fields that a document does not have. Fields are committed to in the order of
+their pointers, so two disclosed fields with consecutive indexes prove that no field lies between them.
+Any other absence is unproven, and so is each cell that depends on it.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from precinto.records import columns
+from precinto.records.types import ControlResult
+from precinto.verify import Disclosure, ProofError
+
+_AFTER_ALL = "0"
+"""Sorts after every pointer, because `0` follows `/`."""
+
+
+@dataclass(slots=True)
+class _Reads:
+    """The pointers that column functions have read."""
+
+    found: set[str] = field(default_factory=set)
+    absent: list[str] = field(default_factory=list)
+
+    def value(self, pointer: str, value: Any) -> Any:
+        if value and isinstance(value, dict):
+            return _Object(self, pointer, value)
+        if value and isinstance(value, list):
+            return _List(self, pointer, value)
+        self.found.add(pointer)
+        return value
+
+
+class _Object(dict[str, Any]):
+    """An object of a document. Column functions read objects with `get` only."""
+
+    def __init__(self, reads: _Reads, pointer: str, members: dict[str, Any]) -> None:
+        super().__init__(members)
+        self._reads, self._pointer = reads, pointer
+
+    def get(self, name: str, default: Any = None) -> Any:
+        pointer = f"{self._pointer}/{name}"
+        if name in self:
+            return self._reads.value(pointer, self[name])
+        self._reads.absent.append(pointer)
+        return default
+
+
+class _List(list[Any]):
+    """A list of a document. Column functions read lists by iteration only."""
+
+    def __init__(self, reads: _Reads, pointer: str, entries: list[Any]) -> None:
+        super().__init__(entries)
+        self._reads, self._pointer = reads, pointer
+
+    def __iter__(self) -> Iterator[Any]:
+        for index, entry in enumerate(super().__iter__()):
+            yield self._reads.value(f"{self._pointer}/{index}", entry)
+        self._reads.absent.append(f"{self._pointer}/{len(self)}")
+
+
+def exported_fields(result: ControlResult, *, lines: bool) -> set[str]:
+    """Returns the pointers of the fields from which the rows of a result are computed."""
+    reads = _Reads()
+    if result.document:
+        for _ in columns.rows(replace(result, document=_Object(reads, "", result.document)), lines=lines):
+            reads.absent.clear()
+    return reads.found
+
+
+@dataclass(frozen=True, slots=True)
+class Unproven:
+    """A cell that the disclosed fields give, and that an undisclosed field could change."""
+
+    value: object
+
+
+def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> list[tuple[object, ...]]:
+    """Returns the rows of a result whose document is a disclosure; some cells can be `Unproven`.
+
+    Raises:
+        ProofError: no export has such a disclosure.
+
+    """
+    reads, gaps = _Reads(), _Gaps(shown)
+
+    def check_outside_cells() -> None:
+        if hidden := next(filter(gaps.may_hide, reads.absent), None):
+            raise ProofError(f"the disclosure omits {hidden}")
+        reads.absent.clear()
+
+    def cell(compute: Callable[[], object]) -> object:
+        # The reads between cells decide which rows there are.
+        check_outside_cells()
+        value = compute()
+        unproven = any(map(gaps.may_hide, reads.absent))
+        reads.absent.clear()
+        return Unproven(value) if unproven else value
+
+    try:
+        result = replace(result, document=_Object(reads, "", _document(shown)))
+        rows = list(columns.rows(result, lines=lines, cell=cell))
+    except (AttributeError, TypeError, ValueError, OverflowError) as error:
+        raise ProofError(f"the disclosed fields are not those of a control result: {error}") from None
+    check_outside_cells()
+    return rows
+
+
+class _Gaps:
+    """The ranges of pointers in which a record has undisclosed fields, or padding."""
+
+    def __init__(self, shown: Disclosure) -> None:
+        self._pointers = ("", *shown.fields, _AFTER_ALL)
+        self._indexes = (-1, *shown.indexes, shown.most_fields)
+
+    def may_hide(self, pointer: str) -> bool:
+        """Whether the record can have a field at or within a pointer at which nothing is disclosed."""
+        after = bisect_right(self._pointers, pointer)
+        return self._indexes[after] - self._indexes[after - 1] > 1
+
+
+def _document(shown: Disclosure) -> Any:
+    root: dict[str, Any] = {}
+    for pointer, value in shown.fields.items():
+        *parents, last = pointer.split("/")[1:]
+        at = root
+        for name in parents:
+            at = at.setdefault(name, {})
+        at[last] = value
+    return _with_lists("", root)
+
+
+def _with_lists(pointer: str, value: Any) -> Any:
+    """Turns objects whose names are numbers into lists."""
+    if not value or not isinstance(value, dict):
+        return value
+    members = {name: _with_lists(f"{pointer}/{name}", it) for name, it in value.items()}
+    if not all(it.isdecimal() for it in members):
+        return members
+    try:
+        return [members[str(it)] for it in range(len(members))]
+    except KeyError as error:
+        raise ProofError(f"the disclosure omits {pointer}/{error.args[0]}") from None
