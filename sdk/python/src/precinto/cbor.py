@@ -22,8 +22,10 @@ def decode(encoded: bytes) -> Any:
     """What was encoded; a result in another than the one encoding is refused."""
     try:
         value = cbor2.loads(encoded)
+        # cbor2 5 decodes a stray break code to a marker, which only the encoder refuses.
+        canonical = encode(value)
     except (cbor2.CBORError, ValueError, EOFError) as error:
         raise unexpected(f"no CBOR: {error}") from error
-    if encode(value) != encoded:
+    if canonical != encoded:
         raise unexpected("CBOR that is not deterministic")
     return value
