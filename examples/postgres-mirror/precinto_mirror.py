@@ -163,10 +163,11 @@ class Mirror:
         """Applies events as they come."""
         state = read_state(connection)
         assert state is not None, "a load leaves a state"  # noqa: S101
+        # `keep_on` reconnects, and logs each failure.
         if state.event_cursor is None:
-            events = self.client.events(since=state.load_height + 1, contract="aeo")
+            events = self.client.events(since=state.load_height + 1, contract="aeo", reconnect_for=0)
         else:
-            events = self.client.events(after=state.event_cursor, contract="aeo")
+            events = self.client.events(after=state.event_cursor, contract="aeo", reconnect_for=0)
         log.info("following from %s", state.event_cursor or f"height {state.load_height + 1}")
         for event in events:
             with connection.transaction():

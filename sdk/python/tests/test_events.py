@@ -1,8 +1,11 @@
-"""Streams of events: cut anywhere, resumed after what was seen. Against a scripted node."""
+"""Streams of events: cut anywhere, resumed after what was seen. Mostly against a scripted node."""
 
 from __future__ import annotations
 
 import json
+import math
+import threading
+import time
 from collections.abc import Iterator
 from itertools import islice
 from typing import Any
@@ -124,6 +127,40 @@ def test_a_node_that_stays_away_is_given_up() -> None:
     with pytest.raises(PrecintoError, match="unreachable"):
         next(events)
     assert len(asked) == 3
+
+
+def test_a_stream_reconnects_for_the_specified_time() -> None:
+    away = httpx.ConnectError("refused")
+    events, _ = follow(
+        *[away] * 1100, httpx.Response(200, stream=Whole(message(1))), reconnect_for=math.inf
+    )
+    assert next(events).height == 1
+
+    events, _ = follow(*[away] * 1000, reconnect_for=0.2)
+    start = time.monotonic()
+    with pytest.raises(PrecintoError, match="unreachable"):
+        next(events)
+    assert time.monotonic() - start >= 0.2
+    for wrong in (-1, math.nan):
+        with pytest.raises(ValueError, match="reconnect_for"):
+            follow(reconnect_for=wrong)
+
+
+def test_a_stream_outlasts_a_restart_of_its_node_and_loses_nothing(network) -> None:
+    with network.client(4) as learner, network.client(1) as voter:
+        events = learner.events(since=0, contract="governance")
+        network.enrol("uy-dna", b"1" * 32, 1)
+        seen = [next(events)]
+        network.kill(4)
+        network.enrol("uy-dna", b"2" * 32, 1)
+        # The attempts of the default `Retries` take at most 3.1 seconds.
+        restart = threading.Timer(4, network.start, [4])
+        restart.start()
+        try:
+            seen.append(next(events))
+        finally:
+            restart.join()
+        assert seen == list(islice(voter.events(since=0, contract="governance"), 2))
 
 
 def test_there_is_one_place_to_begin() -> None:

@@ -201,6 +201,7 @@ class Client:
         since: int | None = None,
         contract: str | None = None,
         topic: str | None = None,
+        reconnect_for: float | None = None,
     ) -> Iterator[events.Event]:
         """Follows the ledger's events in order, for ever.
 
@@ -208,8 +209,22 @@ class Client:
         everything), otherwise with the next block. Reconnects and resumes by itself; raises
         `PrecintoError` if the node refuses or stays away. Who keeps the cursor of the last event
         handled, in one transaction with what it did about it, handles every event exactly once.
+
+        After a failure, the stream makes all attempts of the client's `Retries`, and continues until
+        `reconnect_for` seconds have passed (`math.inf`: without a limit). The default is 300 seconds, or
+        0 for a client that was created with its own `retries`.
         """
         if after is not None and since is not None:
             message = "give `after` or `since`, not both"
             raise ValueError(message)
-        return events.follow(self._transport, after=after, since=since, contract=contract, topic=topic)
+        if reconnect_for is not None and not reconnect_for >= 0:
+            message = f"reconnect_for is {reconnect_for}; it must be 0 or more seconds"
+            raise ValueError(message)
+        return events.follow(
+            self._transport,
+            after=after,
+            since=since,
+            contract=contract,
+            topic=topic,
+            reconnect_for=reconnect_for,
+        )

@@ -21,7 +21,8 @@ class PrecintoError(Exception):
 
     `code` is stable and kebab-case. The node's own are listed in its table of codes; this client
     adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer`, `not-a-network` (a file
-    or directory is not what it should be) and `records-missing` (partners' records have not arrived).
+    or directory is not what it should be), `bad-certificate-file` (`SSL_CERT_FILE` cannot be loaded) and
+    `records-missing` (partners' records have not arrived).
     """
 
     def __init__(

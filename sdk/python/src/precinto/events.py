@@ -62,10 +62,12 @@ def follow(
     since: int | None,
     contract: str | None,
     topic: str | None,
+    reconnect_for: float | None = None,
 ) -> Iterator[Event]:
     """Events in order, until the node refuses or stays away (`PrecintoError`)."""
     follower = _Follower(after=after, since=since)
-    failures = 0
+    patience = transport.reconnect_for if reconnect_for is None else reconnect_for
+    failures, give_up_at = 0, 0.0
     while True:
         try:
             query = {"contract": contract, "topic": topic, "from": follower.begin}
@@ -77,17 +79,16 @@ def follow(
                         event = follower.take(message)
                         if event is not None:
                             yield event
-            raise _ENDED
+            detail = "the node ended the event stream"
+            raise PrecintoError("connection-broken", detail, "Connect again.", retry=Retry.LATER)
         except PrecintoError as error:
             failures += 1
-            if error.retry is Retry.NEVER or failures >= transport.retries.attempts:
+            if failures == 1:
+                give_up_at = time.monotonic() + patience
+            exhausted = failures >= transport.retries.attempts and time.monotonic() >= give_up_at
+            if error.retry is Retry.NEVER or exhausted:
                 raise
             time.sleep(transport.retries.pause(failures, error))
-
-
-_ENDED = PrecintoError(
-    "connection-broken", "the node ended the event stream", "Connect again.", retry=Retry.LATER
-)
 
 
 class _Follower:

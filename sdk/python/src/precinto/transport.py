@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import random
+import ssl
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -21,6 +23,8 @@ CONNECT_SECONDS = 5.0
 """A node is near or away."""
 READ_SECONDS = 50.0
 """Longer than a node's own deadline (45 s) and three keep-alives of an event stream (15 s each)."""
+RECONNECT_SECONDS = 300.0
+"""Default time for which an event stream reconnects: enough to restart a node, or its machine."""
 
 _REFUSED_UNREAD = frozenset({"overloaded", "queue-full", "no-leader", "budget-exceeded"})
 """Codes with which a node refuses before anything is submitted: a command may be sent again."""
@@ -39,7 +43,7 @@ class Retries:
 
     def pause(self, failures: int, error: PrecintoError) -> float:
         """Seconds to wait after so many failures (from 1)."""
-        bound = min(self.longest_pause, self.first_pause * 2 ** (failures - 1))
+        bound = min(self.longest_pause, self.first_pause * 2 ** min(failures - 1, 64))
         # Jitter against marching in step, no secret.
         return (error.retry_after or 0.0) + random.uniform(bound / 2, bound)  # noqa: S311
 
@@ -59,11 +63,15 @@ class Transport:
             message = "the token has characters that no token has"
             raise ValueError(message)
         self.retries = retries or Retries()
+        self.reconnect_for = RECONNECT_SECONDS if retries is None else 0.0
+        """Default of `Client.events`. The caller's own `Retries` decide when a stream gives up."""
+        self._route = _route(http)
         self._http = httpx.Client(
             base_url=base_url,
             headers={"authorization": f"Bearer {token}"},
             timeout=httpx.Timeout(READ_SECONDS, connect=CONNECT_SECONDS),
             transport=http,
+            verify=_authorities() if http is None and httpx.URL(base_url).scheme == "https" else True,
             # What HTTP_PROXY says must not send an administration's token elsewhere.
             trust_env=False,
         )
@@ -86,7 +94,7 @@ class Transport:
 
     def get_whatever(self, *path: str) -> Any:
         """The JSON of an answer whose HTTP status is part of what it says. Not repeated."""
-        with _transport_errors():
+        with _transport_errors(self._route):
             response = self._http.get(_url(path))
         return _json(response)
 
@@ -150,7 +158,7 @@ class Transport:
         form: object,
         body: tuple[str, bytes] | None,
     ) -> httpx.Response:
-        with _transport_errors():
+        with _transport_errors(self._route):
             response = self._http.request(
                 method,
                 _url(path),
@@ -171,7 +179,7 @@ class Transport:
         # Compressed by a proxy, they would come late and unreadable.
         asked = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
         with (
-            _transport_errors(),
+            _transport_errors(self._route),
             self._http.stream("GET", _url(path), params=_present(query), headers=asked) as response,
         ):
             if not response.is_success:
@@ -188,16 +196,39 @@ def _present(query: Query | None) -> dict[str, str | int]:
     return {name: value for name, value in (query or {}).items() if value is not None}
 
 
+def _authorities() -> ssl.SSLContext | bool:
+    """Returns the certificate authorities that the environment names, or `True` for those of httpx."""
+    file, folder = (os.environ.get(it) or None for it in ("SSL_CERT_FILE", "SSL_CERT_DIR"))
+    if not file and not folder:
+        return True
+    try:
+        return ssl.create_default_context(cafile=file, capath=folder)
+    except OSError as error:
+        detail = f"failed to load certificates from SSL_CERT_FILE={file}: {error}"
+        hint = "Set SSL_CERT_FILE to a PEM file of certificate authorities, or unset it."
+        raise PrecintoError("bad-certificate-file", detail, hint) from error
+
+
+def _route(http: httpx.BaseTransport | None) -> str:
+    """Returns the words that name a transport's proxy in an error, without its credentials."""
+    # httpx has no public accessor for the proxy.
+    proxy = getattr(getattr(http, "_pool", None), "_proxy_url", None)
+    return f" through the proxy {proxy.origin}" if proxy else ""
+
+
 @contextmanager
-def _transport_errors() -> Iterator[None]:
+def _transport_errors(route: str) -> Iterator[None]:
     hint = "Check the node's address and that it runs; then try again."
     try:
         yield
-    except (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout) as error:
-        detail = f"the node cannot be reached: {error}"
+    except (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout, httpx.ProxyError) as error:
+        detail = f"the node cannot be reached{route}: {error}"
+        if "CERTIFICATE_VERIFY_FAILED" in str(error):
+            hint = "Check the node's address. For a private certificate authority, set SSL_CERT_FILE."
+            raise PrecintoError("unreachable", detail, hint) from error
         raise PrecintoError("unreachable", detail, hint, retry=Retry.LATER) from error
     except httpx.TransportError as error:
-        detail = f"the connection to the node broke: {error!r}"
+        detail = f"the connection to the node{route} broke: {error!r}"
         raise PrecintoError(
             "connection-broken", detail, hint, retry=Retry.LATER, maybe_done=True
         ) from error
