@@ -43,8 +43,7 @@ class Network:
 
     def __init__(self, directory: Path, reading_period_ms: int = 3_600_000) -> None:
         for needed in (PROGRAM, CONTRACTS / "aeo.wasm"):
-            if not needed.exists():
-                pytest.skip(f"there is no {needed}: scripts/python.sh builds it, or `make build`")
+            assert needed.exists(), f"there is no {needed}: scripts/python.sh builds it, or `make build`"
         # The whole of 127.0.0.0/8 is this machine: networks of other processes never meet this one.
         high, low = divmod(os.getpid() & 0xFFFF, 256)
         self.address = f"127.{high}.{low}.{100 + next(_COUNT)}"

@@ -56,7 +56,6 @@ def test_a_table_is_read_as_of_a_day(network: Network, tmp_path: Path) -> None:
         version = tables.in_force("uy-dna", "offices", day=date(2025, 6, 1))
         assert (version.label, version.rows) == ("2025", 1)
         assert tables.read("uy-dna", "offices", day=date(2026, 1, 1)) == file.read_bytes()
-        pytest.importorskip("pandas")
         assert list(tables.frame("uy-dna", "offices")["code"]) == ["001", "002"]
         with pytest.raises(PrecintoError, match="unknown-table"):
             tables.in_force("uy-dna", "offices", day=date(2024, 12, 31))

@@ -9,8 +9,6 @@ import sys
 from datetime import UTC, date, datetime
 from pathlib import Path
 
-import pytest
-
 from network import NODES, Network, eventually
 from precinto import AeoType, Certification, Change, Client, MraTerms, Role
 
@@ -105,7 +103,6 @@ def test_follow_suspensions(network: Network, tmp_path: Path) -> None:
 
 
 def test_aeo_frame(network: Network) -> None:
-    pytest.importorskip("pandas")
     with network.client(1) as uruguay:
         height = certify(uruguay, 4)
         with network.client(BRAZIL) as brazil:
@@ -117,7 +114,6 @@ def test_aeo_frame(network: Network) -> None:
 
 
 def test_findings_frame(network: Network) -> None:
-    pytest.importorskip("pandas")
     good = EXAMPLES.parents[2] / "schemas/records/control-result/examples/good"
     documents = [json.loads(it.read_text()) for it in sorted(good.iterdir())]
     with network.client(BRAZIL) as brazil:

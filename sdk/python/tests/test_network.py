@@ -7,6 +7,7 @@ import os
 from collections.abc import Iterator
 from datetime import UTC, date, datetime, timedelta
 
+import pandas as pd
 import pytest
 
 from network import NODES, Network, eventually
@@ -330,7 +331,6 @@ def test_a_key_of_ones_own(network: Network, uruguay: Client) -> None:
 
 
 def test_frames(uruguay: Client) -> None:
-    pd = pytest.importorskip("pandas")
     form = certification(valid_until=None, publish=False)
     uruguay.aeo.certify(form)
     uruguay.aeo.suspend(change(form, "examination"))

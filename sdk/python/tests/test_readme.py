@@ -39,7 +39,6 @@ def import_sample(network: Network) -> None:
 def test_the_quick_start(
     network: Network, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    pytest.importorskip("pandas")
     monkeypatch.chdir(tmp_path)
     import_sample(network)
     code = "\n".join(re.findall(r"^```python\n(.*?)^```", README.read_text(), re.DOTALL | re.MULTILINE))
@@ -124,7 +123,6 @@ def test_the_commands_for_annotations(tmp_path: Path) -> None:
 
 
 def test_the_commands_for_records(network: Network) -> None:
-    pytest.importorskip("pandas")
     folder = network.directory.parent
     shutil.copy(README.parent / "examples/control-results.csv", folder)
     run_commands("precinto.records", folder, network.address)

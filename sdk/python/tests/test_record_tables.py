@@ -12,9 +12,12 @@ from pathlib import Path
 from typing import Any
 
 import httpx
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 
 from precinto import BatchMode, Client, ControlResult, Finding, Outcome, PrecintoError, WithdrawalReason
+from precinto.frames import control_results_frame
 from precinto.records import TableError, read_table
 from precinto.records.options import TYPES
 from precinto.records.tables import _INTEGERS, _TRUTHS
@@ -99,8 +102,6 @@ def test_what_is_no_table_of_records_is_refused(tmp_path: Path, text: bytes, sai
 
 
 def test_parquet_keeps_what_was_written(tmp_path: Path) -> None:
-    pa = pytest.importorskip("pyarrow")
-    pq = pytest.importorskip("pyarrow.parquet")
     table = tmp_path / "t.parquet"
     columns = {
         "lines/0/line": [1.0, None],
@@ -151,8 +152,6 @@ def result(name: str, finding: Finding, withdrawn: WithdrawalReason | None = Non
 
 
 def test_what_nobody_looked_at_is_missing_and_not_negative() -> None:
-    pytest.importorskip("pandas")
-    from precinto.frames import control_results_frame  # noqa: PLC0415, needs pandas
 
     results = [
         result("rice-as-declared", Finding.CONFORMING),

@@ -125,7 +125,6 @@ def test_a_table_is_filed_whole_or_not_at_all(
         f"{table}: 0 filed, 301 unchanged, 0 refused\n",
     )
 
-    pytest.importorskip("pandas")
     status, _, problems = run("export", str(tmp_path / "nowhere/all.csv"))
     assert (status, "nowhere" in problems) == (1, True)
     exported = tmp_path / "all.csv"

@@ -60,7 +60,6 @@ def test_an_import_that_is_killed_is_started_again(
 def test_a_table_is_compared_with_the_ledger_offline(
     network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    pytest.importorskip("pandas")
     node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
     genesis = ["--genesis", str(network.directory / "genesis.cbor")]
     table = tmp_path / "rice.csv"
@@ -91,7 +90,6 @@ def test_a_table_is_compared_with_the_ledger_offline(
 def test_proofs_are_never_older_than_their_table(
     network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    pytest.importorskip("pandas")
     node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
     table = tmp_path / "rice.csv"
     export = ["export", str(table), "--hs", "1006", "--proofs", *node]
