@@ -137,7 +137,7 @@ def _checked(kind: type) -> Reader:
 _PLAIN: dict[Any, Reader] = {
     str: _checked(str),
     int: _checked(int),
-    float: _checked(float),
+    float: lambda data: float(data) if type(data) is int else _checked(float)(data),
     bool: _checked(bool),
     bytes: bytes.fromhex,
     date: date.fromisoformat,
