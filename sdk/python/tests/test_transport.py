@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import pickle
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -11,6 +12,7 @@ import pytest
 
 from precinto import Certification, Client, PrecintoError, Retries, Retry, Statement
 from precinto.decode import from_ms
+from precinto.records import IncompleteError
 
 AS_OF = {"height": 3, "time_ms": 1_700_000_000_000, "age_ms": 12}
 COMMITTED = {"id": "ab" * 32, "status": "committed", "height": 4}
@@ -172,3 +174,10 @@ def test_paths_carry_any_identifier(node: Make) -> None:
 def test_a_token_with_a_line_break_is_refused() -> None:
     with pytest.raises(ValueError, match="token"):
         Client("http://node", "a\r\nb")
+
+
+def test_errors_cross_process_boundaries() -> None:
+    """Dask and `multiprocessing` pickle the error of a worker."""
+    for error in (PrecintoError("c", "d", "h", retry=Retry.LATER), IncompleteError({"uy-dna": 2})):
+        copy = pickle.loads(pickle.dumps(error))  # noqa: S301
+        assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))

@@ -53,3 +53,7 @@ class PrecintoError(Exception):
         """The transaction that was executed and refused, or expired."""
         self.maybe_done = maybe_done
         """Whether the request may have taken effect all the same: look before repeating a command."""
+
+    def __reduce__(self) -> tuple[object, ...]:
+        # By default, unpickling would call the constructor with the message as its only argument.
+        return Exception.__new__, (type(self), *self.args), vars(self)
