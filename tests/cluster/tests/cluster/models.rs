@@ -4,7 +4,7 @@ use std::{fs, path::PathBuf};
 
 use precinto_client::{
     Client,
-    types::{ResultsQuery, ScoreOptions, ScoresAnswer, Share, SharingTerms},
+    types::{ResultsQuery, ScoreOptions, ScoreReason, ScoresAnswer, Share, SharingTerms},
 };
 use precinto_cluster_tests::{NODES, Network, eventually, terms};
 use precinto_protocol::{aeo::DAY_MS, proof::trace::Trace, records::RecordId};
@@ -50,6 +50,12 @@ async fn score(client: &Client) -> ScoresAnswer {
 async fn score_with(client: &Client, results: u64) -> f64 {
     let current = async || Some(score(client).await).filter(|it| it.results == results);
     eventually("the rates", WAIT, current).await.scores[0].score.unwrap()
+}
+
+async fn reasons(client: &Client) -> Vec<ScoreReason> {
+    let options = ScoreOptions { reasons: Some(20), ..ScoreOptions::default() };
+    let declarations = [to_raw_value(&declaration()).unwrap()];
+    client.score(&declarations, &options).await.unwrap().scores.remove(0).reasons
 }
 
 fn path(network: &Network, name: &str) -> String {
@@ -168,11 +174,13 @@ async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
     let (client, partner) = (network.client(1), network.client(2));
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
     let before = score_with(&client, results).await;
-    let mut ids = Vec::new();
+    let (reasons_before, mut ids) = (reasons(&client).await, Vec::new());
     for number in 1..=6 {
         ids.push(file(&partner, finding(&format!("F-{number}"), "Routine.")).await);
     }
-    assert!(score_with(&client, results + 6).await > before);
+    // The score itself may stay or even fall: the trees depend on the network's random keys.
+    score_with(&client, results + 6).await;
+    assert_ne!(reasons(&client).await, reasons_before);
     for (id, reason) in ids.iter().zip(["rights", "mistake"].into_iter().cycle()) {
         partners_chief.withdraw_record(TYPE, id, reason, Some(WAIT)).await.unwrap();
     }
