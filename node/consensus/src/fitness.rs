@@ -50,7 +50,7 @@ impl<L: LogStore> Replica<L> {
     /// raft would read entries that the snapshot has replaced.
     pub(crate) fn may_campaign(&self) -> bool {
         let installs = self.snapshots.is_installing() && !mutated("campaign-while-installing");
-        self.may_lead() && !installs
+        self.may_lead() && !installs && !self.log_lost
     }
 
     pub(crate) fn takes_entries(&self) -> bool {

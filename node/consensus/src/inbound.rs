@@ -27,6 +27,9 @@ type NewLinks = Vec<(u64, Option<Link>)>;
 
 impl<L: LogStore> Replica<L> {
     pub(crate) fn receive(&mut self, from: NodeId, bytes: &[u8]) {
+        if self.log_lost {
+            return;
+        }
         let admitted = wire::decode(bytes, from, self.node).and_then(|(kind, message)| {
             self.admit(kind, &message)?;
             Ok((kind, message))
@@ -41,8 +44,21 @@ impl<L: LogStore> Replica<L> {
                 self.step(message);
             }
             Ok((_, message)) => self.step(message),
-            Err(reason) => self.refuse(Alarm::Message { from, reason }),
+            Err(reason) => {
+                if matches!(reason, MessageRefusal::LogLost { .. }) {
+                    self.fall_silent();
+                }
+                self.refuse(Alarm::Message { from, reason });
+            }
         }
+    }
+
+    /// Stops taking part in Raft. A replica that has forgotten acknowledged entries could help to elect a leader that lacks
+    /// them.
+    fn fall_silent(&mut self) {
+        self.log_lost = true;
+        let term = self.raw.raft.term;
+        self.raw.raft.become_follower(term, raft::INVALID_ID);
     }
 
     /// What this node, as it is now, takes as if it were lost on the way: the leader tries again, or
@@ -160,7 +176,10 @@ impl<L: LogStore> Replica<L> {
     /// Only a leader knows; and no peer may fill its memory with reads.
     fn receive_read(&mut self, message: Message) {
         let raft = &self.raw.raft;
-        if raft.state == StateRole::Leader && raft.pending_read_count() < MAX_FORWARDED_READS {
+        if raft.state == StateRole::Leader
+            && raft.pending_read_count() < MAX_FORWARDED_READS
+            && self.forwarded.is_new(message.from, &message.entries[0].data)
+        {
             self.step(message);
         }
     }

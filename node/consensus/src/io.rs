@@ -183,7 +183,7 @@ pub struct SnapshotOffer {
     pub manifest: Vec<u8>,
 }
 
-/// Something an operator should know. The node goes on.
+/// Something an operator should know. The replica continues, except after [`MessageRefusal::LogLost`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Alarm {
     /// A message was dropped.

@@ -1,6 +1,6 @@
 //! Linearizable reads: rounds of read index requests, each shared by all reads that waited for it.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use precinto_protocol::identity::NodeId;
 use raft::StateRole;
@@ -27,6 +27,31 @@ fn context(node: NodeId, seed: u64, round: u64) -> Vec<u8> {
 /// Whether `node` made this context.
 pub(crate) fn is_context_of(context: &[u8], node: NodeId) -> bool {
     context.starts_with(&node.to_be_bytes())
+}
+
+/// Runs of one peer whose last round is remembered. A message cannot outlive so many restarts of its sender.
+const REMEMBERED_RUNS: usize = 16;
+
+/// The last read round that each peer has forwarded, by the seed of the peer's run.
+///
+/// raft-rs counts any heartbeat response with a context for the pending read of that context, and then releases all reads
+/// queued before it. A duplicated request would let an old response confirm a newer read (etcd-io/etcd#20418), so a leader
+/// accepts each context once.
+#[derive(Default)]
+pub(crate) struct ForwardedRounds(BTreeMap<NodeId, VecDeque<([u8; 8], u64)>>);
+
+impl ForwardedRounds {
+    /// Records a context. Returns false if the peer has sent this round, or a later one, before.
+    pub(crate) fn is_new(&mut self, peer: NodeId, context: &[u8]) -> bool {
+        let [_, seed, round] = context.as_chunks().0 else { return false };
+        let (round, runs) = (u64::from_be_bytes(*round), self.0.entry(peer).or_default());
+        if let Some((_, last)) = runs.iter_mut().find(|(known, _)| known == seed) {
+            return round > std::mem::replace(last, round.max(*last));
+        }
+        runs.truncate(REMEMBERED_RUNS - 1);
+        runs.push_front((*seed, round));
+        true
+    }
 }
 
 struct Round {

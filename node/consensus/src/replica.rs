@@ -25,7 +25,7 @@ use crate::{
     log::{HardState, LogStore, SnapshotMark},
     membership::{change_in, conf_state},
     mutated::mutated,
-    reads::Reads,
+    reads::{ForwardedRounds, Reads},
     ready::Unpersisted,
     settings::{MAX_COMMITTED_BYTES_PER_READY, MAX_TRANSACTION_BYTES, RETURN_MARGINS},
     snapshot::Snapshots,
@@ -54,10 +54,13 @@ pub struct Replica<L: LogStore> {
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
     pub(crate) snapshots: Snapshots,
+    /// Set for good once a leader has shown that this log lacks entries that it had acknowledged.
+    pub(crate) log_lost: bool,
 
     // What waits for an answer.
     pub(crate) queue: Queue,
     pub(crate) reads: Reads,
+    pub(crate) forwarded: ForwardedRounds,
 
     // Time, as the inputs tell it.
     pub(crate) now_ms: u64,
@@ -115,6 +118,8 @@ impl<L: LogStore> Replica<L> {
             applied,
             delivery: Delivery::new(applied.index),
             snapshots: Snapshots::default(),
+            log_lost: false,
+            forwarded: ForwardedRounds::default(),
             queue: Queue::default(),
             reads: Reads::new(config.node, config.seed),
             now_ms: 0,

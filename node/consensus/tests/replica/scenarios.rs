@@ -73,6 +73,7 @@ scenarios! {
     promoted_unaware
     read_after_restart
     read_before_first_commit
+    read_request_duplicated
     reads
     removed_node_answers_late
     removed_node_campaigns

@@ -7,7 +7,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_consensus::{
-    Alarm, BlockRefusal, Committed, RaftRole, ReadOutcome, SnapshotMark, Status, WriteTask,
+    Alarm, BlockRefusal, Committed, MessageRefusal, RaftRole, ReadOutcome, SnapshotMark, Status,
+    WriteTask,
 };
 use precinto_protocol::{
     hash::{Hash, sha256},
@@ -306,6 +307,10 @@ impl RaftChecker {
                 return ensure(false, CHECKER, || {
                     format!("node {node} got two blocks {index} from node {from}")
                 });
+            }
+            // This refusal stops the node for good, and no checked run lets a disk forget a synced write.
+            Alarm::Message { reason: reason @ MessageRefusal::LogLost { .. }, .. } => {
+                return ensure(false, CHECKER, || format!("node {node} stops: {reason}"));
             }
             Alarm::Message { .. } | Alarm::Stalled { .. } => return Ok(()),
         };

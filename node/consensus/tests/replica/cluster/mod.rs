@@ -44,6 +44,9 @@ pub(crate) struct Cluster {
     pub(crate) lost: Vec<Route>,
     pub(crate) kept: Vec<Route>,
     late: Vec<Packet>,
+    /// Messages that are delivered, and once more by [`Cluster::replay`].
+    pub(crate) copied: Vec<Route>,
+    copies: Vec<Packet>,
     /// Whether every message arrives twice.
     pub(crate) twice: bool,
 }
@@ -64,6 +67,8 @@ impl Cluster {
             lost: Vec::new(),
             kept: Vec::new(),
             late: Vec::new(),
+            copied: Vec::new(),
+            copies: Vec::new(),
             twice: false,
         }
     }
@@ -139,6 +144,9 @@ impl Cluster {
             self.late.push(packet);
             return;
         }
+        if meant(&self.copied) {
+            self.copies.push(packet.clone());
+        }
         if self.twice {
             self.packets.push_back(packet.clone());
         }
@@ -152,6 +160,12 @@ impl Cluster {
             self.packets.extend(twice.then(|| packet.clone()));
             self.packets.push_back(packet);
         }
+    }
+
+    /// Delivers the copies in their order, and stops copying.
+    pub(crate) fn replay(&mut self) {
+        self.copied.clear();
+        self.packets.extend(std::mem::take(&mut self.copies));
     }
 
     /// Delivers the packet at `position`, unless the link is cut.

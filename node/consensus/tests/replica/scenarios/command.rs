@@ -116,6 +116,11 @@ impl Command<'_> {
                 let route = self.route();
                 self.cluster.kept.push(route);
             }
+            "copy" => {
+                let route = self.route();
+                self.cluster.copied.push(route);
+            }
+            "replay" => self.cluster.replay(),
             "late" => self.cluster.deliver_late(self.words.get(1) == Some(&"twice")),
             "twice" => self.cluster.twice = true,
             "honest" => {
