@@ -100,3 +100,7 @@ groups:
         expr: increase(precinto_raft_leader_changes_total[1h]) > 6
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: the leader changes often"}
+      - alert: PrecintoVaultDamaged
+        expr: precinto_vault_defects > 0 or increase(precinto_alarms_total{kind="vault"}[10m]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }}: the vault lacks own records, is damaged or cannot be wiped; run precinto fsck"}

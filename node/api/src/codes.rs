@@ -125,6 +125,10 @@ pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
 pub const UNKNOWN_FILE: &str = "unknown-file";
 /// A file that its owner's node did not give.
 pub const FILE_NOT_HERE: &str = "file-not-here";
+/// A file was stored completely, and its content is now gone or damaged.
+pub const FILE_MISSING: &str = "file-missing";
+/// Data in the vault is not what was written.
+pub const VAULT_DAMAGED: &str = "vault-damaged";
 /// No other member's node has told what it notarized of its reading in this transaction.
 pub const UNKNOWN_READING: &str = "unknown-reading";
 /// A chunk of a file out of turn, or not as long as it must be.
@@ -294,6 +298,8 @@ const CONTRACTS: &[CodeInfo] = &[
     info("record-withdrawn", 409, "Record withdrawn", "It stays so; notarize what is right under another id."),
     info(UNKNOWN_FILE, 404, "Unknown file", "See which files the record lists."),
     info(UNKNOWN_READING, 404, "Unknown reading", "`precinto record holders` names the transactions; /v1/exchange tells which members have not told what they notarized."),
+    info(FILE_MISSING, 410, "File missing", "Attach the file again (`precinto record attach`), or have the node's operator restore the vault from a backup."),
+    info(VAULT_DAMAGED, 500, "Vault damaged", "The node's operator must stop the node and run `precinto fsck`. Use another node of your member meanwhile."),
     info(FILE_NOT_HERE, 503, "File not here", "Its owner has not stored it, does not share it, or cannot be reached; try again later."),
     info(WRONG_CHUNK, 409, "Wrong chunk", "Ask how much is there (GET /v1/files/{sha256}) and go on from there."),
     info(KEY_NOT_ROTATED, 409, "Key not rotated", "The vault keeps its key. Where a program gives the key, it must print the new one first; after a rotation, wait until the log says that all keys are wrapped anew."),

@@ -21,10 +21,10 @@
 //! # Invariants
 //! * Nothing of a record lies on the disk in clear, not even the words under which it is found.
 //! * What is given and what is taken is agreed at both: where it is given and where it arrives, each by its own ledger.
-//! * Destroying a record destroys its key first: what is left of it in files and backups is noise.
+//! * After [`Vault::destroy_all`] and [`Vault::wipe`], no file of the vault contains the key or a search token of the record.
 //!
 //! # What this crate must never depend on
-//! Any other crate of ours but `precinto-protocol`.
+//! Any other crate of ours but `precinto-protocol` and `precinto-durability`.
 #![forbid(unsafe_code)]
 
 mod clerk;
@@ -44,6 +44,7 @@ pub use release::{
 };
 pub use round::{Answered, Round};
 pub use vault::{
-    Arrival, CHUNK_BYTES, Entry, FileState, Found, Heard, MAX_FILE_BYTES, MAX_FOUND, MAX_TERMS,
-    Opening, Place, Proposal, ReadBy, Reference, Search, Teller, Vault, VaultError,
+    Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, Found, Heard, MAX_FILE_BYTES,
+    MAX_FOUND, MAX_TERMS, Opening, Place, Proposal, ReadBy, Reference, Search, Teller, Vault,
+    VaultError,
 };

@@ -2,7 +2,9 @@
 //!
 //! Storage examines its tables; here their blocks are executed again as well, and a ledger that is
 //! damaged is made anew that way. What is repaired is the ledger alone: the Raft log holds what
-//! this node promised, which nobody can give back.
+//! this node promised, which nobody can give back. The vault is checked against the ledger.
+
+mod vault;
 
 use std::{
     path::{Path, PathBuf},
@@ -53,6 +55,13 @@ pub struct Timed {
     pub unchecked: Option<String>,
 }
 
+impl Timed {
+    fn new(name: &'static str) -> Timed {
+        let (took, findings) = (Duration::ZERO, Vec::new());
+        Timed { name, rows: 0, took, count: 0, findings, unchecked: None }
+    }
+}
+
 /// All checks.
 pub struct Report {
     /// The node.
@@ -63,6 +72,8 @@ pub struct Report {
     pub halted: Option<String>,
     /// The checks.
     pub checks: Vec<Timed>,
+    /// Why the vault could not be checked, such as a missing key.
+    pub vault_unchecked: Option<String>,
 }
 
 impl Report {
@@ -85,11 +96,6 @@ impl Stopped {
         Ok(Stopped { config, genesis, directory })
     }
 
-    /// Its data.
-    pub fn data(&self) -> &Path {
-        &self.config.data
-    }
-
     /// Checks everything; with `replay`, executes every block again. Changes nothing.
     ///
     /// # Errors
@@ -98,13 +104,15 @@ impl Stopped {
         let mut examination = self.open()?;
         let mut checks: Vec<Timed> =
             Check::ALL.map(|check| timed(&mut examination, check)).into_iter().collect();
+        let (vault_checks, vault_unchecked) = vault::check(&self.config, examination.ledger());
+        checks.extend(vault_checks);
         if replay {
             checks.push(self.replay(&examination)?);
         }
         let heights = (examination.begins_at(), examination.height());
         let halted = std::fs::read(self.config.data.join(boot::HALTED_FILE)).ok();
         let halted = halted.map(|reason| String::from_utf8_lossy(&reason).trim().to_owned());
-        Ok(Report { node: self.config.node, heights, halted, checks })
+        Ok(Report { node: self.config.node, heights, halted, checks, vault_unchecked })
     }
 
     fn open(&self) -> Result<Examination, StorageError> {
@@ -114,14 +122,7 @@ impl Stopped {
     /// Executes the stored blocks into another ledger and compares the two.
     fn replay(&self, examination: &Examination) -> anyhow::Result<Timed> {
         let started = Instant::now();
-        let mut timed = Timed {
-            name: REPLAY,
-            rows: 0,
-            took: Duration::ZERO,
-            count: 0,
-            findings: Vec::new(),
-            unchecked: None,
-        };
+        let mut timed = Timed::new(REPLAY);
         let (Some(stored), Some(height)) = (examination.ledger(), examination.height()) else {
             timed.unchecked = Some("the ledger's head cannot be read".into());
             return Ok(timed);
@@ -174,6 +175,16 @@ impl Stopped {
     pub fn reindex(&self) -> anyhow::Result<()> {
         let identity = self.open()?.identity();
         Ok(self.directory.reindex(&identity)?)
+    }
+
+    /// Lets a vault whose write-ahead log is damaged open again, without the writes from the damage on.
+    ///
+    /// # Errors
+    /// If the vault has another kind of damage; nothing is changed then.
+    pub fn repair_vault(&self) -> anyhow::Result<()> {
+        let repaired = precinto_exchange::Vault::accept_loss(&self.config.vault)?;
+        anyhow::ensure!(repaired, "records or files of the vault are missing or damaged");
+        Ok(())
     }
 
     /// Makes the ledger anew from its blocks and puts it in the place of the damaged one; gives

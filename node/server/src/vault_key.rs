@@ -98,6 +98,21 @@ impl VaultKey {
         Ok(vault)
     }
 
+    /// Opens the vault of a stopped node without changing the vault or a key. Returns `None` if there is no vault yet.
+    ///
+    /// # Errors
+    /// If there is no key, it is another vault's, or the vault is damaged.
+    pub fn open_read_only(&self, directory: &Path) -> anyhow::Result<Option<Vault>> {
+        if fs::read_dir(directory).map_or(true, |mut it| it.next().is_none()) {
+            return Ok(None);
+        }
+        let open = |key: Zeroizing<[u8; 32]>| anyhow::Ok(Vault::open_read_only(directory, &key)?);
+        self.read(&self.source, FILE).and_then(open).or_else(|error| match self.key_before()? {
+            Some(before) => open(before),
+            None => Err(error),
+        })
+    }
+
     /// Seals a vault under another key: a new one, or what a program prints now.
     ///
     /// # Errors

@@ -26,8 +26,8 @@
 //! * A directory of another node, network or installation is refused.
 //!
 //! # What this crate must never depend on
-//! Any crate of the workspace but `precinto-protocol`; async, clocks or randomness: the storage id
-//! comes from the caller.
+//! Any crate of the workspace but `precinto-protocol` and `precinto-durability`; async, clocks or
+//! randomness: the storage id comes from the caller.
 
 mod channel;
 mod engine;

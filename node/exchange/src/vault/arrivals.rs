@@ -6,7 +6,7 @@ use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, identity::MemberId};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 
-use super::{ARRIVALS, Vault, VaultError};
+use super::{ARRIVALS, Vault, VaultError, decode};
 use crate::Wanted;
 
 /// How many are remembered, some 60 MB: who has not been told of more than these looks for the records themselves.
@@ -33,8 +33,8 @@ pub struct Arrival {
 pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
     let table = db.cf_handle(ARRIVALS).expect("the vault is opened with all of its tables");
     let last = db.iterator_cf(table, IteratorMode::End).next().transpose()?;
-    let number = last.and_then(|(key, _)| Some(u64::from_be_bytes(*key.first_chunk()?)));
-    Ok(number.unwrap_or(0))
+    let Some((key, _)) = last else { return Ok(0) };
+    Ok(u64::from_be_bytes(*key.first_chunk().ok_or(VaultError::Undecodable(ARRIVALS))?))
 }
 
 impl Vault {
@@ -54,7 +54,7 @@ impl Vault {
             .iterator_cf(self.table(ARRIVALS), IteratorMode::From(&from, Direction::Forward));
         let mut arrivals = Vec::new();
         for row in rows.take(limit) {
-            arrivals.extend(cbor::decode(&row?.1).ok());
+            arrivals.push(decode(ARRIVALS, &row?.1)?);
         }
         Ok(arrivals)
     }

@@ -5,8 +5,10 @@
 
 use std::{ops::Deref, path::Path};
 
+use precinto_durability::Watermark;
 use rocksdb::{
-    AsColumnFamilyRef, DB, DBCompressionType, Options, WriteBatch, WriteOptions,
+    AsColumnFamilyRef, DB, DBCompressionType, DEFAULT_COLUMN_FAMILY_NAME, LogLevel, Options,
+    WriteBatch,
     perf::{PerfStatsLevel, set_perf_stats},
 };
 use rustix::fs::statvfs;
@@ -17,10 +19,24 @@ use super::{KEYS, RECORDS, TABLES, VaultError};
 /// must note when they take no records any more still finds room.
 const ROOM_BYTES: u64 = 32 * 1024 * 1024;
 
-/// See the module.
+/// Unflushed writes, over all tables: a node that keeps few records stays small.
+const WRITE_BUFFER_BYTES: usize = 16 * 1024 * 1024;
+
+/// Open files; RocksDB reopens others on demand.
+const OPEN_FILES: i32 = 256;
+
+/// The vault's RocksDB instance.
 pub(super) struct Database {
     db: DB,
-    path: Box<Path>,
+    /// Absent if the database is read-only.
+    watermark: Option<Watermark>,
+}
+
+/// Whether a write is on disk when the call returns.
+#[derive(Clone, Copy)]
+pub(super) enum Durability {
+    Buffered,
+    Synced,
 }
 
 /// Why something was not written.
@@ -49,50 +65,81 @@ impl Deref for Database {
     }
 }
 
+fn options() -> Options {
+    let mut options = Options::default();
+    options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
+    options.set_max_open_files(OPEN_FILES);
+    options.set_keep_log_file_num(2);
+    // The manifest names the first and the last key of every table file that it has ever listed, and the info log names keys
+    // too. Such a key may be a search token of an erased record, so each change starts a new manifest.
+    options.set_max_manifest_file_size(1);
+    options.set_log_level(LogLevel::Warn);
+    options
+}
+
+fn tables() -> [(&'static str, Options); TABLES.len()] {
+    TABLES.map(|name| {
+        let mut table = Options::default();
+        // What is sealed does not become smaller.
+        let sealed = [KEYS, RECORDS].contains(&name);
+        let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
+        table.set_compression_type(compression);
+        (name, table)
+    })
+}
+
 impl Database {
-    pub(super) fn open(options: &Options, path: &Path) -> Result<Database, rocksdb::Error> {
-        let tables = TABLES.map(|name| {
-            let mut table = Options::default();
-            // What is sealed does not become smaller.
-            let sealed = [KEYS, RECORDS].contains(&name);
-            let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
-            table.set_compression_type(compression);
-            (name, table)
-        });
-        Ok(Database { db: DB::open_cf_with_opts(options, path, tables)?, path: path.into() })
+    /// Opens or creates the database. Recovery stops at the first bad record of the write-ahead log, so the caller checks for
+    /// lost writes first.
+    pub(super) fn open(path: &Path) -> Result<Database, rocksdb::Error> {
+        let mut options = options();
+        options.create_if_missing(true);
+        options.create_missing_column_families(true);
+        let tables = tables().into_iter().chain([(DEFAULT_COLUMN_FAMILY_NAME, Options::default())]);
+        let db = DB::open_cf_with_opts(&options, path, tables)?;
+        Ok(Database { watermark: Some(Watermark::open(&db)), db })
+    }
+
+    pub(super) fn open_read_only(path: &Path) -> Result<Database, rocksdb::Error> {
+        let db = DB::open_cf_with_opts_for_read_only(&options(), path, tables(), false)?;
+        Ok(Database { db, watermark: None })
     }
 
     /// Whether anything can be written. Where the file system does not say: yes.
     pub(super) fn check_room(&self) -> Result<(), NotWritten> {
         let free =
-            statvfs(&*self.path).map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize));
+            statvfs(self.db.path()).map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize));
         if free < ROOM_BYTES { Err(NotWritten::Full) } else { Ok(()) }
     }
 
     pub(super) fn write(&self, batch: WriteBatch) -> Result<(), NotWritten> {
-        self.write_opt(batch, &WriteOptions::default())
+        self.write_opt(batch, Durability::Buffered)
     }
 
     pub(super) fn write_opt(
         &self,
         batch: WriteBatch,
-        options: &WriteOptions,
+        durability: Durability,
     ) -> Result<(), NotWritten> {
         self.check_room()?;
         // Else it counts every comparison of keys, for nobody.
         set_perf_stats(PerfStatsLevel::Disable);
-        self.db.write_opt(batch, options).map_err(NotWritten::Failed)
+        let written = match (durability, &self.watermark) {
+            (Durability::Synced, Some(watermark)) => watermark.write_synced(&self.db, batch),
+            _ => self.db.write(batch),
+        };
+        written.map_err(NotWritten::Failed)
     }
 
     pub(super) fn put_opt(
         &self,
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
-        options: &WriteOptions,
+        durability: Durability,
     ) -> Result<(), NotWritten> {
         let mut batch = WriteBatch::default();
         batch.put(key, value);
-        self.write_opt(batch, options)
+        self.write_opt(batch, durability)
     }
 
     pub(super) fn put_cf(
@@ -101,7 +148,7 @@ impl Database {
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
     ) -> Result<(), NotWritten> {
-        self.put_cf_opt(table, key, value, &WriteOptions::default())
+        self.put_cf_opt(table, key, value, Durability::Buffered)
     }
 
     pub(super) fn put_cf_opt(
@@ -109,11 +156,11 @@ impl Database {
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
-        options: &WriteOptions,
+        durability: Durability,
     ) -> Result<(), NotWritten> {
         let mut batch = WriteBatch::default();
         batch.put_cf(table, key, value);
-        self.write_opt(batch, options)
+        self.write_opt(batch, durability)
     }
 
     pub(super) fn delete_cf(
@@ -121,17 +168,17 @@ impl Database {
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
     ) -> Result<(), NotWritten> {
-        self.delete_cf_opt(table, key, &WriteOptions::default())
+        self.delete_cf_opt(table, key, Durability::Buffered)
     }
 
     pub(super) fn delete_cf_opt(
         &self,
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
-        options: &WriteOptions,
+        durability: Durability,
     ) -> Result<(), NotWritten> {
         let mut batch = WriteBatch::default();
         batch.delete_cf(table, key);
-        self.write_opt(batch, options)
+        self.write_opt(batch, durability)
     }
 }

@@ -3,7 +3,11 @@
 use libdeflater::{CompressionLvl, Compressor, DecompressionError, Decompressor};
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
-    cbor, commitment::Disclosure, hash::Hash, identity::MemberId, records::RecordId,
+    cbor,
+    commitment::{Disclosure, Record, Secret},
+    hash::Hash,
+    identity::MemberId,
+    records::RecordId,
 };
 use zeroize::Zeroizing;
 
@@ -73,6 +77,16 @@ impl Entry {
     /// Whether it was given for a time that is over: it is about to be destroyed, and nobody may read it any more.
     pub fn is_over(&self, now_ms: u64) -> bool {
         self.keep_until_ms.is_some_and(|end_ms| end_ms <= now_ms)
+    }
+
+    /// Whether the document, or its disclosed part, is the one that the commitment was computed from.
+    pub(super) fn opens_commitment(&self) -> bool {
+        match (&self.opening, self.kind.parse()) {
+            (Opening::Secret(secret), Ok(kind)) => Record::read(kind, self.schema, &self.text)
+                .is_ok_and(|it| it.commit(&Secret::new(*secret)) == self.commitment),
+            (Opening::Part(part), _) => part.verify(&self.commitment).is_ok(),
+            (_, Err(_)) => false,
+        }
     }
 
     /// Takes what a [`Packer`] made.

@@ -17,9 +17,8 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
 
 use super::{
-    FILES, KEYS, REFERENCES, Vault, VaultError, reference,
+    FILES, KEYS, REFERENCES, Synced, Vault, VaultError, reference,
     seal::{OVERHEAD_BYTES, Sealer, random},
-    synced,
 };
 
 /// Content of a chunk, in bytes; the last one of a file may have fewer. Small enough that what nodes say to each
@@ -45,7 +44,7 @@ pub struct FileState {
 
 /// The row of a file.
 #[derive(Encode, Decode)]
-struct Row {
+pub(super) struct Row {
     #[n(0)]
     bytes: u64,
     #[n(1)]
@@ -90,6 +89,9 @@ impl Vault {
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn file(&self, digest: &Hash) -> Result<Option<FileState>, VaultError> {
         let Some(row) = self.row(digest)? else { return Ok(None) };
+        if self.is_lost(digest, &row) {
+            return Ok(Some(FileState { bytes: row.bytes, chunks: 0, complete: false }));
+        }
         let length = fs::metadata(self.path(digest)).map_or(0, |it| it.len());
         let chunks = match row.complete {
             true => row.chunks(),
@@ -159,8 +161,16 @@ impl Vault {
     /// A chunk; `None` if it is not here.
     ///
     /// # Errors
+    /// [`VaultError::MissingFile`]: the file then counts as not stored, and can be added again from its first chunk.
     /// [`VaultError::File`], [`VaultError::Damaged`].
     pub fn chunk(&self, digest: &Hash, index: u32) -> Result<Option<Vec<u8>>, VaultError> {
+        let lost = || {
+            self.damaged().insert(*digest);
+            VaultError::MissingFile(*digest)
+        };
+        if self.row(digest)?.is_some_and(|row| self.is_lost(digest, &row)) {
+            return Err(lost());
+        }
         let Some(state) = self.file(digest)?.filter(|state| index < state.chunks) else {
             return Ok(None);
         };
@@ -171,9 +181,14 @@ impl Vault {
         file.seek(SeekFrom::Start(u64::from(index) * (CHUNK_BYTES + OVERHEAD_BYTES) as u64))?;
         let mut sealed = vec![0; length + OVERHEAD_BYTES];
         file.read_exact(&mut sealed)?;
-        let content =
-            key.open(&name(digest, index), &sealed).ok_or(VaultError::Damaged(*digest))?;
-        Ok(Some(content.to_vec()))
+        Ok(Some(key.open(&name(digest, index), &sealed).ok_or_else(lost)?.to_vec()))
+    }
+
+    /// Whether the content of a file was found damaged, or was complete and no longer has its length.
+    fn is_lost(&self, digest: &Hash, row: &Row) -> bool {
+        let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
+        let has_length = || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
+        self.is_damaged(digest) || (row.complete && !has_length())
     }
 
     /// Adds a chunk of a file that was fetched for a record. None is kept if no record refers to the file any more: it may have
@@ -228,9 +243,10 @@ impl Vault {
         let mode = IteratorMode::From(key, Direction::Forward);
         self.db.iterator_cf(self.table(REFERENCES), mode).map(|item| {
             let (key, _) = item?;
-            let (file, commitment) = key.split_at(key.len() / 2);
-            let hash = |bytes: &[u8]| Hash(bytes.try_into().expect("a key is of two hashes"));
-            Ok((hash(file), hash(commitment)))
+            match key.as_chunks() {
+                ([file, commitment], []) => Ok((Hash(*file), Hash(*commitment))),
+                _ => Err(VaultError::Undecodable(REFERENCES)),
+            }
         })
     }
 
@@ -278,8 +294,8 @@ impl Vault {
         writing: &mut Option<Writing>,
     ) -> Result<Row, VaultError> {
         match self.row(digest)? {
-            Some(row) if row.bytes == bytes => Ok(row),
-            // Somebody was wrong about its size; the digest will tell who.
+            Some(row) if row.bytes == bytes && !self.is_lost(digest, &row) => Ok(row),
+            // The content is lost, or one sender was wrong about the size, which the digest will show.
             Some(_) => {
                 *writing = None;
                 self.unlink(digest)?;
@@ -296,6 +312,7 @@ impl Vault {
         batch.put_cf(self.table(KEYS), name, ring.wrap(name, &random()));
         batch.put_cf(self.table(FILES), name, cbor::encode(&row));
         self.db.write(batch)?;
+        self.damaged().remove(digest);
         Ok(row)
     }
 
@@ -325,24 +342,19 @@ impl Vault {
             let (ring, mut batch) = (self.ring(), WriteBatch::default());
             batch.delete_cf(self.table(FILES), digest.as_bytes());
             batch.delete_cf(self.table(KEYS), digest.as_bytes());
-            self.db.write_opt(batch, &synced())?;
+            self.db.write_opt(batch, Synced)?;
             drop(ring);
             self.unlink(digest)?;
             return Err(VaultError::Digest(*digest));
         }
         written.file.sync_all()?;
+        File::open(&self.files)?.sync_all()?;
         let row = Row { complete: true, ..row };
-        Ok(self.db.put_cf_opt(
-            self.table(FILES),
-            digest.as_bytes(),
-            cbor::encode(&row),
-            &synced(),
-        )?)
+        Ok(self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?)
     }
 
     fn row(&self, digest: &Hash) -> Result<Option<Row>, VaultError> {
-        let row = self.db.get_cf(self.table(FILES), digest.as_bytes())?;
-        row.map(|bytes| cbor::decode(&bytes).map_err(|_| VaultError::Damaged(*digest))).transpose()
+        self.read(FILES, digest.as_bytes())
     }
 
     fn file_key(&self, digest: &Hash) -> Result<Sealer, VaultError> {

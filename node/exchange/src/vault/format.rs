@@ -1,16 +1,17 @@
-//! Format version of the vault.
+//! Format version of the vault, and the checks before a vault is opened.
 //!
 //! The marker is a big-endian `u32` under the key `format` in the default table. Every future format must keep the marker
 //! there, so that older releases can read it. A vault without a marker has format 1.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
-use rocksdb::{DB, Options};
+use precinto_durability::{VerifyError, verify};
+use rocksdb::{DB, ErrorKind, Options};
 
 use super::{
-    VaultError,
+    Synced, TABLES, VaultError,
     database::{Database, NotWritten},
-    synced,
+    ring::RING,
 };
 
 /// Format that this release reads and writes.
@@ -18,13 +19,43 @@ const VERSION: u32 = 1;
 
 const MARKER: &[u8] = b"format";
 
-/// Refuses a vault of a newer format or with a damaged marker, without writing to the directory.
-pub(super) fn check(options: &Options, directory: &Path) -> Result<(), VaultError> {
+/// Refuses a vault of a newer format or with a damaged database, without writing to the directory. Returns whether the
+/// directory has a vault.
+pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
+    let damaged = |reason: &dyn ToString| VaultError::DamagedDatabase(reason.to_string());
     if !directory.join("CURRENT").exists() {
-        return Ok(());
+        // RocksDB would start an empty database here, and delete the table files of the old one.
+        let mut files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());
+        let has_data = files.any(|it| it.extension().is_some_and(|it| it == "sst" || it == "log"));
+        return if has_data { Err(damaged(&"the file CURRENT is missing")) } else { Ok(false) };
     }
     // A read-only open may leave out tables, so the unknown tables of a newer format do not hide the marker.
-    let db = DB::open_for_read_only(options, directory, false)?;
+    let db = verify(directory).map_err(|error| match error {
+        VerifyError::Database(error) if error.kind() == ErrorKind::IOError => error.into(),
+        error => damaged(&error),
+    })?;
+    check_version(&db)?;
+    // The key ring is the first row of every vault, so a vault without it was never used.
+    if db.get(RING)?.is_none() {
+        return Ok(false);
+    }
+    let present = DB::list_cf(&Options::default(), directory)?;
+    match TABLES.iter().find(|table| !present.iter().any(|it| it == *table)) {
+        Some(table) => Err(damaged(&format!("the table {table} is missing"))),
+        None => Ok(true),
+    }
+}
+
+/// Whether the vault opens only without the end of its write-ahead log.
+pub(super) fn has_lost_writes(directory: &Path) -> Result<bool, VaultError> {
+    if verify(directory).is_ok() {
+        return Ok(false);
+    }
+    check_version(&DB::open_for_read_only(&Options::default(), directory, false)?)?;
+    Ok(true)
+}
+
+fn check_version(db: &DB) -> Result<(), VaultError> {
     let Some(marker) = db.get(MARKER)? else { return Ok(()) };
     match marker.try_into().map(u32::from_be_bytes) {
         Ok(VERSION) => Ok(()),
@@ -38,7 +69,7 @@ pub(super) fn mark(db: &Database) -> Result<(), VaultError> {
     if db.get(MARKER)?.is_some() {
         return Ok(());
     }
-    match db.put_opt(MARKER, VERSION.to_be_bytes(), &synced()) {
+    match db.put_opt(MARKER, VERSION.to_be_bytes(), Synced) {
         // A vault on a full disk must stay readable. The vault has format 1 without the marker too.
         Ok(()) | Err(NotWritten::Full) => Ok(()),
         Err(error) => Err(error.into()),

@@ -8,7 +8,7 @@ use hmac::Mac;
 use precinto_protocol::hash::Hash;
 use zeroize::Zeroizing;
 
-use super::seal::keyed;
+use super::{TERMS, VaultError, seal::keyed};
 
 /// Two of a vault's terms in 2^64 are taken for one another.
 const TOKEN_BYTES: usize = 8;
@@ -58,8 +58,9 @@ pub(super) fn key(token: &[u8], place: &Place) -> Vec<u8> {
 }
 
 /// The place that a key ends in.
-pub(super) fn place(key: &[u8]) -> Option<Place> {
-    let (time, head) = key.get(TOKEN_BYTES..)?.split_first_chunk::<TIME_BYTES>()?;
-    let time = time.iter().fold(0, |time, byte| time << 8 | u64::from(*byte));
-    Some(Place { time_ms: MAX_TIME_MS - time, head: head.try_into().ok()? })
+pub(super) fn place(key: &[u8]) -> Result<Place, VaultError> {
+    let parts = key.split_last_chunk().filter(|(rest, _)| rest.len() == TOKEN_BYTES + TIME_BYTES);
+    let (rest, head) = parts.ok_or(VaultError::Undecodable(TERMS))?;
+    let time = rest[TOKEN_BYTES..].iter().fold(0, |time, byte| time << 8 | u64::from(*byte));
+    Ok(Place { time_ms: MAX_TIME_MS - time, head: *head })
 }

@@ -5,8 +5,10 @@
 //! here ([`reads`]) and elsewhere ([`readers`]), what waits for approval ([`proposals`]), and what became of those that travel ([`trail`], [`arrivals`]).
 
 mod arrivals;
+mod check;
 mod database;
 mod entry;
+mod erasure;
 mod files;
 mod format;
 mod index;
@@ -23,15 +25,17 @@ mod trail;
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError, RwLock},
+    sync::{Mutex, MutexGuard, PoisonError, RwLock, atomic::AtomicU64},
 };
 
+use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, hash::Hash};
-use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, Options, WriteBatch, WriteOptions};
+use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
 
 pub use self::{
     arrivals::Arrival,
+    check::{Defect, DefectKind},
     entry::{Entry, Opening},
     files::{CHUNK_BYTES, FileState, MAX_FILE_BYTES, Reference},
     index::Place,
@@ -40,7 +44,7 @@ pub use self::{
     search::{Found, MAX_FOUND, Search},
 };
 use self::{
-    database::Database,
+    database::{Database, Durability::Synced},
     entry::Packer,
     files::Unfinished,
     index::Index,
@@ -50,12 +54,6 @@ use self::{
 
 /// Terms of one record: what can be searched for in a long one.
 pub const MAX_TERMS: usize = 512;
-
-/// Unflushed writes, over all tables: a node that keeps few records stays small.
-const WRITE_BUFFER_BYTES: usize = 16 * 1024 * 1024;
-
-/// Open files; RocksDB reopens others on demand.
-const OPEN_FILES: i32 = 256;
 
 /// Wrapped keys, by the commitment of a record or the digest of a file.
 const KEYS: &str = "keys";
@@ -133,6 +131,18 @@ pub enum VaultError {
     /// Somebody or something changed what is on the disk.
     #[error("what the vault has under {0} is damaged")]
     Damaged(Hash),
+    /// The database has lost synced writes or a table, or its metadata is damaged.
+    #[error("failed to open the damaged vault: {0}")]
+    DamagedDatabase(String),
+    /// A row does not have the encoding of its table.
+    #[error("the vault is damaged: a row of the table {0} cannot be decoded")]
+    Undecodable(&'static str),
+    /// The content of a completely stored file is gone, truncated or damaged.
+    #[error("the content of the file {0} is missing from the vault, or damaged")]
+    MissingFile(Hash),
+    /// Files of the database may still contain erased keys. The wipe must be repeated.
+    #[error("failed to wipe erased keys from the vault: {0}")]
+    NotWiped(String),
     /// A file of a record cannot be read or written.
     #[error("a file of the vault cannot be read or written: {0}")]
     File(#[from] std::io::Error),
@@ -145,10 +155,14 @@ pub enum VaultError {
 }
 
 impl VaultError {
-    /// Whether something is not what was written. Most of it the database notices first.
-    fn is_damage(&self) -> bool {
+    /// Whether stored data is not what was written.
+    pub fn is_damage(&self) -> bool {
         match self {
-            VaultError::Damaged(_) => true,
+            VaultError::Damaged(_)
+            | VaultError::DamagedFormat
+            | VaultError::DamagedDatabase(_)
+            | VaultError::Undecodable(_)
+            | VaultError::MissingFile(_) => true,
             VaultError::Storage(error) => error.kind() == ErrorKind::Corruption,
             _ => false,
         }
@@ -165,7 +179,11 @@ pub struct Vault {
     unfinished: Unfinished,
     /// Held while records come or go that have files, so that none is removed that another one refers to.
     references: Mutex<()>,
-    /// Records that were found damaged since the start, and have not come again.
+    /// Counts the writes that left secrets to wipe.
+    erasures: AtomicU64,
+    /// Held during a wipe.
+    wiping: Mutex<()>,
+    /// Records and files that were found damaged since the start, and have not come again.
     damaged: Mutex<BTreeSet<Hash>>,
     /// Held while reads are counted, or listed for their owners.
     reading: Mutex<()>,
@@ -177,32 +195,53 @@ impl Vault {
     /// Opens the vault in a directory, or makes one if there is none.
     ///
     /// # Errors
-    /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`]; [`VaultError::Storage`], also
-    /// while another process has it open.
+    /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`], [`VaultError::DamagedDatabase`];
+    /// [`VaultError::Storage`], also while another process has it open.
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
-        let mut options = Options::default();
-        options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
-        options.set_max_open_files(OPEN_FILES);
-        options.set_keep_log_file_num(2);
-        format::check(&options, directory)?;
-        options.create_if_missing(true);
-        options.create_missing_column_families(true);
-        let db = Database::open(&options, directory)?;
+        format::check(directory)?;
+        let vault = Vault::with(Database::open(directory)?, key)?;
+        format::mark(&vault.db)?;
+        vault.remove_orphans()?;
+        Ok(vault)
+    }
+
+    /// Opens the vault of a stopped node without changing a file. Returns `None` if the directory has no vault yet.
+    ///
+    /// # Errors
+    /// As [`Vault::open`].
+    pub fn open_read_only(directory: &Path, key: &[u8; 32]) -> Result<Option<Vault>, VaultError> {
+        let exists = format::check(directory)?;
+        exists.then(|| Vault::with(Database::open_read_only(directory)?, key)).transpose()
+    }
+
+    /// Discards the write-ahead log from its first damaged record on, so that a vault that has lost writes opens again.
+    /// Returns false, and changes nothing, if the vault has not lost any.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`] if the database is damaged in another way.
+    pub fn accept_loss(directory: &Path) -> Result<bool, VaultError> {
+        let has_lost = format::has_lost_writes(directory)?;
+        if has_lost {
+            Database::open(directory)?;
+        }
+        Ok(has_lost)
+    }
+
+    fn with(db: Database, key: &[u8; 32]) -> Result<Vault, VaultError> {
         let ring = ring::open(&db, key)?;
-        format::mark(&db)?;
-        let vault = Vault {
+        Ok(Vault {
             last_arrival: Mutex::new(arrivals::newest(&db)?),
+            files: db.path().join(CONTENTS),
             db,
             index: Index::new(ring.terms()),
             ring: RwLock::new(ring),
-            files: directory.join(CONTENTS),
             unfinished: Unfinished::default(),
             references: Mutex::default(),
+            erasures: AtomicU64::default(),
+            wiping: Mutex::default(),
             damaged: Mutex::default(),
             reading: Mutex::default(),
-        };
-        vault.remove_orphans()?;
-        Ok(vault)
+        })
     }
 
     /// Puts records in, all or none. They are on disk afterwards.
@@ -223,7 +262,7 @@ impl Vault {
             with_files.then(|| self.references.lock().unwrap_or_else(PoisonError::into_inner));
         let ring = self.ring();
         self.add(entries, &ring, &mut batch);
-        self.db.write_opt(batch, &synced())?;
+        self.db.write_opt(batch, Synced)?;
         let mut damaged = self.damaged();
         for entry in entries {
             damaged.remove(&entry.commitment);
@@ -271,8 +310,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn withheld(&self, commitment: &Hash) -> Result<Vec<String>, VaultError> {
-        let row = self.db.get_cf(self.table(PARTS), commitment.as_bytes())?;
-        Ok(row.and_then(|bytes| cbor::decode(&bytes).ok()).unwrap_or_default())
+        Ok(self.read(PARTS, commitment.as_bytes())?.unwrap_or_default())
     }
 
     /// Hands records whose time is over to `see`, at most `limit`. Who asks destroys them before asking for more.
@@ -288,8 +326,10 @@ impl Vault {
         let mut seen = 0;
         for item in self.db.iterator_cf(self.table(ENDS), IteratorMode::Start) {
             let (key, _) = item?;
-            let ended = read_end(&key).filter(|(end_ms, _)| *end_ms <= now_ms && seen < limit);
-            let Some((end_ms, commitment)) = ended else { break };
+            let (end_ms, commitment) = read_end(&key).ok_or(VaultError::Undecodable(ENDS))?;
+            if end_ms > now_ms || seen == limit {
+                break;
+            }
             match self.get(&commitment) {
                 Ok(Some(entry)) if entry.keep_until_ms == Some(end_ms) => {
                     seen += 1;
@@ -336,90 +376,18 @@ impl Vault {
         self.damaged.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Destroys a record as [`Vault::destroy_all`] does. Whether there was one.
-    ///
-    /// # Errors
-    /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn destroy(&self, commitment: &Hash) -> Result<bool, VaultError> {
-        Ok(self.destroy_all(std::slice::from_ref(commitment))? > 0)
+    /// Returns the number of records and files that were found damaged since the start and are not replaced yet.
+    pub fn damaged_count(&self) -> usize {
+        self.damaged().len()
     }
 
-    /// Destroys records, and the files that belong to no other ones: first the keys, without which nothing can be
-    /// read any more, here or in a copy of the disk. How many there were.
-    ///
-    /// # Errors
-    /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
-        let held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut batch, mut names, mut files) =
-            (WriteBatch::default(), Vec::new(), BTreeSet::new());
-        for commitment in commitments {
-            if self.has(commitment)? {
-                files.extend(self.remove(commitment, &mut batch)?);
-                names.push(*commitment);
-            }
-        }
-        let count = names.len();
-        if count == 0 {
-            return Ok(0);
-        }
-        for file in files {
-            if !self.is_referred_to(&file, commitments)? {
-                batch.delete_cf(self.table(FILES), file.as_bytes());
-                batch.delete_cf(self.table(KEYS), file.as_bytes());
-                names.push(file);
-            }
-        }
-        {
-            let _ring = self.ring();
-            self.db.write_opt(batch, &synced())?;
-        }
-        drop(held);
-        self.wipe(&names)?;
-        names[count..].iter().try_for_each(|file| self.remove_content(file))?;
-        Ok(count)
-    }
-
-    /// Removes all rows of a record with a batch; says which files it referred to.
-    fn remove(&self, commitment: &Hash, batch: &mut WriteBatch) -> Result<Vec<Hash>, VaultError> {
-        for table in [KEYS, RECORDS, PARTS] {
-            batch.delete_cf(self.table(table), commitment.as_bytes());
-        }
-        let entry = match self.get(commitment) {
-            // Nobody can tell what it was; the little that is left leads to nothing.
-            Err(VaultError::Damaged(_)) => None,
-            entry => entry?,
-        };
-        let Some(entry) = entry else { return Ok(Vec::new()) };
-        for key in self.index_keys(&entry) {
-            batch.delete_cf(self.table(TERMS), key);
-        }
-        if let Some(end_ms) = entry.keep_until_ms {
-            batch.delete_cf(self.table(ENDS), end(end_ms, commitment));
-        }
-        for file in &entry.files {
-            batch.delete_cf(self.table(REFERENCES), reference(file, commitment));
-        }
-        Ok(entry.files)
-    }
-
-    /// Rewrites the files of the database that had these wrapped keys: deleted values stay in them until then.
-    fn wipe(&self, names: &[Hash]) -> Result<(), VaultError> {
-        self.flush()?;
-        let first = names.iter().min().map(Hash::as_bytes);
-        let last = names.iter().max().map(Hash::as_bytes);
-        self.db.compact_range_cf(self.table(KEYS), first, last);
-        Ok(())
-    }
-
-    /// Ends the log of what was written, in which deleted and replaced values stand, too: it is of all tables, and goes when
-    /// each of them is in files.
-    fn flush(&self) -> Result<(), VaultError> {
-        self.db.flush()?;
-        for table in TABLES {
-            self.db.flush_cf(self.table(table))?;
-        }
-        Ok(())
+    /// Reads and decodes a row.
+    fn read<T: Stored>(
+        &self,
+        table: &'static str,
+        key: impl AsRef<[u8]>,
+    ) -> Result<Option<T>, VaultError> {
+        self.db.get_pinned_cf(self.table(table), key)?.map(|it| decode(table, &it)).transpose()
     }
 
     fn table(&self, name: &str) -> &ColumnFamily {
@@ -440,8 +408,11 @@ fn reference(file: &Hash, commitment: &Hash) -> Vec<u8> {
     [*file.as_bytes(), *commitment.as_bytes()].concat()
 }
 
-fn synced() -> WriteOptions {
-    let mut options = WriteOptions::default();
-    options.set_sync(true);
-    options
+/// A type that rows hold as CBOR.
+trait Stored: for<'b> Decode<'b, ()> + Encode<()> {}
+
+impl<T: for<'b> Decode<'b, ()> + Encode<()>> Stored for T {}
+
+fn decode<T: Stored>(table: &'static str, bytes: &[u8]) -> Result<T, VaultError> {
+    cbor::decode(bytes).map_err(|_| VaultError::Undecodable(table))
 }

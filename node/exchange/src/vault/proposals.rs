@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{PROPOSALS, Vault, VaultError, synced};
+use super::{PROPOSALS, Synced, Vault, VaultError, decode};
 use crate::Wanted;
 
 /// What one person of the member asks for, and another one must approve.
@@ -48,7 +48,7 @@ impl Vault {
             let key = key(proposal.record.record_type, &proposal.record.id);
             batch.put_cf(self.table(PROPOSALS), key, cbor::encode(proposal));
         }
-        Ok(self.db.write_opt(batch, &synced())?)
+        Ok(self.db.write_opt(batch, Synced)?)
     }
 
     /// What waits about a record.
@@ -82,7 +82,7 @@ impl Vault {
             if key.first() != Some(&(record_type as u8)) {
                 break;
             }
-            found.extend(cbor::decode(&value).ok());
+            found.push(decode(PROPOSALS, &value)?);
         }
         Ok(found)
     }
@@ -96,7 +96,7 @@ impl Vault {
         record_type: RecordType,
         id: &RecordId,
     ) -> Result<(), VaultError> {
-        Ok(self.db.delete_cf_opt(self.table(PROPOSALS), key(record_type, id), &synced())?)
+        Ok(self.db.delete_cf_opt(self.table(PROPOSALS), key(record_type, id), Synced)?)
     }
 }
 

@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use rocksdb::WriteBatch;
 
-use super::{HEARD, READERS, TELLERS, Vault, VaultError, synced, trail::release_key};
+use super::{HEARD, READERS, Synced, TELLERS, Vault, VaultError, trail::release_key};
 
 /// Reads of one record at one node that are shown: those of some months, if it is read every day.
 const MAX_SHOWN: usize = 200;
@@ -103,8 +103,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn teller(&self, node: NodeId) -> Result<Option<Teller>, VaultError> {
-        let teller = self.db.get_cf(self.table(TELLERS), node.to_be_bytes())?;
-        Ok(teller.and_then(|bytes| cbor::decode(&bytes).ok()))
+        self.read(TELLERS, node.to_be_bytes())
     }
 
     /// Notes how far a node has told of its reading.
@@ -141,7 +140,7 @@ impl Vault {
             let read_by = ReadBy { reads, until_ms, transaction: *transaction };
             batch.put_cf(self.table(READERS), key, cbor::encode(&read_by));
         }
-        Ok(self.db.write_opt(batch, &synced())?)
+        Ok(self.db.write_opt(batch, Synced)?)
     }
 
     /// What was notarized in a transaction, if its node has told it.
@@ -149,8 +148,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn heard(&self, transaction: &TransactionId) -> Result<Option<Heard>, VaultError> {
-        let heard = self.db.get_cf(self.table(HEARD), transaction.0.as_bytes())?;
-        Ok(heard.and_then(|bytes| cbor::decode(&bytes).ok()))
+        self.read(HEARD, transaction.0.as_bytes())
     }
 
     /// Who has read a record at a member's node, as far as that has told; the newest first.

@@ -14,7 +14,7 @@ use precinto_protocol::{
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{LISTS, READS, Vault, VaultError, seal::random, synced, trail::owner_key};
+use super::{LISTS, READS, Synced, Vault, VaultError, decode, seal::random, trail::owner_key};
 
 /// Reads of one list: it must fit into a message between nodes. What has no room is in the next one.
 const MAX_LISTED: usize = 20_000;
@@ -24,7 +24,7 @@ const KEPT_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Reads that are in no list yet.
 #[derive(Encode, Decode)]
-struct Unlisted {
+pub(super) struct Unlisted {
     /// When the first of them was, milliseconds since 1970.
     #[n(0)]
     since_ms: u64,
@@ -42,8 +42,7 @@ impl Vault {
         let mut batch = WriteBatch::default();
         for (owner, reads) in read {
             let key = unlisted_key(owner, reads);
-            let before = self.db.get_cf(self.table(READS), &key)?;
-            let before = before.and_then(|bytes| cbor::decode::<Unlisted>(&bytes).ok());
+            let before: Option<Unlisted> = self.read(READS, &key)?;
             let (since_ms, count) = before.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
             let reads = Reads { count: count.saturating_add(reads.count), ..reads.clone() };
             batch.put_cf(self.table(READS), key, cbor::encode(&Unlisted { since_ms, reads }));
@@ -78,7 +77,7 @@ impl Vault {
         }
         let oldest = until_ms.saturating_sub(KEPT_MS).to_be_bytes();
         batch.delete_range_cf(self.table(LISTS), [0; 8], oldest);
-        self.db.write_opt(batch, &synced())?;
+        self.db.write_opt(batch, Synced)?;
         Ok(root)
     }
 
@@ -88,12 +87,9 @@ impl Vault {
     /// [`VaultError::Storage`].
     pub fn newest_lists(&self) -> Result<Option<(u64, Hash)>, VaultError> {
         let last = self.db.iterator_cf(self.table(LISTS), IteratorMode::End).next().transpose()?;
-        let Some(period) = last.and_then(|(key, _)| key.first_chunk::<8>().copied()) else {
-            return Ok(None);
-        };
-        let root = self.db.get_cf(self.table(LISTS), period)?;
-        let root = root.and_then(|bytes| cbor::decode(&bytes).ok());
-        Ok(root.map(|root| (u64::from_be_bytes(period), root)))
+        let Some((key, _)) = last else { return Ok(None) };
+        let period = *key.first_chunk::<8>().ok_or(VaultError::Undecodable(LISTS))?;
+        Ok(self.read(LISTS, period)?.map(|root| (u64::from_be_bytes(period), root)))
     }
 
     /// What an owner is told of the period that ended then, if that is here.
@@ -101,8 +97,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn list(&self, until_ms: u64, owner: &MemberId) -> Result<Option<ToldList>, VaultError> {
-        let list = self.db.get_cf(self.table(LISTS), list_key(until_ms, owner))?;
-        Ok(list.and_then(|bytes| cbor::decode(&bytes).ok()))
+        self.read(LISTS, list_key(until_ms, owner))
     }
 
     /// Reads of an owner's records that have waited longest, so that none waits for ever. Ordinary reads come first: a
@@ -115,7 +110,7 @@ impl Vault {
             if !key.starts_with(&prefix) {
                 break;
             }
-            let Ok(Unlisted { since_ms, reads }) = cbor::decode(&value) else { continue };
+            let Unlisted { since_ms, reads } = decode(READS, &value)?;
             longest.insert((reads.is_training(), since_ms, key), reads);
             if longest.len() > MAX_LISTED {
                 longest.pop_last();

@@ -14,14 +14,13 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 use zeroize::Zeroizing;
 
 use super::{
-    KEYS, Vault, VaultError,
+    KEYS, Synced, Vault, VaultError,
     database::Database,
     seal::{Sealer, derive, random},
-    synced,
 };
 
 /// In the default table: the ring, sealed.
-const RING: &[u8] = b"ring";
+pub(super) const RING: &[u8] = b"ring";
 
 /// Keys that are wrapped anew at once: nobody else writes in these few milliseconds.
 const REWRAPPED_AT_ONCE: usize = 1000;
@@ -99,7 +98,7 @@ pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
         Some(sealed) => Ring::open(key, &sealed).ok_or(VaultError::WrongKey),
         None => {
             let ring = Ring::new(key);
-            db.put_opt(RING, ring.sealed(), &synced())?;
+            db.put_opt(RING, ring.sealed(), Synced)?;
             Ok(ring)
         }
     }
@@ -131,7 +130,7 @@ impl Vault {
             terms: ring.terms.clone(),
             ids: ring.ids.clone(),
         };
-        self.db.put_opt(RING, next.sealed(), &synced())?;
+        self.db.put_opt(RING, next.sealed(), Synced)?;
         *ring = next;
         Ok(())
     }
@@ -158,14 +157,14 @@ impl Vault {
         {
             let mut ring = self.ring_alone();
             let before = ring.before.take();
-            if let Err(error) = self.db.put_opt(RING, ring.sealed(), &synced()) {
+            let mut batch = WriteBatch::default();
+            batch.put(RING, ring.sealed());
+            if let Err(error) = self.write_erasure(batch) {
                 ring.before = before;
-                return Err(error.into());
+                return Err(error);
             }
         }
-        // What was wrapped before stays in the files of the database until they are rewritten.
-        self.flush()?;
-        self.db.compact_range_cf(self.table(KEYS), None::<&[u8]>, None::<&[u8]>);
+        self.wipe()?;
         Ok(count)
     }
 
@@ -199,7 +198,7 @@ impl Vault {
         self.ring.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn ring_alone(&self) -> RwLockWriteGuard<'_, Ring> {
+    pub(super) fn ring_alone(&self) -> RwLockWriteGuard<'_, Ring> {
         self.ring.write().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -55,7 +55,7 @@ impl Vault {
         let token = self.index.token(kind, &record_term(member, id));
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
-            for commitment in self.at(index::place(&item?.0))? {
+            for commitment in self.at(index::place(&item?.0)?)? {
                 // Only this record's: who asks may be about to destroy them.
                 match self.get(&commitment) {
                     Ok(Some(entry)) if (&*entry.member, &entry.id) != (member, id) => {}
@@ -84,17 +84,17 @@ impl Vault {
         });
         let mut found = Found { commitments: Vec::new(), next: None };
         for (step, item) in self.scan(first, &from).enumerate() {
-            let Some(place) = index::place(&item?.0).filter(|at| at.time_ms >= search.from_ms)
-            else {
+            let place = index::place(&item?.0)?;
+            if place.time_ms < search.from_ms {
                 return Ok(Found { next: None, ..found });
-            };
+            }
             let mut has_all = true;
             for token in others {
                 let key = index::key(token, &place);
                 has_all = has_all && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
             if has_all {
-                match self.at(Some(place)) {
+                match self.at(place) {
                     // Which record it was, nobody can tell.
                     Err(error) if error.is_damage() => {}
                     here => found.commitments.extend(here?),
@@ -109,8 +109,7 @@ impl Vault {
     }
 
     /// The records at a place: one, but for what [`Place`] says.
-    fn at(&self, place: Option<Place>) -> Result<Vec<Hash>, VaultError> {
-        let Some(Place { head, .. }) = place else { return Ok(Vec::new()) };
+    pub(super) fn at(&self, Place { head, .. }: Place) -> Result<Vec<Hash>, VaultError> {
         let from = IteratorMode::From(&head, Direction::Forward);
         let mut commitments = Vec::new();
         for row in self.db.iterator_cf(self.table(RECORDS), from) {

@@ -1,5 +1,7 @@
+mod damage;
 mod ending;
 mod versions;
+mod wiping;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -135,9 +137,7 @@ fn nothing_private_is_on_the_disk_and_what_was_destroyed_is_gone_for_ever() {
     assert!(!vault.destroy(&Hash([2; 32])).unwrap());
     assert_eq!(vault.get(&Hash([2; 32])).unwrap(), None);
     assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [kept.commitment]);
-    drop(vault);
-    // The write-ahead log of the first run goes with its flush at the next start.
-    drop(Vault::open(directory.path(), &KEY).unwrap());
+    vault.wipe().unwrap();
     assert!(!on_disk(directory.path(), &wrapped));
 }
 
@@ -515,8 +515,5 @@ fn the_key_is_replaced_while_records_come_and_go_and_the_rest_is_done_after_a_re
     assert_eq!(vault.get(&kept.commitment).unwrap(), Some(kept));
     assert_eq!(vault.chunk(&digest, 0).unwrap().as_deref(), Some(&b"abc"[..]));
     assert_eq!(vault.ids_key(), ids_key);
-    drop(vault);
-    // The write-ahead log of the last run goes with its flush at the next start.
-    drop(Vault::open(directory.path(), &NEXT).unwrap());
     assert!(!on_disk(directory.path(), &before));
 }

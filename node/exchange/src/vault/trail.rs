@@ -11,7 +11,9 @@ use precinto_protocol::{
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{Arrival, DESTROYED, Entry, RECEIPTS, RELEASES, Vault, VaultError, synced};
+use super::{
+    Arrival, DESTROYED, Entry, RECEIPTS, RELEASES, Stored, Synced, Vault, VaultError, decode,
+};
 use crate::release::{Answer, Receipt, Release, Wanted};
 
 /// In the default table: the node that owners were told about.
@@ -36,7 +38,7 @@ impl Vault {
             let release = Release { answer, ..release.clone() };
             batch.put_cf(self.table(RELEASES), key, cbor::encode(&release));
         }
-        Ok(self.db.write_opt(batch, &synced())?)
+        Ok(self.db.write_opt(batch, Synced)?)
     }
 
     /// Notes what a member's node said about records that were given to it, and gives back what it said about others. It is on
@@ -66,9 +68,7 @@ impl Vault {
 
     /// What is noted under a key, if it is about this version.
     fn release(&self, key: &[u8], record: &Wanted) -> Result<Option<Release>, VaultError> {
-        let noted = self.db.get_cf(self.table(RELEASES), key)?;
-        let noted = noted.and_then(|bytes| cbor::decode::<Release>(&bytes).ok());
-        Ok(noted.filter(|it| it.record == *record))
+        Ok(self.read::<Release>(RELEASES, key)?.filter(|it| it.record == *record))
     }
 
     /// To whom a record was given.
@@ -138,7 +138,7 @@ impl Vault {
             }
             self.db.write(batch)?;
         }
-        Ok(self.db.put_opt(NODE, own, &synced())?)
+        Ok(self.db.put_opt(NODE, own, Synced)?)
     }
 
     /// Forgets receipts that their owner has heard.
@@ -164,7 +164,7 @@ impl Vault {
         for noted in records {
             batch.put_cf(self.table(DESTROYED), cbor::encode(&noted.0), cbor::encode(noted));
         }
-        Ok(self.db.write_opt(batch, &synced())?)
+        Ok(self.db.write_opt(batch, Synced)?)
     }
 
     /// Destroyed records of which that is not declared yet, each with the declaration before.
@@ -183,10 +183,10 @@ impl Vault {
         Ok(self.db.delete_cf(self.table(DESTROYED), cbor::encode(record))?)
     }
 
-    /// What stands under a prefix of a table's keys, at most `limit`, without what cannot be read.
-    pub(super) fn noted<T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>>(
+    /// What stands under a prefix of a table's keys, at most `limit`.
+    pub(super) fn noted<T: Stored>(
         &self,
-        table: &str,
+        table: &'static str,
         prefix: &[u8],
         limit: usize,
     ) -> Result<Vec<T>, VaultError> {
@@ -197,7 +197,7 @@ impl Vault {
             if !key.starts_with(prefix) || found.len() >= limit {
                 break;
             }
-            found.extend(cbor::decode(&value).ok());
+            found.push(decode(table, &value)?);
         }
         Ok(found)
     }

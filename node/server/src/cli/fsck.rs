@@ -27,7 +27,7 @@ pub struct FsckArgs {
     /// Execute every block again as well, and compare all that it gives
     #[arg(long)]
     replay: bool,
-    /// Make a damaged ledger anew from its blocks; asks first
+    /// Rebuild a damaged ledger from its blocks, or accept the loss in a vault whose write-ahead log is damaged; asks first
     #[arg(long)]
     repair: bool,
     /// Repair without asking
@@ -45,7 +45,7 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     if !(json && args.repair && worst.is_some()) {
         print(&report, None, json);
     }
-    let Some(worst) = worst else { return Ok(()) };
+    let Some(worst) = worst else { return all_checked(&report) };
     if !args.repair {
         return Err(Found.into());
     }
@@ -58,9 +58,15 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     let after = node.examine(false).map_err(not_checked)?;
     print(&after, aside, json);
     match after.worst() {
-        None => Ok(()),
+        None => all_checked(&after),
         Some(_) => Err(Found.into()),
     }
+}
+
+fn all_checked(report: &Report) -> anyhow::Result<()> {
+    let Some(reason) = &report.vault_unchecked else { return Ok(()) };
+    let hint = "run fsck with the vault key that the node uses (`vault.key` in node.toml)";
+    Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
 }
 
 /// Repairs what is safe to repair, if it is agreed to; gives where the damaged ledger is now.
@@ -68,7 +74,13 @@ fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Op
     if worst == Severity::Promise {
         return Err(refused(args, "the Raft log, or what this node signed, is damaged".into()));
     }
-    agree(args, node, worst)?;
+    agree(args, worst)?;
+    if worst == Severity::Vault {
+        let hint = "nothing was changed. Restore the vault from a backup, or file the missing records and attach \
+                    the missing files again";
+        let failed = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
+        return Ok(node.repair_vault().map(|()| None).map_err(failed)?);
+    }
     let repaired = match worst {
         Severity::Derived => node.reindex().map(|()| None),
         _ => node.repair().map(Some),
@@ -100,19 +112,22 @@ fn refused(args: &FsckArgs, reason: String) -> anyhow::Error {
     Failure::failed("not-repairable", reason, hint).into()
 }
 
-fn agree(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<()> {
+fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     if args.yes {
         return Ok(());
     }
     let what = match worst {
+        Severity::Vault => {
+            "If the vault's write-ahead log is damaged, every write from the damage on is discarded for good. \
+             Copy the vault first, and prefer a backup."
+        }
         Severity::Derived => "Index and log nodes are computed anew, in place.",
         _ => {
             "The ledger is made anew by executing its blocks; the damaged one is set aside, the \
              Raft log and what was signed stay."
         }
     };
-    let data = node.data().display();
-    output::notice(format_args!("{what} Type yes to do it in {data}:"));
+    output::notice(format_args!("{what} Type yes to do it in {}:", args.node_dir.display()));
     let mut answer = String::new();
     if io::stdin().is_terminal() {
         io::stdin().read_line(&mut answer)?;
@@ -197,7 +212,7 @@ fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
     }
     output::json(&ReportView {
         node: report.node,
-        clean: report.worst().is_none(),
+        clean: report.worst().is_none() && report.vault_unchecked.is_none(),
         begins_at: report.heights.0,
         height: report.heights.1,
         halted: report.halted.as_deref(),
@@ -237,6 +252,10 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
         }
         output::line(format_args!(""));
         output::table(&table);
+        let hidden = report.checks.iter().map(|it| it.count).sum::<u64>() - findings.len() as u64;
+        if hidden > 0 {
+            output::line(format_args!("... and {hidden} more"));
+        }
         output::line(format_args!(""));
         let hints: BTreeSet<(&str, &str)> = findings.iter().map(|f| (f.severity, f.hint)).collect();
         for (severity, hint) in hints {
@@ -245,7 +264,11 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
     }
     let height = report.heights.1.map(|height| format!(", up to block {height}"));
     let (node, height) = (report.node, height.unwrap_or_default());
-    let verdict = if report.worst().is_none() { "whole" } else { "damaged" };
+    let verdict = match (report.worst(), &report.vault_unchecked) {
+        (Some(_), _) => "damaged",
+        (None, Some(_)) => "the ledger is whole, the vault was not checked",
+        (None, None) => "whole",
+    };
     output::line(format_args!("\nNode {node}{height}: {verdict}"));
     if let Some(begin) = report.heights.0.filter(|begin| *begin > 0) {
         output::line(format_args!(

@@ -21,7 +21,7 @@ use self::{
 };
 
 /// Kinds of alarms, there from the start so that the first one is seen as an increase.
-const ALARMS: [&str; 15] = [
+const ALARMS: [&str; 16] = [
     "raft-message",
     "block",
     "two-blocks",
@@ -37,6 +37,7 @@ const ALARMS: [&str; 15] = [
     "record",
     "quota",
     "reading",
+    "vault",
 ];
 
 const DAY_MS: f64 = 24.0 * 60.0 * 60.0 * 1000.0;
@@ -63,6 +64,8 @@ pub(super) struct Metrics {
     pub given: IntCounter,
     /// Bytes of such records and of their files.
     pub given_bytes: IntCounter,
+    /// Own records that the vault lacks, and records and files that were found damaged.
+    pub vault_defects: IntGaugeVec,
     /// Accepted and unfinished transactions.
     pub pending: IntGauge,
     /// Blocks and transactions.
@@ -134,6 +137,11 @@ impl Metrics {
             given_bytes: to.counter(
                 "precinto_given_bytes_total",
                 "Bytes of private records and their files that this node gave to nodes of other members.",
+            )?,
+            vault_defects: to.gauges(
+                "precinto_vault_defects",
+                "Own records that the vault lacks, and records and files that were found damaged.",
+                &["kind"],
             )?,
             pending: to.gauge("precinto_pending_transactions", "Accepted and unfinished.")?,
             ledger: LedgerMetrics::register(&to)?,

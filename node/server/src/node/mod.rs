@@ -46,6 +46,7 @@ pub(crate) mod verify;
 mod waiters;
 
 pub use exchange::Quota;
+pub(crate) use exchange::each_expected;
 pub use host::{ChannelFiles, run};
 pub(crate) use owner::STACK_BYTES;
 pub use owner::join_all;

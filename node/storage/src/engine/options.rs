@@ -130,7 +130,7 @@ pub(crate) fn database(create: bool) -> Options {
     options.create_missing_column_families(true);
     options.set_error_if_exists(create);
     options.set_paranoid_checks(true);
-    // A torn tail is what a crash leaves and is dropped; both stores check what remains at open.
+    // A torn tail is what a crash leaves and is dropped. The Raft log's watermark shows when more is gone.
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
     options.set_max_total_wal_size(WAL_BYTES);

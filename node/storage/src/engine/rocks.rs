@@ -2,6 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
+use precinto_durability::{VerifyError, Watermark};
 use rocksdb::{
     ColumnFamily, DB, Direction, IteratorMode, ReadOptions, Snapshot, WriteBatch, WriteOptions,
     perf::{PerfStatsLevel, set_perf_stats},
@@ -19,6 +20,8 @@ const LOCK_FILE: &str = "/LOCK: ";
 pub(crate) struct RocksEngine {
     db: Arc<DB>,
     tables: &'static [Table],
+    /// Present for the Raft log. A ledger that loses its newest writes gets them back from the Raft log.
+    watermark: Option<Watermark>,
 }
 
 impl RocksEngine {
@@ -57,6 +60,14 @@ impl RocksEngine {
                 reason: format!("the table is missing from {}", path.display()),
             });
         }
+        if is_raft_log(tables) {
+            // A second attempt, because a running node may delete a file while the first one reads.
+            let verify = || precinto_durability::verify(path);
+            verify().or_else(|_| verify()).map_err(|error| match error {
+                VerifyError::Database(error) => error.into(),
+                lost => StorageError::corrupt(Table::RaftEntries.name(), &[], lost.to_string()),
+            })?;
+        }
         Self::with_options(path, tables, false)
     }
 
@@ -73,8 +84,13 @@ impl RocksEngine {
             }
             _ => error.into(),
         })?;
-        Ok(RocksEngine { db: Arc::new(db), tables })
+        let watermark = is_raft_log(tables).then(|| Watermark::open(&db));
+        Ok(RocksEngine { db: Arc::new(db), tables, watermark })
     }
+}
+
+fn is_raft_log(tables: &[Table]) -> bool {
+    tables.contains(&Table::RaftEntries)
 }
 
 /// Whether `path` holds a database: `CURRENT` names the manifest and is the last file created.
@@ -98,10 +114,13 @@ impl Engine for RocksEngine {
                 }
             }
         }
-        let mut options = WriteOptions::default();
-        options.set_sync(durability == Durability::Synced);
         // Else it counts every comparison of keys, for nobody.
         set_perf_stats(PerfStatsLevel::Disable);
+        if let (Some(watermark), Durability::Synced) = (&self.watermark, durability) {
+            return Ok(watermark.write_synced(&self.db, writes)?);
+        }
+        let mut options = WriteOptions::default();
+        options.set_sync(durability == Durability::Synced);
         Ok(self.db.write_opt(writes, &options)?)
     }
 

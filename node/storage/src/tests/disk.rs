@@ -160,6 +160,26 @@ fn a_damaged_raft_entry_is_found_at_start() {
 }
 
 #[test]
+fn a_flipped_bit_in_the_write_ahead_log_does_not_shorten_the_raft_log() {
+    let place = OnDisk::default();
+    let (log, ledger) = place.new_node();
+    for index in 1..=20 {
+        log.append(&[entries(index..=index, 1)]).unwrap();
+    }
+    drop((log, ledger));
+    let files = fs::read_dir(channel_file(&place, "raft")).unwrap().map(|it| it.unwrap().path());
+    let wal = files.filter(|it| it.extension().is_some_and(|it| it == "log")).max().unwrap();
+    let mut bytes = fs::read(&wal).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    fs::write(&wal, bytes).unwrap();
+    for attempt in 1..=2 {
+        let error = place.open(3, &genesis()).err().unwrap();
+        assert!(error.to_string().contains("synced operations are missing"), "{attempt}: {error}");
+    }
+}
+
+#[test]
 fn a_newer_releases_data_is_refused_by_name() {
     let place = OnDisk::default();
     drop(place.new_node());

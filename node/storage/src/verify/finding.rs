@@ -12,6 +12,8 @@ pub const MAX_FINDINGS: usize = 100;
 pub enum Severity {
     /// Nothing: the node deals with it by itself.
     Notice,
+    /// Private records or their files. The ledger cannot give them back.
+    Vault,
     /// An index or a hash that can be computed again from what is whole.
     Derived,
     /// A part of the ledger: it can be had again by executing blocks, or from a snapshot.
@@ -26,6 +28,7 @@ impl Severity {
     pub fn name(self) -> &'static str {
         match self {
             Severity::Notice => "notice",
+            Severity::Vault => "vault",
             Severity::Derived => "derived",
             Severity::Ledger => "ledger",
             Severity::Promise => "promise",
@@ -35,6 +38,10 @@ impl Severity {
     fn hint(self) -> &'static str {
         match self {
             Severity::Notice => "nothing to do: the node deals with it by itself",
+            Severity::Vault => {
+                "restore the vault from a backup, or file the missing records and attach the missing \
+                 files again (docs/OPERATIONS.md, \"A damaged vault\")"
+            }
             Severity::Derived => "`precinto fsck --repair` computes it again",
             Severity::Ledger => "`precinto fsck --repair` makes the ledger anew from its blocks",
             Severity::Promise => {

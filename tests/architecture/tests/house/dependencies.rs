@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::cargo::Metadata;
 
 const PROTOCOL: &str = "precinto-protocol";
+const DURABILITY: &str = "precinto-durability";
 const CONTRACT: &str = "precinto-contract";
 /// What contracts of notarized records share.
 const NOTARY: &str = "precinto-notary";
@@ -19,7 +20,8 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-client", Some(&[PROTOCOL])),
     ("precinto-consensus", Some(&[PROTOCOL])),
     ("precinto-vm", Some(&[PROTOCOL])),
-    ("precinto-storage", Some(&[PROTOCOL])),
+    (DURABILITY, Some(&[])),
+    ("precinto-storage", Some(&[PROTOCOL, DURABILITY])),
     ("precinto-execution", Some(&[PROTOCOL, "precinto-vm"])),
     (
         "precinto-core",
@@ -29,7 +31,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-analytics", Some(&[PROTOCOL, "precinto-records"])),
     ("precinto-sample", Some(&[PROTOCOL])),
     ("precinto-network", Some(&[PROTOCOL])),
-    ("precinto-exchange", Some(&[PROTOCOL])),
+    ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
     ("precinto-api", Some(&[PROTOCOL, "precinto-records"])),
     ("precinto-server", None),
     ("precinto-architecture-tests", None),

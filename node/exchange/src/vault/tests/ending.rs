@@ -1,24 +1,7 @@
 //! How records end, and what becomes of damaged ones.
 
-use std::{thread::sleep, time::Duration};
-
 use super::*;
 use crate::Store;
-
-#[test]
-fn the_key_of_a_destroyed_record_goes_from_the_disk_while_the_vault_is_open() {
-    let (directory, vault) = new_vault();
-    vault.put(&[entry(1, 5, &["drugs"]), entry(2, 6, &["drugs"])]).unwrap();
-    let wrapped = vault.db.get_cf(vault.table(KEYS), [2; 32]).unwrap().unwrap();
-    assert!(on_disk(directory.path(), &wrapped), "in the log of writes");
-    vault.destroy(&Hash([2; 32])).unwrap();
-    // The database removes its files a moment later.
-    let is_gone = (0..500).any(|_| {
-        sleep(Duration::from_millis(20));
-        !on_disk(directory.path(), &wrapped)
-    });
-    assert!(is_gone);
-}
 
 #[test]
 fn records_that_go_together_take_the_files_along_that_no_other_one_has() {

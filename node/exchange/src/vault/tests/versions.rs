@@ -1,24 +1,24 @@
 //! The format marker.
 
-use rocksdb::DB;
+use rocksdb::{DB, Options};
 
 use super::*;
 
 const MARKER: &[u8] = b"format";
 
 /// Opens the database of a closed vault directly, with all its tables.
-fn raw(directory: &Path) -> DB {
+pub(super) fn raw(directory: &Path) -> DB {
     let options = Options::default();
     DB::open_cf(&options, directory, DB::list_cf(&options, directory).unwrap()).unwrap()
 }
 
-fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(super) fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = fs::read_dir(directory).unwrap().map(|it| it.unwrap().path());
     paths.filter(|it| it.is_file()).map(|it| (it.clone(), fs::read(it).unwrap())).collect()
 }
 
 /// Returns the error of opening a vault, and asserts that the attempt changed no file.
-fn refusal(directory: &Path) -> VaultError {
+pub(super) fn refusal(directory: &Path) -> VaultError {
     let before = files(directory);
     let error = Vault::open(directory, &KEY).err().unwrap();
     assert!(files(directory) == before, "the refused vault was modified");

@@ -4,19 +4,21 @@
 //! has, the owner too, and declares it on the ledger: who has not stays visible. Each node of a member has a copy of its
 //! own, and speaks for that one alone.
 //!
+//! A node declares a destruction only after the vault has wiped the keys and search tokens from all of its files.
+//!
 //! A vault that is restored from a backup has what was destroyed since. So a node that starts catches up with the ledger
 //! first, then shows private records, and destroys again what was taken back.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use precinto_api::NodeError;
-use precinto_exchange::Entry;
+use precinto_exchange::{Entry, VaultError};
 use precinto_protocol::{
     agreements::{self, Destroyed, RecordRef},
     cbor,
     hash::Hash,
 };
-use tokio::time::interval;
+use tokio::time::{Instant, sleep};
 
 use super::{Exchange, vault_error};
 use crate::node::{owner, raft::wall_clock_ms, records::Notarized};
@@ -24,10 +26,13 @@ use crate::node::{owner, raft::wall_clock_ms, records::Notarized};
 /// How often it is looked whether a destruction is to be declared, or has to be once more.
 const DECLARE_EVERY: Duration = Duration::from_secs(3);
 
+/// Pause after a round, as a multiple of its duration: a wipe rewrites the whole search index.
+const REST: u32 = 4;
+
 /// Declarations of one look: the time of many records may be over on one day.
 const DECLARED_AT_ONCE: usize = 100;
 
-/// Records that are destroyed at once: each time, the vault rewrites its keys.
+/// Records that are deleted in one write.
 const DESTROYED_AT_ONCE: usize = 1000;
 
 impl Exchange {
@@ -111,18 +116,30 @@ impl Exchange {
         Ok(own.map(|it| it.declared_ms))
     }
 
-    /// Declares destructions, for the life of the node.
+    /// Wipes the vault and declares destructions, for the life of the node.
     pub(in crate::node) async fn declare(self: Arc<Self>) {
-        self.caught_up().await;
-        let mut timer = interval(DECLARE_EVERY);
-        loop {
-            timer.tick().await;
-            let this = self.clone();
-            let declared = owner::blocking(move || this.declare_all()).await;
-            if let Err(error) = declared {
-                tracing::error!(%error, "destructions cannot be declared");
-            }
+        // A wipe that the last run has left undone does not wait for a leader.
+        let this = self.clone();
+        if let Err(error) = owner::blocking(move || this.wipe()).await {
+            tracing::error!(%error, "failed to wipe erased records");
         }
+        self.caught_up().await;
+        loop {
+            let (this, start) = (self.clone(), Instant::now());
+            if let Err(error) = owner::blocking(move || this.declare_all()).await {
+                tracing::error!(%error, "failed to erase records or to declare their destruction");
+            }
+            sleep(DECLARE_EVERY.max(start.elapsed() * REST)).await;
+        }
+    }
+
+    fn wipe(&self) -> Result<(), NodeError> {
+        self.vault.wipe().map_err(|error| {
+            if !matches!(error, VaultError::Full) {
+                self.metrics.alarms.with_label_values(&["vault"]).inc();
+            }
+            vault_error(error)
+        })
     }
 
     fn declare_all(&self) -> Result<(), NodeError> {
@@ -133,6 +150,7 @@ impl Exchange {
         // What a crash has left of them.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
+        self.wipe()?;
         for (record, before) in undeclared {
             let declared = self.declared_ms(&ledger, &record)?;
             if declared.is_some() && declared != before {

@@ -27,6 +27,15 @@ use crate::node::{messages::PeerRequest, owner, raft::wall_clock_ms, records::No
 /// How long a node may take for a chunk.
 const CHUNK_WITHIN: Duration = Duration::from_secs(20);
 
+/// What the vault has of a chunk.
+enum Held {
+    Content(Vec<u8>),
+    /// The chunk was never fetched.
+    NotYet(WantedChunk),
+    /// The file was complete, and is gone or damaged.
+    Lost(WantedChunk, VaultError),
+}
+
 impl Exchange {
     /// A chunk for `from`; `None` if it may not have it, or it is not here.
     pub(in crate::node) async fn give_chunk(
@@ -146,9 +155,12 @@ impl Exchange {
     ) -> Result<Vec<u8>, NodeError> {
         let (this, owner) = (self.clone(), record.owner.clone());
         let found = owner::blocking(move || this.own_chunk(record, file, index)).await;
-        let wanted = match found? {
-            Ok(content) => return Ok(content),
-            Err(wanted) => wanted,
+        let (wanted, lost) = match found? {
+            Held::Content(content) => return Ok(content),
+            Held::NotYet(wanted) => (wanted, None),
+            // A lost file is fetched again from its first chunk.
+            Held::Lost(wanted, error) if index == 0 => (wanted, Some(error)),
+            Held::Lost(_, error) => return Err(vault_error(error)),
         };
         self.check_room_for(&owner)?;
         for node in self.nodes_of(&owner) {
@@ -161,16 +173,12 @@ impl Exchange {
             return kept.await.map_err(|it| self.refused(it));
         }
         let message = format!("no node of {owner} gave the file {file}");
-        Err(NodeError::new(codes::FILE_NOT_HERE, message).retryable())
+        Err(lost
+            .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
     }
 
     /// A chunk that is here, or what its owner must be asked for.
-    fn own_chunk(
-        &self,
-        record: RecordRef,
-        file: Hash,
-        index: u32,
-    ) -> Result<Result<Vec<u8>, WantedChunk>, NodeError> {
+    fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
         let version = Notarized::newest(&self.ledger)?.version(&record)?;
         let version = version.filter(|it| it.withdrawn.is_none());
         let entry = version.map(|it| self.vault.get(&it.commitment)).transpose();
@@ -182,8 +190,12 @@ impl Exchange {
         })?;
         let RecordRef { record_type, id, .. } = record;
         let record = Wanted { record_type, id, commitment: entry.commitment };
-        let content = self.vault.chunk(&file, index).map_err(vault_error)?;
-        Ok(content.ok_or(WantedChunk { record, file: Some(file), index }))
+        let wanted = WantedChunk { record, file: Some(file), index };
+        match self.vault.chunk(&file, index) {
+            Ok(content) => Ok(content.map_or(Held::NotYet(wanted), Held::Content)),
+            Err(error @ VaultError::MissingFile(_)) => Ok(Held::Lost(wanted, error)),
+            Err(error) => Err(vault_error(error)),
+        }
     }
 
     /// A chunk that was not taken. What a partner gave instead of a file is worth an alarm.

@@ -21,6 +21,7 @@ mod copying;
 mod erasure;
 mod files;
 mod giver;
+mod inventory;
 mod opened;
 mod quota;
 mod reading;
@@ -29,6 +30,7 @@ mod taker;
 mod usage;
 
 pub(super) use agreed::Agreed;
+pub(crate) use inventory::each_expected;
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;

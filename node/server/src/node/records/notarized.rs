@@ -44,7 +44,12 @@ pub(in crate::node) struct Notarized {
 impl Notarized {
     /// As of the newest state.
     pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
-        let state = StatePort(ledger.view());
+        Notarized::of(ledger.view())
+    }
+
+    /// As of the state of a view.
+    pub(in crate::node) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
+        let state = StatePort(view);
         let contracts = Registry::new(&state).contracts().map_err(|it| internal(&it.into()))?;
         let contracts = contracts.into_iter().map(|it| (it.name, it.id)).collect();
         Ok(Notarized { state, contracts })

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, atomic::AtomicBool};
 
-use anyhow::Context;
+use precinto_exchange::VaultError;
 use precinto_records::{Checker, Tables};
 use tokio::sync::{Notify, watch};
 
@@ -24,7 +24,16 @@ impl Shared {
         calls: OwnCalls,
     ) -> anyhow::Result<Arc<Exchange>> {
         let vault = config.vault_key.open(&config.vault);
-        let vault = vault.with_context(|| format!("the vault {}", config.vault.display()))?;
+        let vault = vault.map_err(|error| {
+            let place = config.vault.display();
+            match error.downcast_ref().is_some_and(VaultError::is_damage) {
+                true => error.context(format!(
+                    "the vault {place} is damaged: run `precinto fsck` on this node, then restore the vault \
+                     from a backup or repair it (docs/OPERATIONS.md, \"A damaged vault\")"
+                )),
+                false => error.context(format!("the vault {place}")),
+            }
+        })?;
         let (arrived, _) = watch::channel(vault.newest_arrival());
         let exchange = Arc::new(Exchange {
             arrived,
@@ -52,6 +61,7 @@ impl Shared {
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("outstanding", exchange.clone().watch_outstanding());
+        owner::spawn_task("inventory", exchange.clone().watch_vault());
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();
         owner::spawn("vault", move || rewrapping.rewrap());

@@ -1,0 +1,165 @@
+//! Detection of synced writes that a RocksDB database has lost.
+//!
+//! # Mental model
+//! RocksDB cannot distinguish a write-ahead log (WAL) that a crash has torn from one that the disk has damaged. Its
+//! default recovery drops everything after the first bad record. Its strict modes refuse the torn tail of an ordinary
+//! power failure, and still accept a truncated file or a flipped length field.
+//!
+//! A [`Watermark`] therefore records, in a file beside the database, the sequence number of the last synced write.
+//! [`verify`] replays the WAL read-only and refuses a database that ends below the watermark.
+//!
+//! # Invariants
+//! * The watermark is written after the sync and is not synced itself. It may lag after a power failure, but it is
+//!   never ahead of what was on disk, so a crash cannot cause a refusal.
+//! * [`verify`] changes no file. It must run before the database is opened for writing, which discards the WAL.
+//!
+//! # What this crate must never depend on
+//! Any other crate of ours.
+#![forbid(unsafe_code)]
+
+use std::{
+    fs::{self, File},
+    os::unix::fs::FileExt,
+    path::Path,
+    sync::{Mutex, PoisonError},
+};
+
+use rocksdb::{DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
+
+/// Holds the sequence number and its complement, each as a big-endian `u64`.
+const FILE: &str = "SYNCED";
+
+/// Reason why a database must not be used.
+#[derive(Debug, thiserror::Error)]
+pub enum VerifyError {
+    /// The database ends before its last synced write.
+    #[error("the write-ahead log is damaged or truncated: {0} synced operations are missing")]
+    Lost(u64),
+    /// RocksDB cannot open the database.
+    #[error(transparent)]
+    Database(#[from] rocksdb::Error),
+}
+
+/// Checks that a database still has every synced write, and returns it read-only with its default table.
+///
+/// A database without a valid watermark is refused for any bad WAL record but an incomplete last one.
+///
+/// # Errors
+/// See [`VerifyError`].
+pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
+    let synced = read(directory);
+    let mut options = Options::default();
+    options.set_max_open_files(64);
+    options.set_wal_recovery_mode(match synced {
+        Some(_) => DBRecoveryMode::PointInTime,
+        None => DBRecoveryMode::TolerateCorruptedTailRecords,
+    });
+    let db = DB::open_for_read_only(&options, directory, false)?;
+    match synced.unwrap_or(0).saturating_sub(db.latest_sequence_number()) {
+        0 => Ok(db),
+        missing => Err(VerifyError::Lost(missing)),
+    }
+}
+
+fn read(directory: &Path) -> Option<u64> {
+    let bytes = fs::read(directory.join(FILE)).ok()?;
+    let ([sequence, complement], []) = bytes.as_chunks() else { return None };
+    let sequence = u64::from_be_bytes(*sequence);
+    (u64::from_be_bytes(*complement) == !sequence).then_some(sequence)
+}
+
+/// Sequence number up to which a database is on disk.
+pub struct Watermark {
+    /// Absent if the file cannot be created: a database on a full disk must stay readable.
+    file: Option<File>,
+    sequence: Mutex<u64>,
+}
+
+impl Watermark {
+    /// Sets the watermark to the end of a database that was just opened for writing.
+    pub fn open(db: &DB) -> Watermark {
+        let mut options = File::options();
+        let file = options.write(true).create(true).truncate(false).open(db.path().join(FILE));
+        let watermark = Watermark { file: file.ok(), sequence: Mutex::new(0) };
+        watermark.raise(db.latest_sequence_number());
+        watermark
+    }
+
+    /// Writes a batch, syncs it, and raises the watermark.
+    ///
+    /// # Errors
+    /// If RocksDB refuses the write.
+    pub fn write_synced(&self, db: &DB, batch: WriteBatch) -> Result<(), rocksdb::Error> {
+        // Read before the write: afterwards the number may include unsynced writes of other threads.
+        let sequence = db.latest_sequence_number() + batch.len() as u64;
+        let mut options = WriteOptions::default();
+        options.set_sync(true);
+        db.write_opt(batch, &options)?;
+        self.raise(sequence);
+        Ok(())
+    }
+
+    fn raise(&self, sequence: u64) {
+        let mut highest = self.sequence.lock().unwrap_or_else(PoisonError::into_inner);
+        *highest = sequence.max(*highest);
+        let bytes = [highest.to_be_bytes(), (!*highest).to_be_bytes()];
+        if let Some(file) = &self.file {
+            // The batch is on disk whatever happens here, and a watermark that lags is safe.
+            let _ = file.write_all_at(bytes.as_flattened(), 0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use tempfile::TempDir;
+
+    use super::*;
+
+    /// Returns a closed database with three synced writes and an unsynced one, its WAL, and the synced length.
+    fn database() -> (TempDir, PathBuf, usize) {
+        let directory = tempfile::tempdir().unwrap();
+        let db = DB::open_default(directory.path()).unwrap();
+        let watermark = Watermark::open(&db);
+        for key in ["a", "b", "c"] {
+            let mut batch = WriteBatch::default();
+            batch.put(key, "synced");
+            watermark.write_synced(&db, batch).unwrap();
+        }
+        let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap().path());
+        let wal = files.find(|it| it.extension().is_some_and(|it| it == "log")).unwrap();
+        let synced = fs::read(&wal).unwrap().len();
+        db.put("d", "not synced").unwrap();
+        (directory, wal, synced)
+    }
+
+    #[test]
+    fn every_flipped_bit_of_a_synced_write_is_refused_and_a_torn_tail_is_not() {
+        let (directory, wal, synced) = database();
+        let whole = fs::read(&wal).unwrap();
+        assert!(whole.len() > synced);
+        for bit in 0..whole.len() * 8 {
+            let mut bytes = whole.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            fs::write(&wal, bytes).unwrap();
+            assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced, "bit {bit}");
+        }
+        for length in 0..=whole.len() {
+            fs::write(&wal, &whole[..length]).unwrap();
+            assert_eq!(verify(directory.path()).is_ok(), length >= synced, "{length} bytes");
+        }
+    }
+
+    #[test]
+    fn without_a_valid_watermark_a_bad_checksum_is_still_refused() {
+        let (directory, wal, synced) = database();
+        fs::write(directory.path().join(FILE), [0xff; 16]).unwrap();
+        assert!(verify(directory.path()).is_ok());
+        let mut bytes = fs::read(&wal).unwrap();
+        bytes[synced - 1] ^= 1;
+        fs::write(&wal, bytes).unwrap();
+        assert!(matches!(verify(directory.path()), Err(VerifyError::Database(_))));
+    }
+}

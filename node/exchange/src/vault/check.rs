@@ -1,0 +1,148 @@
+//! Consistency check of a whole vault, for `precinto fsck`.
+
+use precinto_protocol::{
+    agreements::{RecordRef, ToldList},
+    hash::Hash,
+};
+use rocksdb::IteratorMode;
+use sha2::{Digest, Sha256};
+
+use super::{
+    ARRIVALS, Arrival, DESTROYED, ENDS, FILES, HEARD, Heard, KEYS, LISTS, PARTS, PROPOSALS,
+    Proposal, READERS, READS, RECEIPTS, RECORDS, REFERENCES, RELEASES, ReadBy, TABLES, TELLERS,
+    TERMS, Teller, Vault, VaultError, decode, index, read_end, reads::Unlisted, reference,
+};
+use crate::{Receipt, Release};
+
+/// Class of a [`Defect`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DefectKind {
+    /// The rest of a table cannot be read.
+    Unreadable,
+    /// A row does not have the encoding of its table.
+    Undecodable,
+    /// A record or file does not decrypt, or does not match its commitment or digest.
+    Damaged,
+    /// A record, a key or the content of a file is missing.
+    Missing,
+    /// An index lacks an entry of a record.
+    Unindexed,
+}
+
+/// One inconsistency in a vault.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Defect {
+    /// Its class.
+    pub kind: DefectKind,
+    /// The table in which it was found.
+    pub table: &'static str,
+    /// Key of the row; empty if the whole table is affected.
+    pub key: Vec<u8>,
+    /// Description for people.
+    pub detail: String,
+}
+
+/// A defect of the row that is being checked.
+struct Wrong(DefectKind, String);
+
+impl From<VaultError> for Wrong {
+    fn from(error: VaultError) -> Wrong {
+        let kind = match error {
+            VaultError::Undecodable(_) => DefectKind::Undecodable,
+            VaultError::MissingFile(_) => DefectKind::Missing,
+            _ => DefectKind::Damaged,
+        };
+        Wrong(kind, error.to_string())
+    }
+}
+
+fn ensure(holds: bool, kind: DefectKind, detail: &str) -> Result<(), Wrong> {
+    if holds { Ok(()) } else { Err(Wrong(kind, detail.into())) }
+}
+
+impl Vault {
+    /// Reads every row and every file, and reports each defect. Returns the number of rows read.
+    pub fn check(&self, mut report: impl FnMut(Defect)) -> u64 {
+        let mut rows = 0;
+        for table in TABLES {
+            for row in self.db.iterator_cf(self.table(table), IteratorMode::Start) {
+                let (key, checked) = match row {
+                    Ok((key, value)) => (key.to_vec(), self.check_row(table, &key, &value)),
+                    Err(error) => (Vec::new(), Err(Wrong(DefectKind::Unreadable, error.into()))),
+                };
+                rows += 1;
+                if let Err(Wrong(kind, detail)) = checked {
+                    report(Defect { kind, table, key, detail });
+                }
+            }
+        }
+        rows
+    }
+
+    fn check_row(&self, table: &'static str, key: &[u8], value: &[u8]) -> Result<(), Wrong> {
+        let hash = || key.try_into().map(Hash).map_err(|_| VaultError::Undecodable(table));
+        let has_key = |valid: bool| valid.then_some(()).ok_or(VaultError::Undecodable(table));
+        Ok(match table {
+            KEYS => {
+                let is_used = self.contains(RECORDS, key)? || self.contains(FILES, key)?;
+                return ensure(is_used, DefectKind::Missing, "the record of this key is missing");
+            }
+            RECORDS => return self.check_record(&hash()?),
+            FILES => return self.check_file(&hash()?),
+            TERMS => index::place(key).map(drop),
+            ENDS => has_key(read_end(key).is_some()),
+            REFERENCES => has_key(key.len() == 64),
+            RELEASES => decode::<Release>(table, value).map(drop),
+            RECEIPTS => decode::<Receipt>(table, value).map(drop),
+            DESTROYED => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
+            READS => decode::<Unlisted>(table, value).map(drop),
+            LISTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
+            LISTS => decode::<ToldList>(table, value).map(drop),
+            TELLERS => decode::<Teller>(table, value).map(drop),
+            HEARD => decode::<Heard>(table, value).map(drop),
+            READERS => decode::<ReadBy>(table, value).map(drop),
+            PARTS => decode::<Vec<String>>(table, value).map(drop),
+            ARRIVALS => decode::<Arrival>(table, value).map(drop),
+            PROPOSALS => decode::<Proposal>(table, value).map(drop),
+            other => unreachable!("the table {other} has no check"),
+        }?)
+    }
+
+    fn check_record(&self, commitment: &Hash) -> Result<(), Wrong> {
+        let Some(entry) = self.get(commitment)? else {
+            return Err(Wrong(DefectKind::Missing, "the key of this record is missing".into()));
+        };
+        let name = format!("{} {} of {}", entry.kind, entry.id, entry.member);
+        let is_authentic = entry.commitment == *commitment && entry.opens_commitment();
+        ensure(
+            is_authentic,
+            DefectKind::Damaged,
+            &format!("{name} does not match its commitment"),
+        )?;
+        let tokens = self.index_keys(&entry).map(|key| (TERMS, key));
+        let files = entry.files.iter().map(|file| (REFERENCES, reference(file, commitment)));
+        let ends = entry.keep_until_ms.map(|end_ms| (ENDS, super::end(end_ms, commitment)));
+        for (table, key) in tokens.chain(files).chain(ends) {
+            if !self.contains(table, &key)? {
+                let detail = format!("the table {table} lacks an entry of {name}");
+                return Err(Wrong(DefectKind::Unindexed, detail));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_file(&self, digest: &Hash) -> Result<(), Wrong> {
+        let (mut found, mut index) = (Sha256::new(), 0);
+        while let Some(chunk) = self.chunk(digest, index)? {
+            found.update(chunk);
+            index += 1;
+        }
+        let is_partial = self.file(digest)?.is_none_or(|it| !it.complete);
+        let matches = is_partial || found.finalize()[..] == digest.as_bytes()[..];
+        ensure(matches, DefectKind::Damaged, "the file does not match its digest")
+    }
+
+    fn contains(&self, table: &str, key: &[u8]) -> Result<bool, VaultError> {
+        Ok(self.db.get_pinned_cf(self.table(table), key)?.is_some())
+    }
+}

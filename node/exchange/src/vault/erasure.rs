@@ -1,0 +1,232 @@
+//! Erasure: deleting records, and wiping their keys and search tokens from the files of the database.
+//!
+//! A deleted row stays in the write-ahead log and in table files until RocksDB rewrites them. Erasure therefore has two
+//! steps. [`Vault::destroy_all`] deletes the rows and, in the same batch, the marker `wiped`. [`Vault::wipe`] rewrites the
+//! files and then restores the marker. A vault without the marker needs a wipe: it was interrupted, or an earlier release
+//! wrote the vault.
+
+use std::{
+    collections::BTreeSet,
+    fs,
+    sync::{PoisonError, atomic::Ordering},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use precinto_protocol::hash::Hash;
+use rocksdb::{
+    BottommostLevelCompaction, CompactOptions, DEFAULT_COLUMN_FAMILY_NAME, IteratorMode, WriteBatch,
+};
+
+use super::{
+    ENDS, FILES, KEYS, PARTS, RECORDS, REFERENCES, Synced, TABLES, TERMS, Vault, VaultError, end,
+    index, reference,
+};
+
+/// In the default table: present while no file of the database contains an erased key or token.
+const WIPED: &[u8] = b"wiped";
+
+/// In the default table: written to make RocksDB start a new write-ahead log and a new manifest.
+const WIPING: &[u8] = b"wiping";
+
+/// Tables with secrets: the key ring, the wrapped keys and the search tokens.
+const SECRET_TABLES: [&str; 3] = [DEFAULT_COLUMN_FAMILY_NAME, KEYS, TERMS];
+
+/// Time in which RocksDB must delete a replaced file. It keeps the file while a search still reads it.
+const DELETED_WITHIN: Duration = Duration::from_secs(30);
+
+impl Vault {
+    /// Deletes one record as [`Vault::destroy_all`] does. Returns whether the vault had it.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::File`].
+    pub fn destroy(&self, commitment: &Hash) -> Result<bool, VaultError> {
+        Ok(self.destroy_all(std::slice::from_ref(commitment))? > 0)
+    }
+
+    /// Deletes records, and the files that belong to no other record. Returns how many records the vault had. Their keys
+    /// stay recoverable from the disk until [`Vault::wipe`] has succeeded.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::File`].
+    pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
+        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let (mut batch, mut count, mut files) = (WriteBatch::default(), 0, BTreeSet::new());
+        for commitment in commitments {
+            if self.has(commitment)? {
+                files.extend(self.remove(commitment, &mut batch)?);
+                count += 1;
+            }
+        }
+        if count == 0 {
+            return Ok(0);
+        }
+        let mut unused = Vec::new();
+        for file in files {
+            if !self.is_referred_to(&file, commitments)? {
+                batch.delete_cf(self.table(FILES), file.as_bytes());
+                batch.delete_cf(self.table(KEYS), file.as_bytes());
+                unused.push(file);
+            }
+        }
+        {
+            let _ring = self.ring();
+            self.write_erasure(batch)?;
+        }
+        self.damaged().retain(|it| !commitments.contains(it) && !unused.contains(it));
+        unused.iter().try_for_each(|file| self.remove_content(file))?;
+        Ok(count)
+    }
+
+    /// Adds the deletion of a record's rows to a batch. Returns the files that the record refers to.
+    fn remove(&self, commitment: &Hash, batch: &mut WriteBatch) -> Result<Vec<Hash>, VaultError> {
+        for table in [KEYS, RECORDS, PARTS] {
+            batch.delete_cf(self.table(table), commitment.as_bytes());
+        }
+        let files = match self.get(commitment) {
+            Ok(None) => Vec::new(),
+            Ok(Some(entry)) => {
+                for key in self.index_keys(&entry) {
+                    batch.delete_cf(self.table(TERMS), key);
+                }
+                if let Some(end_ms) = entry.keep_until_ms {
+                    batch.delete_cf(self.table(ENDS), end(end_ms, commitment));
+                }
+                entry.files
+            }
+            // The wipe finds the tokens of a damaged record.
+            Err(VaultError::Damaged(_)) => self.files_of(commitment)?,
+            Err(error) => return Err(error),
+        };
+        for file in &files {
+            batch.delete_cf(self.table(REFERENCES), reference(file, commitment));
+        }
+        Ok(files)
+    }
+
+    /// Finds the files of a record that cannot be read, by a scan of all references.
+    fn files_of(&self, commitment: &Hash) -> Result<Vec<Hash>, VaultError> {
+        let all = self.references(&(Hash::ZERO, Hash::ZERO));
+        let own = all.filter(|it| !it.as_ref().is_ok_and(|(_, record)| record != commitment));
+        own.map(|it| Ok(it?.0)).collect()
+    }
+
+    /// Writes a batch that deletes or replaces secrets. The caller holds the ring.
+    pub(super) fn write_erasure(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
+        batch.delete(WIPED);
+        self.erasures.fetch_add(1, Ordering::SeqCst);
+        Ok(self.db.write_opt(batch, Synced)?)
+    }
+
+    /// Removes every key and search token that was deleted before the call from all files of the vault. Returns at once if
+    /// there is none; otherwise the time grows with the size of the index.
+    ///
+    /// # Errors
+    /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call starts again.
+    pub fn wipe(&self) -> Result<(), VaultError> {
+        let _wiping = self.wiping.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.db.get(WIPED)?.is_some() {
+            return Ok(());
+        }
+        let erasures = {
+            // No erasure is between its count and its write while the ring is locked.
+            let _ring = self.ring_alone();
+            self.erasures.load(Ordering::SeqCst)
+        };
+        self.delete_stray_tokens()?;
+        let mut replaced = self.files_named(|name| name.ends_with(".log"))?;
+        self.flush()?;
+        self.rewrite_secret_tables()?;
+        // A new manifest starts with the state before its first change, so the next one is the first without old keys.
+        replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
+        self.flush()?;
+        self.wait_until_deleted(replaced)?;
+        let _ring = self.ring_alone();
+        if self.erasures.load(Ordering::SeqCst) == erasures {
+            self.db.put_opt(WIPED, [], Synced)?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the tokens that lead to no record: those of a record that was damaged when it was erased, and those of a copy
+    /// that a copy with other fields had replaced.
+    fn delete_stray_tokens(&self) -> Result<(), VaultError> {
+        let tokens = self.db.iterator_cf(self.table(TERMS), IteratorMode::Start);
+        let mut heads: Vec<[u8; 8]> = Vec::new();
+        for row in self.db.iterator_cf(self.table(KEYS), IteratorMode::Start) {
+            heads.push(*row?.0.first_chunk().ok_or(VaultError::Undecodable(KEYS))?);
+        }
+        for row in tokens {
+            let (key, _) = row?;
+            let place = index::place(&key)?;
+            if heads.binary_search(&place.head).is_err() {
+                // The record may have arrived again since.
+                let _ring = self.ring_alone();
+                if self.at(place)?.is_empty() {
+                    self.db.delete_cf(self.table(TERMS), key)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Moves all tables into table files, which ends the present write-ahead log and manifest.
+    fn flush(&self) -> Result<(), VaultError> {
+        self.db.put_opt(WIPING, [], Synced)?;
+        self.db.flush()?;
+        for table in TABLES {
+            self.db.flush_cf(self.table(table))?;
+        }
+        Ok(())
+    }
+
+    fn rewrite_secret_tables(&self) -> Result<(), VaultError> {
+        let before = self.live_files(&SECRET_TABLES)?;
+        let mut options = CompactOptions::default();
+        options.set_exclusive_manual_compaction(true);
+        // By default RocksDB moves a file to the last level without rewriting it.
+        options.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
+        for table in SECRET_TABLES {
+            self.db.compact_range_cf_opt(self.table(table), None::<&[u8]>, None::<&[u8]>, &options);
+        }
+        // A manual compaction reports no error, so only its result shows a full or damaged disk.
+        match self.live_files(&SECRET_TABLES)?.intersection(&before).next() {
+            Some(file) => Err(VaultError::NotWiped(format!("RocksDB did not rewrite {file}"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Waits until each of these files is deleted, is empty, or is a table file that the database uses.
+    fn wait_until_deleted(&self, mut files: BTreeSet<String>) -> Result<(), VaultError> {
+        let tables = [&TABLES[..], &[DEFAULT_COLUMN_FAMILY_NAME]].concat();
+        let deadline = Instant::now() + DELETED_WITHIN;
+        loop {
+            let live = self.live_files(&tables)?;
+            // RocksDB may keep the empty write-ahead log of an earlier run for hours.
+            let has_data =
+                |name: &String| self.db.path().join(name).metadata().is_ok_and(|it| it.len() > 0);
+            files.retain(|it| !live.contains(it) && has_data(it));
+            match files.first() {
+                None => return Ok(fs::File::open(self.db.path())?.sync_all()?),
+                Some(file) if Instant::now() > deadline => {
+                    return Err(VaultError::NotWiped(format!("RocksDB did not delete {file}")));
+                }
+                Some(_) => sleep(Duration::from_millis(10)),
+            }
+        }
+    }
+
+    fn live_files(&self, tables: &[&str]) -> Result<BTreeSet<String>, VaultError> {
+        let files = self.db.live_files()?.into_iter();
+        let files = files.filter(|it| tables.contains(&it.column_family_name.as_str()));
+        Ok(files.map(|it| it.name.trim_start_matches('/').to_owned()).collect())
+    }
+
+    fn files_named(&self, wanted: impl Fn(&str) -> bool) -> Result<BTreeSet<String>, VaultError> {
+        let mut names = BTreeSet::new();
+        for file in fs::read_dir(self.db.path())? {
+            names.extend(file?.file_name().into_string().ok().filter(|it| wanted(it)));
+        }
+        Ok(names)
+    }
+}

@@ -1,0 +1,109 @@
+//! Erasure, as seen by somebody who holds the disk and the vault key.
+
+use super::{versions::raw, *};
+
+/// Returns byte strings that betray a record on disk: its wrapped key, and the end that all its search tokens share.
+fn traces(vault: &Vault, entry: &Entry) -> [Vec<u8>; 2] {
+    let wrapped = vault.db.get_cf(vault.table(KEYS), entry.commitment.as_bytes()).unwrap();
+    [wrapped.unwrap(), vault.index_keys(entry).next().unwrap()[8..].to_vec()]
+}
+
+/// A record whose commitment does not compress, so that its tokens are visible in table files.
+fn record(number: u8) -> Entry {
+    let time_ms = 1_790_000_000_000 + 7_654_321 * u64::from(number);
+    Entry { commitment: sha256(&[&[number]]), ..entry(number, time_ms, &["drugs", "cocaine"]) }
+}
+
+fn visible(directory: &TempDir, traces: &[Vec<u8>; 2]) -> [bool; 2] {
+    traces.each_ref().map(|it| on_disk(directory.path(), it))
+}
+
+#[test]
+fn no_file_keeps_key_or_tokens_whatever_step_a_restart_follows() {
+    for (records, restarts) in [1, 40].into_iter().flat_map(|n| (0..8).map(move |it| (n, it))) {
+        let (directory, mut vault) = new_vault();
+        let restart = |vault: Vault, step: u8| {
+            if restarts & step == 0 {
+                return vault;
+            }
+            drop(vault);
+            Vault::open(directory.path(), &KEY).unwrap()
+        };
+        let entries: Vec<Entry> = (0..records).map(record).collect();
+        vault.put(&entries).unwrap();
+        vault.wipe().unwrap();
+        vault = restart(vault, 1);
+        let traces = traces(&vault, &entries[0]);
+        assert_eq!(visible(&directory, &traces), [true; 2], "the test can see both");
+        vault.destroy(&entries[0].commitment).unwrap();
+        vault = restart(vault, 2);
+        vault.wipe().unwrap();
+        vault = restart(vault, 4);
+        assert_eq!(visible(&directory, &traces), [false; 2], "{records} records, {restarts:03b}");
+        assert!(entries[1..].iter().all(|it| vault.get(&it.commitment).unwrap().is_some()));
+    }
+}
+
+#[test]
+fn a_record_that_was_only_in_the_write_ahead_log_is_wiped() {
+    let (directory, vault) = new_vault();
+    vault.put(&[record(1)]).unwrap();
+    let traces = traces(&vault, &record(1));
+    vault.destroy(&record(1).commitment).unwrap();
+    assert_eq!(visible(&directory, &traces), [true; 2]);
+    vault.wipe().unwrap();
+    assert_eq!(visible(&directory, &traces), [false; 2]);
+}
+
+#[test]
+fn a_vault_of_an_earlier_release_is_wiped_once() {
+    let (directory, vault) = new_vault();
+    vault.put(&[record(1)]).unwrap();
+    let traces = traces(&vault, &record(1));
+    drop(vault);
+    // Earlier releases left the deleted key in a table file, and the tokens of a damaged record in the index.
+    let db = raw(directory.path());
+    for table in [KEYS, RECORDS] {
+        db.delete_cf(db.cf_handle(table).unwrap(), record(1).commitment.as_bytes()).unwrap();
+    }
+    drop(db);
+    let vault = Vault::open(directory.path(), &KEY).unwrap();
+    assert_eq!(visible(&directory, &traces), [true; 2]);
+    vault.wipe().unwrap();
+    assert_eq!(visible(&directory, &traces), [false; 2]);
+    let sequence = vault.db.latest_sequence_number();
+    vault.wipe().unwrap();
+    assert_eq!(vault.db.latest_sequence_number(), sequence, "the second wipe does nothing");
+}
+
+#[test]
+fn a_damaged_record_takes_its_tokens_and_its_file_along() {
+    let (directory, vault) = new_vault();
+    let digest = sha256(&[b"abc"]);
+    vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
+    let entry = Entry { files: vec![digest], ..record(1) };
+    vault.put(&[entry.clone(), record(2)]).unwrap();
+    let traces = traces(&vault, &entry);
+    vault.db.put_cf(vault.table(RECORDS), entry.commitment.as_bytes(), b"damaged").unwrap();
+    vault.destroy(&entry.commitment).unwrap();
+    vault.wipe().unwrap();
+    assert_eq!(visible(&directory, &traces), [false; 2]);
+    assert_eq!((vault.file(&digest).unwrap(), vault.damaged_count()), (None, 0));
+    assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [record(2).commitment]);
+}
+
+#[test]
+fn a_wipe_waits_for_a_search_that_still_reads_the_old_files() {
+    let (directory, vault) = new_vault();
+    vault.put(&[record(1)]).unwrap();
+    vault.wipe().unwrap();
+    let traces = traces(&vault, &record(1));
+    let search = vault.db.iterator_cf(vault.table(KEYS), IteratorMode::Start);
+    vault.destroy(&record(1).commitment).unwrap();
+    std::thread::scope(|scope| {
+        let wiping = scope.spawn(|| vault.wipe().map(|()| visible(&directory, &traces)));
+        std::thread::sleep(std::time::Duration::from_millis(300));
+        drop(search);
+        assert_eq!(wiping.join().unwrap().unwrap(), [false; 2]);
+    });
+}

@@ -1,0 +1,107 @@
+//! Checks of the vault: its own consistency, and that it has the member's records as the ledger commits to them.
+
+use std::time::Instant;
+
+use anyhow::Context;
+use precinto_core::StatePort;
+use precinto_exchange::{Defect, DefectKind, Vault, VaultError};
+use precinto_execution::Registry;
+use precinto_protocol::{agreements::RecordRef, identity::NodeId};
+use precinto_storage::{
+    LedgerView,
+    verify::{Finding, Problem, Severity},
+};
+
+use super::Timed;
+use crate::{node::each_expected, node_config::NodeConfig};
+
+/// Findings that a check names. An operator needs the ids of the missing records to file them again.
+const MAX_NAMED: usize = 10_000;
+
+/// Runs the checks `vault` and `own-records`. Also returns why the vault could not be opened, unless that is damage.
+pub(super) fn check(
+    config: &NodeConfig,
+    ledger: Option<LedgerView>,
+) -> ([Timed; 2], Option<String>) {
+    let started = Instant::now();
+    let [mut rows, mut own] = ["vault", "own-records"].map(Timed::new);
+    let vault = match config.vault_key.open_read_only(&config.vault) {
+        Ok(vault) => vault,
+        Err(error) => {
+            let detail = format!("{error:#}");
+            let is_damage =
+                |it: &VaultError| it.is_damage() || matches!(it, VaultError::Storage(_));
+            if error.downcast_ref().is_some_and(is_damage) {
+                let (problem, severity) = (Problem::StoreUnreadable, Severity::Vault);
+                rows.add(Finding { problem, severity, table: "vault", key: String::new(), detail });
+            } else {
+                rows.unchecked = Some(detail);
+            }
+            own.unchecked = Some("the vault cannot be opened".into());
+            let unchecked = rows.unchecked.clone();
+            return ([rows, own], unchecked);
+        }
+    };
+    if let Some(vault) = &vault {
+        rows.rows = vault.check(|defect| rows.add(finding(defect)));
+    }
+    rows.took = started.elapsed();
+    let compared = ledger.context("the ledger cannot be opened");
+    let compared = compared.and_then(|view| compare(vault.as_ref(), view, config.node, &mut own));
+    own.unchecked = compared.err().map(|error| format!("{error:#}"));
+    own.took = started.elapsed() - rows.took;
+    ([rows, own], None)
+}
+
+fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
+    let problem = match kind {
+        DefectKind::Unreadable => Problem::TableUnreadable,
+        DefectKind::Undecodable => Problem::Undecodable,
+        DefectKind::Damaged => Problem::BadValue,
+        DefectKind::Missing => Problem::Missing,
+        DefectKind::Unindexed => Problem::WrongIndex,
+    };
+    Finding { problem, severity: Severity::Vault, table, key: hex::encode(key), detail }
+}
+
+/// Names each own record whose newest version the vault cannot produce.
+fn compare(
+    vault: Option<&Vault>,
+    view: LedgerView,
+    node: NodeId,
+    timed: &mut Timed,
+) -> anyhow::Result<()> {
+    let nodes = Registry::new(&StatePort(view.clone())).nodes()?;
+    let own = nodes.iter().find(|it| it.id == node);
+    let member = &own.context("the ledger does not list this node yet")?.member;
+    let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
+    Ok(each_expected(view, member, |expected| {
+        timed.rows += 1;
+        let RecordRef { record_type, id, .. } = expected.record;
+        let (severity, state) = match (vault.map(|it| it.get(&expected.commitment)), sibling) {
+            (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
+                return Ok(());
+            }
+            (None | Some(Ok(None)), Some(other)) => (
+                Severity::Notice,
+                format!("is not here yet; the node requests it from node {}", other.id),
+            ),
+            (None | Some(Ok(None)), None) => (Severity::Vault, "is missing".into()),
+            _ => (Severity::Vault, "is damaged".into()),
+        };
+        let (key, detail) = (id.to_string(), format!("own {record_type} {id} {state}"));
+        timed.add(Finding { problem: Problem::Missing, severity, table: "records", key, detail });
+        Ok(())
+    })?)
+}
+
+impl Timed {
+    /// Counts a finding, and keeps it if there is room or it is graver than all kept ones.
+    fn add(&mut self, finding: Finding) {
+        self.count += 1;
+        let is_gravest = || self.findings.iter().all(|it| it.severity < finding.severity);
+        if self.findings.len() < MAX_NAMED || is_gravest() {
+            self.findings.push(finding);
+        }
+    }
+}
