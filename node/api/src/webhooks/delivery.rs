@@ -2,11 +2,11 @@
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use precinto_protocol::hash::Hash;
-use reqwest::{StatusCode, header};
+use reqwest::{Response, StatusCode, header};
 use serde::Serialize;
 use tokio::time::sleep;
 
@@ -19,6 +19,7 @@ use crate::{
     codes,
     feed::{Feed, is_of_topic},
     limits::EVENT_PAGE,
+    outbound::Outbound,
     port::{Cursor, EventView, NodeError},
     routes::EventData,
 };
@@ -32,6 +33,12 @@ const FIRST_PAUSE: Duration = Duration::from_millis(250);
 
 /// Longest pause between repetitions: after an outage, however long, news arrive within it.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+
+/// Longest pause that a receiver can ask for with `Retry-After`.
+const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_secs(60 * 60);
+
+/// The receiver answered 410 Gone: it wants no more deliveries.
+struct Gone;
 
 /// How deliveries fare.
 #[derive(Clone, Default)]
@@ -101,7 +108,7 @@ pub(super) struct Delivery {
     webhook: Webhook,
     channel: Hash,
     feed: Feed,
-    client: reqwest::Client,
+    client: Outbound,
     store: Arc<Store>,
     progress: Arc<Progress>,
 }
@@ -110,67 +117,98 @@ impl Delivery {
     pub(super) fn new(
         webhook: &Webhook,
         (channel, feed): (Hash, Feed),
-        client: reqwest::Client,
+        client: Outbound,
         store: Arc<Store>,
         progress: Arc<Progress>,
     ) -> Delivery {
         Delivery { webhook: webhook.clone(), channel, feed, client, store, progress }
     }
 
-    /// Delivers until the node stops.
+    /// Delivers until the node stops or the receiver is gone.
     pub(super) async fn run(mut self) {
+        if let Err(Gone) = self.follow().await {
+            tracing::warn!(webhook = self.webhook.id, "disabled a webhook: its receiver is gone");
+            self.webhook.gone_ms = Some(now_ms());
+            self.save().await;
+        }
+    }
+
+    async fn follow(&mut self) -> Result<(), Gone> {
         let mut heights = self.feed.heights();
         loop {
             // Marked as seen before reading: a block that is applied meanwhile wakes us again.
             heights.mark_unchanged();
-            let page = match self.next_page().await {
-                Ok(page) => page,
-                Err(error) => {
-                    self.progress.failed(error.to_string());
-                    sleep(LONGEST_PAUSE).await;
-                    continue;
+            match self.feed.events(self.webhook.cursor, EVENT_PAGE).await {
+                Ok(page) => {
+                    let caught_up = page.len() < EVENT_PAGE;
+                    self.deliver_all(page).await?;
+                    if caught_up && heights.changed().await.is_err() {
+                        return Ok(());
+                    }
                 }
-            };
-            let caught_up = page.len() < EVENT_PAGE;
-            self.deliver_all(page).await;
-            if caught_up && heights.changed().await.is_err() {
-                return;
+                Err(error) if error.code == codes::HISTORY_NOT_HELD => {
+                    match self.feed.first().await {
+                        Ok(first) => self.report_missed(first).await?,
+                        Err(error) => self.pause_after(&error).await,
+                    }
+                }
+                Err(error) => self.pause_after(&error).await,
             }
         }
     }
 
-    /// The next events. Of those that the node does not have the receiver is told, and they are passed over.
-    async fn next_page(&mut self) -> Result<Vec<EventView>, NodeError> {
-        let page = self.feed.events(self.webhook.cursor, EVENT_PAGE).await;
-        if !matches!(&page, Err(error) if error.code == codes::HISTORY_NOT_HELD) {
-            return page;
-        }
-        let first = self.feed.first().await?;
-        let (from, to) = (self.webhook.cursor.to_string(), first.to_string());
-        // No event's id: another node may deliver the events that begin here.
-        self.deliver(&format!("missed-{from}"), vec![], Some(Missed { from, to })).await;
-        self.advance(first);
-        self.feed.events(first, EVENT_PAGE).await
+    async fn pause_after(&self, error: &NodeError) {
+        self.progress.failed(error.to_string());
+        sleep(LONGEST_PAUSE).await;
     }
 
-    async fn deliver_all(&mut self, page: Vec<EventView>) {
-        let Some(end) = page.last().map(|last| last.cursor.next()) else { return };
+    /// Reports the events before `first`, which the node does not have, and skips them.
+    async fn report_missed(&mut self, first: Cursor) -> Result<(), Gone> {
+        let (from, to) = (self.webhook.cursor.to_string(), first.to_string());
+        // No event's id: another node may deliver the events that begin here.
+        self.deliver(&format!("missed-{from}-{to}"), vec![], Some(Missed { from, to })).await?;
+        self.advance(first).await;
+        Ok(())
+    }
+
+    /// Delivers the wanted events of a page. A delivery's id is that of its first event, and receivers drop an id that they
+    /// have seen. The end of a delivery is therefore stored first, so that a repetition after a restart has no further events.
+    async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
+        let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
         let wanted: Vec<EventView> = page.into_iter().filter(|view| self.wants(view)).collect();
-        for views in wanted.chunks(DELIVERY_EVENTS) {
-            let (Some(first), Some(last)) = (views.first(), views.last()) else { continue };
+        let mut rest = &wanted[..];
+        while let Some(first) = rest.first() {
+            let fits =
+                |it: &&EventView| self.webhook.sending_until.is_none_or(|end| it.cursor <= end);
+            let count = rest.iter().take(DELIVERY_EVENTS).take_while(fits).count().max(1);
+            let (views, last) = (&rest[..count], rest[count - 1].cursor);
+            if count > 1 {
+                self.webhook.sending_until = Some(last);
+                self.save().await;
+            }
             let events = views.iter().cloned().map(BodyEvent::from).collect();
-            self.deliver(&first.cursor.to_string(), events, None).await;
-            self.advance(last.cursor.next());
+            self.deliver(&first.cursor.to_string(), events, None).await?;
+            self.advance(last.next()).await;
+            rest = &rest[count..];
         }
         // What is not wanted is not worth a write: it is read again after a restart.
         self.webhook.cursor = end;
+        Ok(())
     }
 
-    fn advance(&mut self, cursor: Cursor) {
-        self.webhook.cursor = cursor;
-        if let Err(error) = self.store.delivered(&self.webhook.id, cursor) {
-            // It is repeated after a restart, which at-least-once allows.
-            tracing::error!(%error, webhook = self.webhook.id, "cannot note a delivery");
+    async fn advance(&mut self, cursor: Cursor) {
+        (self.webhook.cursor, self.webhook.sending_until) = (cursor, None);
+        self.save().await;
+    }
+
+    /// Stores the webhook's progress. Deliveries wait until that succeeds.
+    async fn save(&self) {
+        let mut pause = FIRST_PAUSE;
+        while let Err(error) = self.store.update(&self.webhook) {
+            tracing::error!(%error, webhook = self.webhook.id, "failed to store a webhook's progress");
+            self.progress.failed("the node cannot store the webhook's progress".into());
+            sleep(pause).await;
+            pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
 
@@ -179,26 +217,36 @@ impl Delivery {
         topics.is_empty() || topics.iter().any(|topic| is_of_topic(view, topic))
     }
 
-    /// Returns when it has arrived.
-    async fn deliver(&self, id: &str, events: Vec<BodyEvent>, missed: Option<Missed>) {
+    /// Repeats a delivery until the receiver accepts it or is gone.
+    async fn deliver(
+        &self,
+        id: &str,
+        events: Vec<BodyEvent>,
+        missed: Option<Missed>,
+    ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
         let body = serde_json::to_vec(&body).expect("plain fields have JSON");
         let mut pause = FIRST_PAUSE;
         loop {
-            match self.post(id, body.clone()).await {
-                Ok(()) => return self.progress.arrived(),
-                Err(problem) => {
-                    let (webhook, url) = (&self.webhook.id, &self.webhook.url);
-                    tracing::warn!(webhook, url, problem, "a delivery failed, it is repeated");
-                    self.progress.failed(problem);
+            let (problem, requested) = match self.post(id, body.clone()).await {
+                Ok(response) if response.status().is_success() => {
+                    self.progress.arrived();
+                    return Ok(());
                 }
-            }
-            sleep(spread(pause)).await;
+                Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
+                Ok(response) => (refused(response.status()), retry_after(&response)),
+                // Without the address, which may hold a secret of the receiver.
+                Err(error) => (reason(&error.without_url()), None),
+            };
+            let (webhook, url) = (&self.webhook.id, &self.webhook.url);
+            tracing::warn!(webhook, url, problem, "a delivery failed, it is repeated");
+            self.progress.failed(problem);
+            sleep(spread(pause).max(requested.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
 
-    async fn post(&self, id: &str, body: Vec<u8>) -> Result<(), String> {
+    async fn post(&self, id: &str, body: Vec<u8>) -> reqwest::Result<Response> {
         let timestamp_s = now_ms() / 1000;
         let signature = signature::sign(&self.webhook.secret, id, timestamp_s, &body);
         let request = self
@@ -209,13 +257,16 @@ impl Delivery {
             .header("webhook-timestamp", timestamp_s)
             .header("webhook-signature", signature)
             .body(body);
-        match request.send().await.map(|response| response.status()) {
-            Ok(status) if status.is_success() => Ok(()),
-            Ok(status) => Err(refused(status)),
-            // Without the address, which may hold a secret of the receiver.
-            Err(error) => Err(reason(&error.without_url())),
-        }
+        request.send().await
     }
+}
+
+/// Returns the pause that a response requests, in seconds or as an HTTP date.
+fn retry_after(response: &Response) -> Option<Duration> {
+    let text = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?;
+    let until = || httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok();
+    let pause = text.parse().map(Duration::from_secs).ok().or_else(until)?;
+    Some(pause.min(LONGEST_REQUESTED_PAUSE))
 }
 
 impl From<EventView> for BodyEvent {

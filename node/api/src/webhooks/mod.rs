@@ -4,7 +4,7 @@
 //! cursor on and posts them in order, up to 64 at once, signed ([`signature`]). A
 //! delivery counts when it is answered with a status of 200 to 299; only then does the cursor move,
 //! and it is on disk before the next delivery. So each event arrives at least once, in order: after
-//! a crash in between, a delivery is repeated, and receivers tell repeated events by their ids.
+//! a crash in between, the delivery is repeated with the same id and the same events.
 //! Instead of the ledger's events it may be told of private records that have come to the node ([`Feed::Received`]).
 //! Nothing is queued beyond one delivery: what a receiver misses while it is down stays on the
 //! ledger, and is sent when it answers again. What a snapshot has left out here is told as missed.
@@ -27,7 +27,7 @@ use crate::{
     error::ApiError,
     feed::Feed,
     limits::MAX_WEBHOOKS,
-    outbound::http_client,
+    outbound::Outbound,
     port::{Cursor, NodePort},
     records::RecordsPort,
 };
@@ -35,6 +35,9 @@ pub(crate) use delivery::DeliveryState;
 use delivery::{Delivery, Progress};
 pub(crate) use store::Webhook;
 use store::{Store, StoreError};
+
+/// Problem of a webhook whose receiver has asked for no more deliveries.
+const GONE: &str = "disabled, because the receiver answered 410 Gone; remove the webhook, or add it again from its next event";
 
 /// Webhooks cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -51,7 +54,7 @@ pub enum WebhooksError {
 pub struct Webhooks {
     node: Arc<dyn NodePort>,
     records: Arc<dyn RecordsPort>,
-    client: reqwest::Client,
+    client: Outbound,
     store: Arc<Store>,
     running: Mutex<BTreeMap<String, Running>>,
 }
@@ -84,9 +87,11 @@ impl Webhooks {
         records: Arc<dyn RecordsPort>,
     ) -> Result<Webhooks, WebhooksError> {
         let (store, client, running) =
-            (Arc::new(Store::open(file)?), http_client()?, Mutex::default());
+            (Arc::new(Store::open(file)?), Outbound::new()?, Mutex::default());
         let webhooks = Webhooks { node, records, client, store, running };
-        for webhook in webhooks.store.all() {
+        for mut webhook in webhooks.store.all() {
+            // A delivery whose end is not stored had a single event.
+            webhook.sending_until.get_or_insert(webhook.cursor);
             webhooks.start(&webhook);
         }
         Ok(webhooks)
@@ -107,6 +112,8 @@ impl Webhooks {
             secret: signature::new_secret(),
             created_ms: now_ms(),
             cursor: from.unwrap_or_else(|| self.feed(received).next()),
+            sending_until: None,
+            gone_ms: None,
         };
         if !self.store.add(&webhook, MAX_WEBHOOKS).map_err(failed)? {
             let detail = format!("this node has {MAX_WEBHOOKS} webhooks, the most it may have");
@@ -130,13 +137,20 @@ impl Webhooks {
         let running = self.running();
         let view = |webhook: Webhook| {
             let running = running.get(&webhook.id);
-            let state = running.map(|it| it.progress.state()).unwrap_or_default();
+            let mut state = running.map(|it| it.progress.state()).unwrap_or_default();
+            if webhook.gone_ms.is_some() {
+                state.failures = state.failures.max(1);
+                state.problem = Some(GONE.into());
+            }
             WebhookView { webhook, state }
         };
         self.store.all().into_iter().map(view).collect()
     }
 
     fn start(&self, webhook: &Webhook) {
+        if webhook.gone_ms.is_some() {
+            return;
+        }
         let progress = Arc::new(Progress::default());
         let delivery = Delivery::new(
             webhook,

@@ -35,6 +35,12 @@ pub(crate) struct Webhook {
     /// The first event that is not delivered yet.
     #[serde(with = "cursor_text")]
     pub(crate) cursor: Cursor,
+    /// Last event of the delivery that is being sent, if that has more than one event.
+    #[serde(default, with = "cursor_text::optional", skip_serializing_if = "Option::is_none")]
+    pub(crate) sending_until: Option<Cursor>,
+    /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) gone_ms: Option<u64>,
 }
 
 /// The file cannot be used.
@@ -100,11 +106,11 @@ impl Store {
         Ok(true)
     }
 
-    /// Notes that everything before `cursor` was delivered.
-    pub(super) fn delivered(&self, id: &str, cursor: Cursor) -> Result<(), StoreError> {
+    /// Stores the progress of a webhook, unless the webhook was removed.
+    pub(super) fn update(&self, webhook: &Webhook) -> Result<(), StoreError> {
         self.replace(&mut self.lock(), |all| {
-            if let Some(webhook) = all.get_mut(id) {
-                webhook.cursor = cursor;
+            if let Some(stored) = all.get_mut(&webhook.id) {
+                stored.clone_from(webhook);
             }
         })
     }
@@ -171,5 +177,22 @@ mod cursor_text {
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Cursor, D::Error> {
         String::deserialize(from)?.parse().map_err(D::Error::custom)
+    }
+
+    pub(super) mod optional {
+        use super::{Cursor, Deserializer, Serializer};
+
+        pub(in crate::webhooks) fn serialize<S: Serializer>(
+            cursor: &Option<Cursor>,
+            to: S,
+        ) -> Result<S::Ok, S::Error> {
+            serde::Serialize::serialize(&cursor.map(|it| it.to_string()), to)
+        }
+
+        pub(in crate::webhooks) fn deserialize<'de, D: Deserializer<'de>>(
+            from: D,
+        ) -> Result<Option<Cursor>, D::Error> {
+            super::deserialize(from).map(Some)
+        }
     }
 }

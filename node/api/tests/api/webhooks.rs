@@ -36,6 +36,8 @@ struct Receiver {
     seen: Arc<Mutex<Vec<Delivery>>>,
     /// Answers before the good ones, last first.
     bad: Arc<Mutex<Vec<StatusCode>>>,
+    /// Headers of every answer.
+    headers: HeaderMap,
 }
 
 impl Receiver {
@@ -74,9 +76,9 @@ async fn receive(
     State(receiver): State<Receiver>,
     headers: HeaderMap,
     body: axum::body::Bytes,
-) -> StatusCode {
+) -> (StatusCode, HeaderMap) {
     receiver.seen.lock().unwrap().push((headers, body.to_vec()));
-    receiver.bad.lock().unwrap().pop().unwrap_or(StatusCode::NO_CONTENT)
+    (receiver.bad.lock().unwrap().pop().unwrap_or(StatusCode::NO_CONTENT), receiver.headers.clone())
 }
 
 async fn add(api: &Api, form: Value) -> Value {
@@ -256,4 +258,62 @@ async fn the_client_speaks_the_same_language() {
     client.remove_webhook(&added.id).await.unwrap();
     assert!(client.webhooks().await.unwrap().webhooks.is_empty());
     assert!(client.remove_webhook(&added.id).await.is_err());
+}
+
+/// Returns a receiver whose first answer is 503 with this `Retry-After`.
+fn busy(retry_after: &str) -> Receiver {
+    let mut receiver = Receiver::default();
+    receiver.headers.insert("retry-after", retry_after.parse().unwrap());
+    receiver.bad.lock().unwrap().push(StatusCode::SERVICE_UNAVAILABLE);
+    receiver
+}
+
+#[tokio::test]
+async fn a_delivery_that_is_repeated_after_a_restart_has_the_same_events() {
+    for events in [1, 3] {
+        let (receiver, api) = (busy("600"), api());
+        (0..events).for_each(|index| api.node.emit(HEIGHT + 1, index, "aeo.suspended"));
+        let url = format!("http://{}/hook", receiver.start().await);
+        add(&api, json!({ "url": url, "from": "1" })).await;
+        let first = receiver.until(1).await.remove(0);
+        assert_eq!(first.len(), events as usize);
+        api.node.emit(HEIGHT + 2, 0, "aeo.revoked");
+        let _api = again(api);
+        let later = vec![format!("{}-0", HEIGHT + 2)];
+        assert_eq!(receiver.until(3).await, [first.clone(), first, later]);
+        let seen = receiver.seen.lock().unwrap();
+        assert_eq!(seen[0].0["webhook-id"], seen[1].0["webhook-id"]);
+    }
+}
+
+#[tokio::test]
+async fn a_repetition_is_not_sent_before_the_time_in_retry_after() {
+    let in_two_seconds = std::time::SystemTime::now() + Duration::from_secs(2);
+    for retry_after in [httpdate::fmt_http_date(in_two_seconds), "1".into()] {
+        let (receiver, api, start) = (busy(&retry_after), api(), std::time::Instant::now());
+        add(&api, json!({ "url": format!("http://{}/hook", receiver.start().await) })).await;
+        api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+        receiver.until(2).await;
+        assert!(start.elapsed() >= Duration::from_millis(700), "{retry_after}");
+    }
+}
+
+#[tokio::test]
+async fn a_receiver_that_is_gone_disables_its_webhook_for_good() {
+    let (gone, other, api) = (Receiver::default(), Receiver::default(), api());
+    gone.bad.lock().unwrap().push(StatusCode::GONE);
+    add(&api, json!({ "url": format!("http://{}/hook", gone.start().await) })).await;
+    api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+    let disabled = async {
+        while !list(&api).await[0]["problem"].to_string().contains("disabled") {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    timeout(PATIENCE, disabled).await.expect("the list shows it");
+    let api = again(api);
+    assert_eq!(list(&api).await[0]["cursor"], format!("{}-0", HEIGHT + 1));
+    add(&api, json!({ "url": format!("http://{}/hook", other.start().await) })).await;
+    api.node.emit(HEIGHT + 2, 0, "aeo.suspended");
+    other.until(1).await;
+    assert_eq!(gone.ids().len(), 1);
 }

@@ -8,7 +8,7 @@ use std::{path::PathBuf, str::FromStr, sync::Arc, time::Duration};
 
 use anyhow::{Context, bail, ensure};
 use futures::future::join_all;
-use precinto_api::http_client;
+use precinto_api::Outbound;
 use precinto_protocol::{
     checkpoint::{Checkpoint, KeyKind, Note, NoteSignature, VerifierKey},
     log::consistency_proof,
@@ -93,7 +93,7 @@ impl Witnessed {
 pub(in crate::node) struct Rounds {
     tlog: Arc<Tlog>,
     witnesses: Vec<WitnessAddress>,
-    http: reqwest::Client,
+    http: Outbound,
     /// Where the newest note that they cosigned is kept.
     file: PathBuf,
     /// When the last of them cosigned.
@@ -113,7 +113,7 @@ impl Rounds {
         Ok(Rounds {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
-            http: http_client()?,
+            http: Outbound::new()?,
             file: config.witnessed.clone(),
             time,
         })
@@ -242,12 +242,8 @@ async fn continuation(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<Str
     Ok(hash_lines(&spawn_blocking(prove).await??))
 }
 
-async fn post(
-    http: &reqwest::Client,
-    url: &Url,
-    body: String,
-) -> anyhow::Result<(StatusCode, String)> {
-    let mut response = http.post(url.clone()).body(body).send().await?;
+async fn post(http: &Outbound, url: &Url, body: String) -> anyhow::Result<(StatusCode, String)> {
+    let mut response = http.post(url.as_str()).body(body).send().await?;
     let mut answer = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         answer.extend_from_slice(&chunk);
