@@ -193,7 +193,7 @@ mod tests {
         let options =
             Options { seed, member, from, until, declarations: 0, control_results: 0, images: 0 };
         let operators = write(options, folder.path()).unwrap().operators;
-        let list = List::read(&folder.path().join(OPERATORS), DayOrder::default()).unwrap();
+        let list = List::read(&folder.path().join(OPERATORS), DayOrder::default(), &[]).unwrap();
         assert_eq!((list.rows.len() as u64, list.bad()), (operators, 0));
     }
 }

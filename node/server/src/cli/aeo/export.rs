@@ -17,7 +17,8 @@ use super::list::Pages;
 use crate::cli::{
     exit::Failure,
     identity::known_member,
-    import::row::{COLUMNS, OPERATOR, WIDTH},
+    import::row::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH},
+    output,
     progress::Progress,
 };
 
@@ -33,9 +34,9 @@ pub struct Export {
     /// Also what is expired, revoked, withdrawn or annulled
     #[arg(long)]
     all: bool,
-    /// How to write it
-    #[arg(long, value_enum, default_value_t = Format::Csv)]
-    format: Format,
+    /// Format of the list; if not given csv, or jsonl on standard output with --json
+    #[arg(long, value_enum)]
+    format: Option<Format>,
     /// Where to write it; standard output if not given
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -55,7 +56,10 @@ const ENDED: [&str; 4] = ["expired", "revoked", "withdrawn", "annulled"];
 
 impl Export {
     /// Writes the list.
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if json && self.output.is_none() {
+            self.format.get_or_insert(Format::Jsonl);
+        }
         let member = match &self.member {
             Some(member) => known_member(client, member).await.map(|()| member.clone())?,
             None => client.status().await?.member,
@@ -75,7 +79,11 @@ impl Export {
         self.write(client, filter, &mut out, true).await?;
         out.sync_all().with_context(context)?;
         std::fs::rename(&unfinished, file)
-            .with_context(|| format!("cannot write {}", file.display()))
+            .with_context(|| format!("cannot write {}", file.display()))?;
+        if json {
+            output::json(&serde_json::json!({ "file": file.display().to_string() }));
+        }
+        Ok(())
     }
 
     async fn write(
@@ -87,8 +95,9 @@ impl Export {
     ) -> anyhow::Result<()> {
         let mut pages = Pages::new(client, filter);
         let mut progress = Progress::new("Exporting", None, talk);
-        if self.format == Format::Csv {
-            let headings = COLUMNS.into_iter().chain([OPERATOR]);
+        let format = self.format.unwrap_or(Format::Csv);
+        if format == Format::Csv {
+            let headings = COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS);
             csv_row(out, &headings.map(str::to_owned).collect::<Vec<_>>())?;
         }
         while pages.more() {
@@ -98,7 +107,7 @@ impl Export {
                 .iter()
                 .filter(|it| self.all || !ENDED.contains(&it.standing.as_str()));
             for standing in wanted {
-                match self.format {
+                match format {
                     Format::Csv => csv_row(out, &columns(standing))?,
                     Format::Jsonl => writeln!(out, "{}", object(standing))?,
                 }
@@ -126,7 +135,7 @@ fn csv_row(out: &mut dyn Write, fields: &[String]) -> anyhow::Result<()> {
 }
 
 /// The columns of an authorization.
-fn columns(standing: &StandingAuthorization) -> [String; WIDTH] {
+fn columns(standing: &StandingAuthorization) -> [String; WIDTH + STATUS_COLUMNS.len()] {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
@@ -145,7 +154,14 @@ fn columns(standing: &StandingAuthorization) -> [String; WIDTH] {
         yes(terms.consent),
         yes(terms.identifier.is_some()),
         authorization.operator.clone(),
+        standing.standing.clone(),
+        since(standing),
     ]
+}
+
+/// Returns the time since which the status applies, in RFC 3339.
+fn since(standing: &StandingAuthorization) -> String {
+    output::time(standing.since_ms).replace(' ', "T") + "Z"
 }
 
 /// The same as an object.
@@ -164,5 +180,7 @@ fn object(standing: &StandingAuthorization) -> serde_json::Value {
         "consent": terms.consent,
         "publish": identifier.is_some(),
         "operator": authorization.operator,
+        "status": standing.standing,
+        "status_since": since(standing),
     })
 }

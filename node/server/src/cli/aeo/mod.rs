@@ -85,6 +85,6 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Alias(command) => alias::run(command, &client, json).await,
         AeoCommand::Mra(command) => mra::run(command, &client, json).await,
         AeoCommand::Import { file, options } => import::run(target, &file, &options, json).await,
-        AeoCommand::Export(export) => export.run(&client).await,
+        AeoCommand::Export(export) => export.run(&client, json).await,
     }
 }

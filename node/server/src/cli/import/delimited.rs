@@ -4,14 +4,15 @@ use anyhow::{Context, bail};
 
 use super::{
     columns::{self, Places},
-    row::{Parsed, RawRow, RowError},
+    row::{Parsed, RawRow, RowError, STATUS_COLUMNS},
+    status::{self, Listed},
 };
 
 /// The rows of a list, those that are none, and the names of columns that are not read.
 ///
 /// # Errors
 /// If the columns are not those of a list.
-pub fn parse(text: &str, delimiter: u8) -> anyhow::Result<Parsed> {
+pub fn parse(text: &str, delimiter: u8, ignored: &[String]) -> anyhow::Result<Parsed> {
     let mut reader = csv::ReaderBuilder::new()
         .flexible(true)
         .delimiter(delimiter)
@@ -19,10 +20,23 @@ pub fn parse(text: &str, delimiter: u8) -> anyhow::Result<Parsed> {
         .from_reader(text.as_bytes());
     let headings = reader.headers().context("line 1")?.clone();
     let names: Vec<&str> = headings.iter().collect();
-    let (places, unread) = match columns::places(&names) {
+    let (places, mut unread) = match columns::places(&names) {
         Ok(found) => found,
         Err(problems) => bail!("line 1: {}", problems.join("; ")),
     };
+    unread.retain(|name| name != STATUS_COLUMNS[1]);
+    let is_other = |name: &str| name.is_empty() || unread.iter().any(|it| it == name);
+    let others = names.iter().copied().enumerate().filter(|(_, name)| is_other(name));
+    let mut others: Vec<_> =
+        others.filter(|(_, name)| !ignored.iter().any(|it| it == name)).collect();
+    let status =
+        others.iter().position(|(_, name)| status::is_heading(name)).map(|at| others.remove(at));
+    if let Some((_, name)) =
+        others.iter().find(|(_, it)| status::is_heading(it) || status::is_mark(it))
+    {
+        bail!("the column {name:?} looks like a status. {}", status_hint(name));
+    }
+    unread.retain(|name| status.is_none_or(|(_, heading)| name != heading));
     let (mut rows, mut bad) = (Vec::new(), Vec::new());
     let mut lines = Lines { text: text.as_bytes(), at: 0, line: 1 };
     for record in reader.records() {
@@ -33,7 +47,17 @@ pub fn parse(text: &str, delimiter: u8) -> anyhow::Result<Parsed> {
         }
         let line = lines.number(record.position().map_or(0, |at| at.byte() as usize));
         if record.len() == names.len() {
-            rows.push(row(line, &record, &places));
+            let is_status =
+                |at: usize| Listed::read(&record[at]).is_some_and(|it| it != Listed::Valid);
+            if let Some(&(at, name)) = others.iter().find(|(at, _)| is_status(*at)) {
+                bail!(
+                    "line {line}: the column {name:?} has the status {:?}. {}",
+                    &record[at],
+                    status_hint(name)
+                );
+            }
+            let status = status.map(|(at, heading)| (heading.to_owned(), record[at].to_owned()));
+            rows.push(RawRow { status, ..row(line, &record, &places) });
         } else {
             let reason = format!("{} fields instead of {}", record.len(), names.len());
             let hint = "write every field, empty ones too; put quotes around a field that holds \
@@ -42,6 +66,10 @@ pub fn parse(text: &str, delimiter: u8) -> anyhow::Result<Parsed> {
         }
     }
     Ok(Parsed { rows, bad, unread })
+}
+
+fn status_hint(column: &str) -> String {
+    format!("Write all statuses in one column named status, or use --ignore-column {column:?}")
 }
 
 /// Numbers of lines at ascending places of a text. (The reader's own are those of the row before
@@ -67,7 +95,7 @@ impl Lines<'_> {
 fn row(line: u64, record: &csv::StringRecord, places: &Places) -> RawRow {
     // Some spreadsheets put spaces that do not break between the digits of a number.
     let text = |at: usize| record[at].replace(['\u{a0}', '\u{202f}'], " ");
-    RawRow { line, values: places.map(|at| at.map_or_else(String::new, text)) }
+    RawRow { line, values: places.map(|at| at.map_or_else(String::new, text)), status: None }
 }
 
 #[cfg(test)]
@@ -86,7 +114,7 @@ mod tests {
             headings.join(";"),
             good.join(";")
         );
-        let Parsed { rows, bad, unread } = parse(&text, b';').unwrap();
+        let Parsed { rows, bad, unread } = parse(&text, b';', &[]).unwrap();
         assert!(unread.is_empty());
         assert_eq!((rows.len(), rows[0].line), (1, 3));
         assert_eq!(rows[0].values[..9], GOOD);
@@ -96,7 +124,7 @@ mod tests {
 
     #[test]
     fn other_columns_refuse_the_list() {
-        let error = format!("{:#}", parse("a,b\n", b',').unwrap_err());
+        let error = format!("{:#}", parse("a,b\n", b',', &[]).unwrap_err());
         assert!(error.contains("\"a\" is unknown") && error.contains("\"scheme\" is missing"));
     }
 }

@@ -8,7 +8,10 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::row::{ListedTerms, Row};
+use super::{
+    row::{ListedTerms, Row},
+    status::Listed,
+};
 
 /// An authorization of the member as it stands on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -90,7 +93,11 @@ impl Verdict {
     fn of_known(row: &Row, recorded: &Recorded) -> Verdict {
         let changes = changes(&row.terms, &recorded.terms);
         let begins_otherwise = row.valid_from != recorded.valid_from;
+        let is_listed_as_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
         match recorded.standing {
+            Standing::Revoked | Standing::Withdrawn | Standing::Annulled if is_listed_as_ended => {
+                Verdict::Unchanged
+            }
             Standing::Revoked | Standing::Withdrawn | Standing::Annulled => {
                 let hint = "what ended never begins again: grant it under a new number";
                 Verdict::conflict(format!("it is {}", recorded.standing), hint)

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{
     columns,
-    row::{COLUMNS, Parsed, RawRow, RowError, WIDTH},
+    row::{COLUMNS, Parsed, RawRow, RowError, STATUS_COLUMNS, WIDTH},
 };
 
 /// An object's names and values as they were written, also repeated ones.
@@ -36,11 +36,11 @@ impl<'de> Deserialize<'de> for Members {
 }
 
 /// The rows of a list, and the lines that are none. Programs write them: a name that is unknown is a mistake.
-pub fn parse(text: &str) -> Parsed {
+pub fn parse(text: &str, ignored: &[String]) -> Parsed {
     let (mut rows, mut bad) = (Vec::new(), Vec::new());
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         match serde_json::from_str(text) {
-            Ok(Members(members)) => match row(line, members) {
+            Ok(Members(members)) => match row(line, members, ignored) {
                 Ok(row) => rows.push(row),
                 Err(errors) => bad.extend(errors),
             },
@@ -53,15 +53,24 @@ pub fn parse(text: &str) -> Parsed {
     Parsed { rows, bad, unread: Vec::new() }
 }
 
-fn row(line: u64, members: Vec<(String, Value)>) -> Result<RawRow, Vec<RowError>> {
+fn row(
+    line: u64,
+    members: Vec<(String, Value)>,
+    ignored: &[String],
+) -> Result<RawRow, Vec<RowError>> {
     let mut values: [Option<String>; WIDTH] = Default::default();
-    let mut errors = Vec::new();
+    let (mut errors, mut status) = (Vec::new(), None);
     let mut wrong = |field: &str, reason: String, hint: &str| {
         let row = RowError::of_row(line, reason, hint);
         errors.push(RowError { field: field.into(), ..row });
     };
     for (name, value) in members {
         match columns::place(&name) {
+            None if name == STATUS_COLUMNS[1] || ignored.contains(&name) => {}
+            None if name == STATUS_COLUMNS[0] && status.is_none() => match text_of(value) {
+                Ok(text) => status = Some((name, text)),
+                Err((reason, hint)) => wrong(&name, reason.into(), hint),
+            },
             None => wrong(&name, columns::unknown(&name), "correct or remove the name"),
             Some(at) if values[at].is_some() => {
                 wrong(&name, format!("{name:?} is there twice"), "remove one of them");
@@ -83,7 +92,11 @@ fn row(line: u64, members: Vec<(String, Value)>) -> Result<RawRow, Vec<RowError>
     if !errors.is_empty() {
         return Err(errors);
     }
-    Ok(RawRow { line, values: values.map(|value| value.unwrap_or_default().trim().to_owned()) })
+    Ok(RawRow {
+        line,
+        status,
+        values: values.map(|value| value.unwrap_or_default().trim().to_owned()),
+    })
 }
 
 /// A value as it would stand in a column.
@@ -118,7 +131,7 @@ mod tests {
 
     #[test]
     fn values_may_be_texts_arrays_and_booleans() {
-        let Parsed { rows, bad, .. } = parse(&format!("\n{}\n\n", one_line(GOOD)));
+        let Parsed { rows, bad, .. } = parse(&format!("\n{}\n\n", one_line(GOOD)), &[]);
         assert_eq!(bad, []);
         assert_eq!(rows[0].line, 2);
         let row =
@@ -130,7 +143,7 @@ mod tests {
     fn every_wrong_name_and_value_of_a_line_is_told() {
         let text = GOOD.replace("\"211000010012\"", "211000010012").replace("roles", "rolls");
         let text = one_line(&text.replace("\"publish\"", "\"consent\":true,\"publish\""));
-        let Parsed { rows, bad, .. } = parse(&format!("{text}\n[1]\n{}", one_line(GOOD)));
+        let Parsed { rows, bad, .. } = parse(&format!("{text}\n[1]\n{}", one_line(GOOD)), &[]);
         assert_eq!((rows.len(), rows[0].line), (1, 3));
         let told: Vec<(u64, &str)> = bad.iter().map(|it| (it.line, it.field.as_str())).collect();
         let expected = [(1, "identifier"), (1, "rolls"), (1, "consent"), (1, "roles"), (2, "")];

@@ -6,11 +6,14 @@ use std::{
 };
 
 use anyhow::{Context, bail};
+use precinto_client::Client;
+use precinto_protocol::aeo::Date;
 
 use super::{
     days::DayOrder,
-    delimited, json_lines,
+    delimited, json_lines, ledger,
     row::{Parsed, Row, RowError},
+    status,
     text::{self, Format},
 };
 
@@ -26,19 +29,20 @@ pub struct List {
 }
 
 impl List {
-    /// Reads and checks a file, whose days are written in this order.
+    /// Reads and checks a file, whose days are written in this order. The `ignored` columns are not taken for statuses.
     ///
     /// # Errors
     /// If it is no list at all, or an empty one. Bad rows are in the answer.
-    pub fn read(file: &Path, days: DayOrder) -> anyhow::Result<List> {
+    pub fn read(file: &Path, days: DayOrder, ignored: &[String]) -> anyhow::Result<List> {
         let text = text::read(file)?;
-        List::parse(&text, days).with_context(|| format!("{} is no list", file.display()))
+        List::parse(&text, days, ignored)
+            .with_context(|| format!("cannot import {}", file.display()))
     }
 
-    fn parse(text: &str, days: DayOrder) -> anyhow::Result<List> {
+    fn parse(text: &str, days: DayOrder, ignored: &[String]) -> anyhow::Result<List> {
         let Parsed { rows: raw, bad: mut errors, unread } = match Format::of(text)? {
-            Format::Delimited(delimiter) => delimited::parse(text, delimiter)?,
-            Format::JsonLines => json_lines::parse(text),
+            Format::Delimited(delimiter) => delimited::parse(text, delimiter, ignored)?,
+            Format::JsonLines => json_lines::parse(text, ignored),
         };
         if raw.is_empty() && errors.is_empty() {
             bail!("it has no rows");
@@ -59,6 +63,23 @@ impl List {
         }
         errors.sort_by_key(|error| error.line);
         Ok(List { rows, errors, unread })
+    }
+
+    /// Turns the rows whose status disagrees with the ledger into bad rows.
+    ///
+    /// # Errors
+    /// If the node cannot be asked.
+    pub async fn check_statuses(&mut self, client: &Client) -> anyhow::Result<()> {
+        let node = client.status().await?;
+        let today = Date::of_ms(node.as_of.time_ms.saturating_add(node.as_of.age_ms));
+        let ledger = ledger::read(client, &node.member).await?;
+        self.rows.retain(|row| {
+            let error =
+                status::disagreement(row, ledger.get(&row.number).map(|it| it.standing), today);
+            error.map(|error| self.errors.push(error)).is_none()
+        });
+        self.errors.sort_by_key(|error| error.line);
+        Ok(())
     }
 
     /// How many rows are bad.
@@ -94,7 +115,7 @@ mod tests {
     fn a_number_that_comes_again_is_an_error_of_the_later_row() {
         let row = GOOD.join(",");
         let text = [COLUMNS.join(","), row.clone(), row.replace("AEOS+AEOC", "X"), row];
-        let list = List::parse(&text.join("\n"), DayOrder::default()).unwrap();
+        let list = List::parse(&text.join("\n"), DayOrder::default(), &[]).unwrap();
         assert_eq!((list.rows.len(), list.bad()), (1, 2));
         assert_eq!((list.errors[0].line, list.errors[0].field.as_str()), (3, "types"));
         assert_eq!((list.errors[1].line, list.errors[1].field.as_str()), (4, "number"));
@@ -117,7 +138,7 @@ mod tests {
             let [types, roles, until, consent, publish] = texts(&terms).map(|(_, text)| text);
             let row = ["duns", "15-048-3782", "N-1", &types, &roles, &from, &until, &consent, &publish];
             let text = [COLUMNS, row].map(|row| row.map(|it| format!("\"{it}\"")).join(delimiter));
-            let list = List::parse(&text.join(&end), DayOrder::default()).unwrap();
+            let list = List::parse(&text.join(&end), DayOrder::default(), &[]).unwrap();
             prop_assert_eq!(&list.errors, &[]);
             prop_assert_eq!(&list.rows[0].terms, &terms);
             prop_assert_eq!(list.rows[0].valid_from.to_string(), from);
@@ -127,7 +148,7 @@ mod tests {
         #[test]
         fn any_text_is_answered(text in "[\"a,;\\r\\n{}:é0-9-]{0,200}") {
             let text = format!("{}\n{text}", COLUMNS.join(","));
-            if let Ok(list) = List::parse(&text, DayOrder::default()) {
+            if let Ok(list) = List::parse(&text, DayOrder::default(), &[]) {
                 let lines = text.lines().count() as u64;
                 prop_assert!(list.errors.iter().all(|error| (2..=lines + 1).contains(&error.line)));
             }
@@ -136,7 +157,7 @@ mod tests {
 
     #[test]
     fn an_empty_list_is_refused() {
-        assert!(List::parse(&COLUMNS.join(","), DayOrder::default()).is_err());
-        assert!(List::parse("", DayOrder::default()).is_err());
+        assert!(List::parse(&COLUMNS.join(","), DayOrder::default(), &[]).is_err());
+        assert!(List::parse("", DayOrder::default(), &[]).is_err());
     }
 }

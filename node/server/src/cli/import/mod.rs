@@ -16,6 +16,7 @@ pub mod ledger;
 pub mod list;
 pub mod report;
 pub mod row;
+pub mod status;
 pub mod text;
 
 use std::path::{Path, PathBuf};
@@ -42,6 +43,12 @@ are named and not read.
   consent      yes or no: the holder consents to benefits abroad
   publish      yes or no: the identifier is on the ledger in clear
   operator     (optional) lookup tag of an operator whose identifier the list does not have
+  status       (optional) valid, suspended, expired, revoked, withdrawn or annulled
+  status_since (optional) written by `aeo export`; not read
+
+An import never changes a status. A row whose status differs from the ledger's, or a new row that is suspended or ended,
+is a bad row. Status columns and their values are also recognized in Spanish, Portuguese and French. Any other column that
+looks like a status (\"Revoked on\") stops the import until --ignore-column names it.
 
 Every row is checked before anything is written. Then the list is compared with the ledger, and only the
 difference is written: new authorizations are granted, other terms amended. Nothing is ever suspended or ended
@@ -66,6 +73,9 @@ pub struct Options {
     /// How the list has its days, if not as 2026-12-31
     #[arg(long, value_name = "ORDER", value_enum, default_value_t)]
     days: DayOrder,
+    /// Do not read this column although it looks like a status; may be repeated
+    #[arg(long, value_name = "NAME")]
+    ignore_column: Vec<String>,
     /// Write all errors of the list to this file: CSV, or JSON Lines by its name
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
@@ -99,8 +109,11 @@ pub async fn import(
     options: &Options,
     talk: bool,
 ) -> anyhow::Result<Report> {
-    let list = List::read(file, options.days)?;
+    let mut list = List::read(file, options.days, &options.ignore_column)?;
     let name = file.display().to_string();
+    if list.rows.iter().any(|row| row.status.is_some()) {
+        list.check_statuses(&target.client()?).await?;
+    }
     if let Some(errors) = &options.errors {
         report::write_errors(errors, &list.errors)?;
     }
@@ -142,7 +155,7 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
 
 /// The first operator of a list (scheme and identifier) and its authorization's number.
 pub fn first(file: &Path) -> Option<(String, String)> {
-    let row = List::read(file, DayOrder::default()).ok()?.rows.into_iter().next()?;
+    let row = List::read(file, DayOrder::default(), &[]).ok()?.rows.into_iter().next()?;
     let (scheme, identifier) = row.identifier?;
     Some((format!("{scheme} {identifier}"), row.number))
 }

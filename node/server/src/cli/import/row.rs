@@ -6,7 +6,10 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::days::DayOrder;
+use super::{
+    days::DayOrder,
+    status::{Listed, Status},
+};
 use crate::cli::suggest;
 
 /// Columns that every list has, in the order in which they are written.
@@ -25,6 +28,9 @@ pub const COLUMNS: [&str; 9] = [
 /// The column that a list may have: the lookup tag, where the identifier is not known.
 pub const OPERATOR: &str = "operator";
 
+/// Columns that an export has after [`OPERATOR`]: the status, and the time since which it applies.
+pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
+
 /// Columns a list may have: [`COLUMNS`] and [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
@@ -38,6 +44,8 @@ pub struct RawRow {
     pub line: u64,
     /// In the order of [`COLUMNS`], then [`OPERATOR`].
     pub values: [String; WIDTH],
+    /// Heading and text of the status column, if the list has one.
+    pub status: Option<(String, String)>,
 }
 
 /// A list as it was written.
@@ -104,6 +112,8 @@ pub struct Row {
     pub valid_from: Date,
     /// What is granted.
     pub terms: ListedTerms,
+    /// The status that the row states, if the list has a status column.
+    pub status: Option<Status>,
 }
 
 impl Row {
@@ -121,6 +131,7 @@ impl Row {
         let valid_from = fields.date("valid_from");
         let valid_until = fields.valid_until(valid_from);
         let (consent, publish) = (fields.yes_or_no("consent"), fields.yes_or_no("publish"));
+        let status = fields.status();
         if !fields.errors.is_empty() {
             return Err(fields.errors);
         }
@@ -128,7 +139,7 @@ impl Row {
             let (consent, publish, valid_until) = (consent?, publish?, valid_until?);
             let terms = ListedTerms { types: types?, roles: roles?, valid_until, consent, publish };
             let (number, valid_from) = (number?, valid_from?);
-            Some(Row { line: raw.line, identifier, operator, number, valid_from, terms })
+            Some(Row { line: raw.line, identifier, operator, number, valid_from, terms, status })
         };
         Ok(read().expect("a field that cannot be read is an error"))
     }
@@ -173,6 +184,20 @@ impl<'a> Fields<'a> {
             return None;
         }
         Some(value)
+    }
+
+    fn status(&mut self) -> Option<Status> {
+        let (column, text) = self.raw.status.clone()?;
+        let Some(listed) = Listed::read(&text) else {
+            let hint = format!(
+                "write valid, suspended, expired or revoked; if the column is not a status, use --ignore-column {column:?}"
+            );
+            let error = RowError::of_row(self.raw.line, "is not a known status", hint);
+            let value = text.chars().take(MAX_VALUE_SHOWN).collect();
+            self.errors.push(RowError { field: column, value, ..error });
+            return None;
+        };
+        Some(Status { column, text, listed })
     }
 
     fn operator(&mut self) -> Option<Hash> {
@@ -301,7 +326,7 @@ pub(super) mod tests {
 
     /// A row of these values, [`OPERATOR`] being empty.
     pub(crate) fn raw(line: u64, values: [&str; 9]) -> RawRow {
-        let mut row = RawRow { line, values: Default::default() };
+        let mut row = RawRow { line, values: Default::default(), status: None };
         for (place, value) in row.values.iter_mut().zip(values) {
             *place = value.into();
         }

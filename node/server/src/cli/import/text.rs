@@ -32,7 +32,8 @@ pub fn read(file: &Path) -> anyhow::Result<String> {
     if size > MAX_FILE_BYTES {
         bail!("{name} has {size} bytes, more than {MAX_FILE_BYTES}: import it in parts");
     }
-    let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
+    let bytes = crate::files::read_at_most(file, MAX_FILE_BYTES)
+        .with_context(|| format!("cannot read {name}"))?;
     Ok(text_of(&bytes))
 }
 

@@ -1,0 +1,167 @@
+//! Statuses in an import file. An import never changes a status, so a row whose status disagrees with the ledger stops it.
+
+use precinto_protocol::aeo::{Date, Standing};
+
+use super::row::{Row, RowError};
+
+/// The status that a row states.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Listed {
+    /// Granted, and neither suspended nor ended; its dates say whether it is in force.
+    Valid,
+    /// Suspended.
+    Suspended,
+    /// Past its last day.
+    Expired,
+    /// Revoked, withdrawn or annulled. Administrations use these words differently.
+    Ended,
+}
+
+/// A status as a row writes it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Status {
+    /// Heading of its column.
+    pub column: String,
+    /// Text of the cell.
+    pub text: String,
+    /// Its meaning.
+    pub listed: Listed,
+}
+
+/// Words in the heading of a status column, in English, Spanish, Portuguese and French.
+const HEADINGS: &str =
+    "status standing state estado estatus situacion situacao statut etat situation";
+
+/// Beginnings of words in a heading that marks or dates a status, such as `Revoked on` or `Activo`.
+const MARKS: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ inactif";
+
+/// Whole words of such headings.
+const FLAGS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
+
+/// Statuses by their words, without accents.
+const WORDS: [(Listed, &str); 4] = [
+    (
+        Listed::Valid,
+        "valid,not yet valid,active,in force,valido,valida,vigente,activo,activa,ativo,ativa,certificado,certificada,\
+         valide,actif,en vigueur",
+    ),
+    (Listed::Suspended, "suspended,suspendido,suspendida,suspenso,suspensa,suspendu,suspendue"),
+    (Listed::Expired, "expired,vencido,vencida,caducado,caducada,expirado,expirada,expire,expiree"),
+    (
+        Listed::Ended,
+        "revoked,withdrawn,annulled,cancelled,canceled,revocado,revocada,revogado,revogada,retirado,retirada,anulado,\
+         anulada,cancelado,cancelada,excluido,excluida,revoque,revoquee,retire,retiree,annule,annulee",
+    ),
+];
+
+/// Returns the words of a text in lower case and without accents.
+fn words(text: &str) -> Vec<String> {
+    let plain = |letter: char| match letter {
+        'á' | 'à' | 'â' | 'ã' => 'a',
+        'é' | 'è' | 'ê' => 'e',
+        'í' => 'i',
+        'ó' | 'ô' | 'õ' => 'o',
+        'ú' => 'u',
+        'ç' => 'c',
+        other => other,
+    };
+    let is_accent = |letter: &char| ('\u{300}'..='\u{36f}').contains(letter);
+    let text: String = text.to_lowercase().chars().filter(|it| !is_accent(it)).map(plain).collect();
+    text.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty()).map(Into::into).collect()
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|it| it == word)
+}
+
+/// Whether a heading names a status, such as `Status` or `Situação do certificado`.
+pub fn is_heading(heading: &str) -> bool {
+    words(heading).iter().any(|word| is_in(HEADINGS, word) || word.contains("status"))
+}
+
+/// Whether a heading marks or dates a status in another way than by naming it.
+pub fn is_mark(heading: &str) -> bool {
+    let marks =
+        |word: &String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, word);
+    words(heading).iter().any(marks)
+}
+
+impl Listed {
+    /// Reads a status.
+    pub fn read(text: &str) -> Option<Listed> {
+        let text = words(text).join(" ");
+        WORDS.into_iter().find(|(_, all)| all.split(',').any(|it| it == text)).map(|(it, _)| it)
+    }
+}
+
+/// Returns the error of a row whose status disagrees with its authorization on the ledger, or with a new grant.
+pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
+    use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
+    let Status { column, text, listed } = row.status.as_ref()?;
+    let is_over = row.terms.valid_until.is_some_and(|last| last < today);
+    let hint = match (listed, standing) {
+        (Listed::Valid, None | Some(Valid | NotYetValid | Expired))
+        | (Listed::Suspended, Some(Suspended))
+        | (Listed::Ended, Some(Revoked | Withdrawn | Annulled))
+        | (Listed::Expired, Some(Expired)) => return None,
+        (Listed::Expired, None | Some(Valid | Suspended)) if is_over => return None,
+        (_, Some(Revoked | Withdrawn | Annulled)) => "correct the status, or grant a new number",
+        (Listed::Expired, _) => "write its last day in valid_until",
+        (Listed::Valid, _) => "run `precinto aeo reinstate`, or correct the status",
+        (Listed::Suspended, None) => {
+            "remove the row, or run `precinto aeo certify` and `aeo suspend`"
+        }
+        (Listed::Suspended, _) => "run `precinto aeo suspend`",
+        (Listed::Ended, None) => "remove the row",
+        (Listed::Ended, _) => "run `precinto aeo revoke`, `aeo withdraw` or `aeo annul`",
+    };
+    let reason = match standing {
+        Some(standing) => format!("disagrees with the ledger, where {} is {standing}", row.number),
+        None => format!("cannot be imported: {} would become valid", row.number),
+    };
+    Some(RowError {
+        field: column.clone(),
+        value: text.clone(),
+        ..RowError::of_row(row.line, reason, hint)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn headings_and_statuses_are_recognized_in_four_languages() {
+        for heading in [
+            "Status",
+            "AEOStatus",
+            "Estado",
+            "Situação do certificado",
+            "SITUACIÓN",
+            "État",
+            "statut",
+        ] {
+            assert!(is_heading(heading), "{heading}");
+        }
+        for heading in ["Suspended", "Fecha de revocación", "Ativo", "date_annulation"] {
+            assert!(is_mark(heading) && !is_heading(heading), "{heading}");
+        }
+        for heading in ["Razón social", "Actividad", "Statement", "País"] {
+            assert!(!is_mark(heading) && !is_heading(heading), "{heading}");
+        }
+        let read = [
+            "Vigente",
+            "not-yet-valid",
+            "SUSPENSO",
+            "Révoquée",
+            "Vencida",
+            "no vigente",
+            "",
+            "invalid",
+        ];
+        let expected =
+            [Listed::Valid, Listed::Valid, Listed::Suspended, Listed::Ended, Listed::Expired];
+        assert_eq!(read.map(Listed::read)[..5], expected.map(Some));
+        assert_eq!(read.map(Listed::read)[5..], [None; 3]);
+    }
+}
