@@ -63,7 +63,7 @@ pub use analytics::{
 };
 pub use channels::{Channels, FurtherChannels};
 pub use metrics::{HttpMetrics, MetricsError};
-pub use outbound::http_client;
+pub use outbound::Outbound;
 pub use port::{
     BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
@@ -71,8 +71,8 @@ pub use port::{
 };
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, FileState, Filed, Holder,
-    KeptRecord, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound,
-    RecordsPort, Sharing, Told, Unfiled,
+    KeptRecord, Opened, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
+    RecordsFound, RecordsPort, Sharing, Told, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use serve::serve;

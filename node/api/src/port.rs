@@ -342,6 +342,10 @@ pub struct NodeStatus {
     pub protocol_version: u32,
     /// Why the node no longer executes, for people; `None` while all is well.
     pub halted: Option<String>,
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub disputed: bool,
+    /// Active nodes whose misconduct is proven, ascending.
+    pub convicted: Vec<NodeId>,
 }
 
 /// A node's signature over the log.
@@ -461,6 +465,10 @@ pub struct Health {
     pub lag: u64,
     /// Why it no longer executes; `None` while all is well.
     pub halted: Option<String>,
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub disputed: bool,
+    /// Whether its own misconduct is proven.
+    pub convicted: bool,
     /// Whether it takes no writes because its disk is full.
     pub disk_full: bool,
     /// Whether its clock is wrong, by the clocks of a majority of the voters.

@@ -82,6 +82,14 @@ pub trait RecordsPort: Send + Sync + 'static {
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure>;
 
+    /// Returns the document and the secret of a version of an own record, the newest if absent.
+    fn opening(
+        &self,
+        record_type: RecordType,
+        id: RecordId,
+        version: Option<u32>,
+    ) -> PortFuture<'_, Opened>;
+
     /// A version of a record, the newest if absent; `None` if there is none.
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>>;
 
@@ -395,4 +403,16 @@ pub struct KeptRecord {
     pub partial: bool,
     /// The terms of use of a partner's document; `None` for own records and without a document.
     pub sharing: Option<Sharing>,
+}
+
+/// A version of a record with all that its commitment is computed from.
+pub struct Opened {
+    /// Number of the version.
+    pub version: u32,
+    /// Hash of its schema.
+    pub schema: Hash,
+    /// The JSON document.
+    pub document: String,
+    /// The secret of its commitment.
+    pub secret: [u8; 32],
 }

@@ -13,6 +13,9 @@ pub trait TlogPort: Send + Sync + 'static {
     /// [`TransparentStatement`](precinto_protocol::receipt::TransparentStatement).
     fn receipt(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>>;
 
+    /// The same statement with the receipts of this node and of every other node that responds in time.
+    fn receipts(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>>;
+
     /// An encoded receipt that the log began as it was when it had `from` leaves.
     fn consistency(&self, from: u64) -> PortFuture<'_, Vec<u8>>;
 

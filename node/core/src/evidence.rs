@@ -244,3 +244,11 @@ pub fn notarized(
     }
     Ok(None)
 }
+
+/// Whether the ledger has a report of any misconduct of a node.
+///
+/// # Errors
+/// See [`ProveError`].
+pub fn is_reported(view: &LedgerView, node: NodeId) -> Result<bool, ProveError> {
+    Ok(!log_entries(view, &RegistryKey::misconduct(node))?.is_empty())
+}

@@ -34,7 +34,7 @@ const TEXTS: [&str; 13] = [
 pub(crate) const HAPPENED: [&str; 6] =
     ["controlled", "captured", "issued", "effective", "trained", "entered"];
 
-/// A word, in characters: shorter ones are in every text, longer ones are no words.
+/// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are rarely words.
 const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;
 
 /// Terms of one record: most have some thirty. Words beyond are not found, then commodity codes.
@@ -42,7 +42,10 @@ pub const MAX_TERMS: usize = 256;
 
 /// Terms of a record or of a question, each once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Terms(BTreeSet<String>);
+pub struct Terms {
+    indexed: BTreeSet<String>,
+    unindexed: BTreeSet<String>,
+}
 
 impl Terms {
     /// The member that owns it.
@@ -91,22 +94,36 @@ impl Terms {
             let word: String = word.chars().flat_map(char::to_lowercase).map(plain).collect();
             if WORD_CHARS.contains(&word.chars().count()) {
                 self.add("word", &word);
+            } else if !word.is_empty() {
+                self.unindexed.insert(word);
             }
         }
+    }
+
+    /// Returns the words that are too short or too long for the index. A search looks for them in the documents.
+    pub fn unindexed(&self) -> &BTreeSet<String> {
+        &self.unindexed
+    }
+
+    /// Returns the terms that the codes and texts of a document give, also of a document that is shared in part.
+    pub fn of_texts(document: &Value) -> Terms {
+        let mut terms = Terms::default();
+        walk(Place::root(document), &mut terms);
+        terms
     }
 
     /// In one order, the most telling kinds first; at most [`MAX_TERMS`].
     pub fn into_sorted(self) -> Vec<String> {
         // Of these a record has as many as it has goods; its few other terms must not be lost among them.
         let of_goods = |term: &String| term.starts_with("hs:") || term.starts_with("word:");
-        let (goods, others): (Vec<_>, Vec<_>) = self.0.into_iter().partition(of_goods);
+        let (goods, others): (Vec<_>, Vec<_>) = self.indexed.into_iter().partition(of_goods);
         let mut terms: Vec<_> = others.into_iter().chain(goods).take(MAX_TERMS).collect();
         terms.sort_unstable();
         terms
     }
 
     fn add(&mut self, kind: &str, value: &str) {
-        self.0.insert(format!("{kind}:{value}"));
+        self.indexed.insert(format!("{kind}:{value}"));
     }
 }
 

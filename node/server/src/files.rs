@@ -1,10 +1,40 @@
-//! Files and directories that are there whole or not at all, also after a power failure.
+//! Bounded reads of files, and writes that leave a file or directory whole or absent, also after a power failure.
 
 use std::{
     fs::{self, File},
-    io,
+    io::{self, Read},
     path::Path,
 };
+
+/// Largest genesis, configuration, key, trust file or similar small file, in bytes.
+const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
+
+/// Reads a file of at most `limit` bytes. A larger one is refused unread; a pipe or device when it reaches the limit.
+pub(crate) fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+    let (file, mut bytes) = (File::open(path)?, Vec::new());
+    let size = file.metadata()?.len();
+    if size <= limit {
+        bytes.reserve_exact(size as usize + 1);
+        if file.take(limit + 1).read_to_end(&mut bytes)? as u64 <= limit {
+            return Ok(bytes);
+        }
+    }
+    Err(io::Error::new(
+        io::ErrorKind::FileTooLarge,
+        format!("the file has more than {limit} bytes"),
+    ))
+}
+
+/// Reads a file of at most 16 MiB.
+pub(crate) fn read_small(path: &Path) -> io::Result<Vec<u8>> {
+    read_at_most(path, MAX_SMALL_BYTES)
+}
+
+/// Reads a UTF-8 file of at most 16 MiB.
+pub(crate) fn read_small_text(path: &Path) -> io::Result<String> {
+    String::from_utf8(read_small(path)?)
+        .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
+}
 
 /// Gives a finished file, or a directory with all that is in it, its final name.
 pub(crate) fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {

@@ -45,7 +45,10 @@ pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     if metadata.permissions().mode() & 0o077 != 0 {
         bail!("the key file {name} may be read by others: run `chmod 600 {name}`");
     }
-    let text = Zeroizing::new(fs::read_to_string(path)?);
+    let text = Zeroizing::new(
+        crate::files::read_small_text(path)
+            .with_context(|| format!("cannot read the key file {name}"))?,
+    );
     parse(&text).with_context(|| format!("the key file {name}"))
 }
 

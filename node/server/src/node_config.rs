@@ -123,7 +123,8 @@ impl NodeConfig {
     /// # Errors
     /// Every problem of the file at once.
     pub fn read(file: &Path) -> Result<NodeConfig, Problems> {
-        let text = std::fs::read_to_string(file).map_err(|e| Problems::one(file, e.to_string()))?;
+        let text =
+            crate::files::read_small_text(file).map_err(|e| Problems::one(file, e.to_string()))?;
         let base = file.parent().unwrap_or(Path::new("."));
         Self::parse(&text, base).map_err(|problems| match Problems::check(file, problems) {
             Err(problems) => problems,
@@ -224,7 +225,7 @@ impl NodeConfig {
 pub fn explain(file: &Path) -> Result<String, Problems> {
     NodeConfig::read(file)?;
     let problem = |error: &dyn std::fmt::Display| Problems::one(file, error.to_string());
-    let text = std::fs::read_to_string(file).map_err(|error| problem(&error))?;
+    let text = crate::files::read_small_text(file).map_err(|error| problem(&error))?;
     let table: Table = text.parse().map_err(|error: toml::de::Error| problem(&error))?;
     Ok(Layered::new(table).explain(NODE_FILE))
 }

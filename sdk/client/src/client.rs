@@ -15,9 +15,10 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     error::{ClientError, Problem},
+    proxy,
     types::{
-        BlockDetail, BlocksAnswer, ChannelsAnswer, CheckpointsAnswer, ContractsAnswer, ItemAnswer,
-        MembersAnswer, NodeStatus, NodesAnswer, QueryAnswer, Readiness, SubmitAnswer,
+        BlockDetail, BlocksAnswer, ChannelsAnswer, CheckpointsAnswer, ContractsAnswer, Integrity,
+        ItemAnswer, MembersAnswer, NodeStatus, NodesAnswer, QueryAnswer, Readiness, SubmitAnswer,
         TransactionAnswer,
     },
 };
@@ -79,10 +80,9 @@ impl Client {
         }
         // Whoever was first chose the same.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .read_timeout(READ_TIMEOUT)
-            .build()?;
+        let http =
+            reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT);
+        let http = if proxy::is_local(&base) { http.no_proxy() } else { http }.build()?;
         Ok(Client { http, base, authorization: None })
     }
 
@@ -252,6 +252,14 @@ impl Client {
         self.get(&["v1", "status"], &()).await
     }
 
+    /// Returns what the node knows of forks and of convicted nodes.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn integrity(&self) -> Result<Integrity, ClientError> {
+        self.get(&["v1", "status"], &()).await
+    }
+
     /// Whether the node can serve, and if not, why.
     ///
     /// # Errors
@@ -370,21 +378,24 @@ pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError
     }
     let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
     let retry_after = retry_after.and_then(|seconds| seconds.parse().ok()).map(Duration::from_secs);
+    let through = proxy::through(Some(response.url()));
     let body = response.bytes().await?;
     match serde_json::from_slice::<Problem>(&body) {
         Ok(problem) => Err(Box::new(Problem { retry_after, ..problem }).into()),
         Err(error) => Err(ClientError::Unexpected {
             status: status.as_u16(),
-            reason: format!("not a problem document: {error}"),
+            reason: format!("the response{through} is not a problem document: {error}"),
         }),
     }
 }
 
 async fn decode<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
-    let status = response.status().as_u16();
+    let (status, url) = (response.status().as_u16(), response.url().clone());
     let body = response.bytes().await?;
-    serde_json::from_slice(&body)
-        .map_err(|error| ClientError::Unexpected { status, reason: error.to_string() })
+    serde_json::from_slice(&body).map_err(|error| {
+        let reason = format!("the response{} cannot be read: {error}", proxy::through(Some(&url)));
+        ClientError::Unexpected { status, reason }
+    })
 }
 
 #[cfg(test)]

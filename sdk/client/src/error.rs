@@ -43,7 +43,7 @@ pub enum ClientError {
     #[error("the token has characters that no token has")]
     Token,
     /// The node could not be reached, or the connection broke.
-    #[error("no answer from the node: {0}")]
+    #[error("no answer from the node{}: {}", crate::proxy::through(.0.url()), .0)]
     Transport(#[from] reqwest::Error),
     /// The node refused, with a reason.
     #[error(transparent)]
@@ -109,6 +109,17 @@ impl ClientError {
     /// Whether the same request may succeed later, with care or without.
     pub fn retryable(&self) -> bool {
         self.retry() != Retry::Never
+    }
+
+    /// Describes a transport error by its root cause, such as "connection refused", and names the proxy if one was used.
+    /// Other errors are described as by `Display`.
+    pub fn summary(&self) -> String {
+        let ClientError::Transport(error) = self else { return self.to_string() };
+        let mut cause: &dyn std::error::Error = error;
+        while let Some(source) = cause.source() {
+            cause = source;
+        }
+        format!("no answer from the node{}: {cause}", crate::proxy::through(error.url()))
     }
 
     /// The node's code, if it gave one.

@@ -25,6 +25,7 @@ mod error;
 mod events;
 mod files;
 mod proof;
+mod proxy;
 mod records;
 mod signer;
 mod sse;

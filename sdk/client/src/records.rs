@@ -11,8 +11,8 @@ use crate::{
     error::ClientError,
     types::{
         BatchMode, Coverage, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord,
-        PendingRecords, RecordFilter, RecordScope, RecordsAnswer, ToldReading, TransactionAnswer,
-        VersionsAnswer,
+        PendingRecords, RecordFilter, RecordOpening, RecordScope, RecordsAnswer, ToldReading,
+        TransactionAnswer, VersionsAnswer,
     },
 };
 
@@ -117,6 +117,19 @@ impl Client {
         let number = number.to_string();
         let query = [("member", member), ("version", Some(&*number))];
         self.get(&["v1", "records", record_type, id], &query).await
+    }
+
+    /// Returns the document and the secret of a version of an own record; without `version`, of the newest.
+    ///
+    /// # Errors
+    /// `unknown-record` if the node does not have the document.
+    pub async fn record_opening(
+        &self,
+        record_type: &str,
+        id: &str,
+        version: Option<u32>,
+    ) -> Result<RecordOpening, ClientError> {
+        self.get(&["v1", "records", record_type, id, "opening"], &[("version", version)]).await
     }
 
     /// A page of a record's versions, each with what it changed; `from` is `next` of the page before.

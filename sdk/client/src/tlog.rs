@@ -19,6 +19,14 @@ impl Client {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
     }
 
+    /// Returns the same statement with the receipts of the node and of every other node that it can reach.
+    ///
+    /// # Errors
+    /// As [`Client::receipt`], if no node has a receipt.
+    pub async fn receipts(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
+        self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
+    }
+
     /// The same statement with its place in the log, as C2SP tlog-proof.
     ///
     /// # Errors

@@ -41,8 +41,8 @@ pub use documents::{
 pub use records::{
     Change, Coverage, CoveredRecords, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer,
     FiledAnswer, Filing, Holder, HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords,
-    PublicRecord, ReadBy, Reads, RecordFilter, RecordScope, RecordVersion, RecordsAnswer, Sharing,
-    ToldReading, ToldReads, VersionsAnswer,
+    PublicRecord, ReadBy, Reads, RecordFilter, RecordOpening, RecordScope, RecordVersion,
+    RecordsAnswer, Sharing, ToldReading, ToldReads, VersionsAnswer,
 };
 pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
 pub use users::{
@@ -341,6 +341,18 @@ pub struct NodeStatus {
     /// The newest executed block.
     #[serde(flatten)]
     pub as_of: AsOf,
+}
+
+/// What a node knows of forks and of convicted nodes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Integrity {
+    /// Whether half of the members signed another history than this node computed.
+    #[serde(default)]
+    pub disputed: bool,
+    /// Active nodes whose misconduct is proven.
+    #[serde(default)]
+    pub convicted: Vec<u64>,
 }
 
 /// Whether a node can serve.

@@ -35,7 +35,8 @@ pub(crate) async fn live() -> &'static str {
 /// Whether the node can serve.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Readiness {
-    /// A settled leader is known, execution keeps up, nothing is halted, disk and clock are in order.
+    /// A settled leader is known, execution keeps up, the node is not halted, disputed or convicted, and disk and clock
+    /// are in order.
     ready: bool,
     /// Whether a leader is known.
     leader_known: bool,
@@ -47,6 +48,10 @@ pub(crate) struct Readiness {
     /// Why the node no longer executes.
     #[serde(skip_serializing_if = "Option::is_none")]
     halted: Option<String>,
+    /// Half of the members, or the leader, have another history than this node.
+    disputed: bool,
+    /// Misconduct of this node is proven. Its member must replace the node.
+    convicted: bool,
     /// The disk is full: the node answers, and takes no writes.
     disk_full: bool,
     /// The node's clock is wrong, by the clocks of a majority of the voters.
@@ -63,11 +68,30 @@ pub(crate) struct Readiness {
 )]
 pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode, Json<Readiness>) {
     let health = node.health();
-    let Health { leader_known, leader_settled, lag, halted, disk_full, clock_off } = health;
-    let well = halted.is_none() && !disk_full && !clock_off;
+    let Health {
+        leader_known,
+        leader_settled,
+        lag,
+        halted,
+        disputed,
+        convicted,
+        disk_full,
+        clock_off,
+    } = health;
+    let well = halted.is_none() && !disputed && !convicted && !disk_full && !clock_off;
     let ready = leader_known && leader_settled && lag <= MAX_READY_LAG && well;
     let status = if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    let body = Readiness { ready, leader_known, leader_settled, lag, halted, disk_full, clock_off };
+    let body = Readiness {
+        ready,
+        leader_known,
+        leader_settled,
+        lag,
+        halted,
+        disputed,
+        convicted,
+        disk_full,
+        clock_off,
+    };
     (status, Json(body))
 }
 

@@ -160,6 +160,10 @@ pub(crate) struct StatusAnswer {
     /// Why the node no longer executes.
     #[serde(skip_serializing_if = "Option::is_none")]
     halted: Option<String>,
+    /// Whether half of the members, or the leader, have another history than this node.
+    disputed: bool,
+    /// Ids of the active nodes whose misconduct is proven.
+    convicted: Vec<u64>,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -198,6 +202,8 @@ pub(crate) async fn status(
         state_root: status.state_root.to_hex(),
         protocol_version: status.protocol_version,
         halted: status.halted,
+        disputed: status.disputed,
+        convicted: status.convicted,
         as_of: AsOf::new(status.height, status.time_ms),
     }))
 }

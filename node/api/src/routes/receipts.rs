@@ -44,6 +44,29 @@ pub(crate) async fn of_transaction(
     Ok(cose(statement))
 }
 
+/// Returns the statement of a committed transaction with the receipts of all reachable nodes.
+///
+/// This node requests a receipt from every other node and waits up to five seconds. The response contains the receipts
+/// that verify. The errors are those of `/v1/transactions/{id}/receipt`, and occur only if no node has a receipt.
+#[utoipa::path(
+    get, path = "/v1/transactions/{id}/receipts", operation_id = "transaction_receipts", tag = "transactions",
+    params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
+    responses(
+        (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn of_all_nodes(
+    State(tlog): State<Arc<dyn TlogPort>>,
+    reading: Reading,
+    ApiPath(id): ApiPath<String>,
+) -> Result<Response, ApiError> {
+    let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
+    let statement = tlog.receipts(id).await?;
+    reading.record(json!({ "transaction": id.to_string() }), None, None)?;
+    Ok(cose(statement))
+}
+
 /// An older log.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -131,6 +131,8 @@ async fn health_needs_no_token_and_tells_why_a_node_is_not_ready() {
         Health { leader_settled: false, ..well.clone() },
         Health { lag: 1_000, ..well.clone() },
         Health { halted: Some("roots differ".into()), ..well.clone() },
+        Health { disputed: true, ..well.clone() },
+        Health { convicted: true, ..well.clone() },
         Health { disk_full: true, ..well.clone() },
         Health { clock_off: true, ..well.clone() },
     ];

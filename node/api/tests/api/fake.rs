@@ -408,6 +408,8 @@ impl NodePort for FakeNode {
                 state_root: Hash([4; 32]),
                 protocol_version: 1,
                 halted: None,
+                disputed: false,
+                convicted: Vec::new(),
             })
         }
         .boxed()
@@ -471,6 +473,10 @@ impl TlogPort for FakeNode {
             Status::Committed => Ok(id.0.0.to_vec()),
             status => Err(NodeError::new(codes::NOT_COMMITTED, status.to_string())),
         })
+    }
+
+    fn receipts(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>> {
+        self.receipt(id)
     }
 
     fn consistency(&self, from: u64) -> PortFuture<'_, Vec<u8>> {

@@ -218,6 +218,21 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { disclosed })
     }
 
+    fn opening(
+        &self,
+        _: RecordType,
+        id: RecordId,
+        version: Option<u32>,
+    ) -> PortFuture<'_, precinto_api::Opened> {
+        let opened = self.version(id, version).map(|(record, kept)| precinto_api::Opened {
+            version: kept.version.number,
+            schema: record.schema().hash(),
+            document: kept.document.unwrap(),
+            secret: [1; 32],
+        });
+        Box::pin(async { opened.ok_or(NodeError::new("unknown-record", "no document")) })
+    }
+
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         let found = self.version(record.id, version).map(|(_, kept)| kept);
         Box::pin(async { Ok(found) })

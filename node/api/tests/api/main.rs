@@ -10,6 +10,7 @@ mod audit;
 mod auth;
 mod channels;
 mod client;
+mod client_types;
 mod copy;
 mod documents;
 mod documents_list;

@@ -28,3 +28,27 @@ fn every_schema_that_it_refers_to_is_there() {
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
 }
+
+/// utoipa registers schemas by the name of their type, and silently keeps one of two types with the same name.
+#[test]
+fn no_two_types_have_the_same_schema_name() {
+    let mut open = vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("src")];
+    let mut names = Vec::new();
+    while let Some(path) = open.pop() {
+        if path.is_dir() {
+            open.extend(fs::read_dir(path).unwrap().map(|it| it.unwrap().path()));
+            continue;
+        }
+        for item in fs::read_to_string(path).unwrap().split("#[derive(").skip(1) {
+            let (derived, rest) = item.split_once(")]").unwrap();
+            let code = rest.lines().filter(|line| !line.trim_start().starts_with(['/', '#']));
+            let words = code.flat_map(|line| line.split(|it: char| !it.is_alphanumeric()));
+            let name = words.skip_while(|it| !["struct", "enum"].contains(it)).nth(1);
+            names.extend(name.filter(|_| derived.contains("ToSchema")).map(str::to_owned));
+        }
+    }
+    names.sort_unstable();
+    assert!(names.len() > 100 && names.contains(&"FoundAnswer".into()), "{names:?}");
+    let repeated: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
+    assert!(repeated.is_empty(), "{repeated:?}");
+}

@@ -3,7 +3,7 @@
 //! The signed form is a C2SP signed note whose text is the summary in JSON: people read it, `jq` reads
 //! it, and every tool for signed notes checks it.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use anyhow::{Context, bail};
 use precinto_protocol::{
@@ -118,7 +118,8 @@ impl Summary {
     /// What is wrong with the file.
     pub fn read(file: &Path) -> anyhow::Result<Summary> {
         let name = file.display();
-        let note = fs::read_to_string(file).with_context(|| format!("cannot read {name}"))?;
+        let note =
+            crate::files::read_small_text(file).with_context(|| format!("cannot read {name}"))?;
         Summary::check(&note).with_context(|| format!("{name} is no signed summary of an audit"))
     }
 

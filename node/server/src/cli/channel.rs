@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use precinto_protocol::{genesis::Genesis, identity::MemberId};
+use serde_json::json;
 
 use super::{
     output::{self, Table},
@@ -70,21 +71,29 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
             let main = ChannelFiles::read(&node_dir)?.genesis;
             Draft::new(&name, &members, nodes, &main)?.write(&to)?;
             let to = to.display();
-            output::line(format_args!(
-                "Drafted channel {name} in {to}. Next, each member for its node:\n\n  \
+            output::result(
+                json,
+                &json!({ "name": name, "draft": to.to_string() }),
+                format_args!(
+                    "Drafted channel {name} in {to}. Next, each member for its node:\n\n  \
                  precinto channel join {to} NODE_DIR --p2p ADDRESS:PORT --admin-key FILE\n"
-            ));
+                ),
+            );
             Ok(())
         }
         ChannelCommand::Join { draft: file, node_dir, joining } => {
             let mut draft = Draft::read(&file)?;
             let joined = draft.join(&node_dir, &joining)?;
             draft.write(&file)?;
-            tell(&joined, draft.genesis(), &file.display());
+            tell(&joined, draft.genesis(), &file.display(), json);
             Ok(())
         }
         ChannelCommand::Leave { name, node_dir, delete } => {
             match leave(&node_dir, &name, delete).await? {
+                left if json => {
+                    let moved_to = left.map(|it| it.display().to_string());
+                    output::json(&json!({ "left": name, "moved_to": moved_to }));
+                }
                 None => output::line(format_args!(
                     "The node has left channel {name}; its data is deleted"
                 )),
@@ -99,9 +108,15 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
     }
 }
 
-fn tell(joined: &Joined, genesis: &Genesis, file: &dyn std::fmt::Display) {
+fn tell(joined: &Joined, genesis: &Genesis, file: &dyn std::fmt::Display, json: bool) {
     let name = &genesis.name;
     match joined {
+        Joined::Awaiting(members) if json => {
+            output::json(&json!({ "name": name, "awaiting": members }))
+        }
+        Joined::Open(hash) if json => {
+            output::json(&json!({ "name": name, "awaiting": [], "channel": hash.to_hex() }));
+        }
         Joined::Awaiting(members) => output::line(format_args!(
             "The node is in the draft of channel {name}. Nodes of these members are still to join: {}.\n\
              Pass {file} on to them as you would a key: it holds the channel's lookup key.",

@@ -32,6 +32,9 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
             "{name}: {} bytes; see precinto verify {name}",
             evidence.len()
         ));
+        if json {
+            output::json(&serde_json::json!({ "number": number, "file": name.to_string() }));
+        }
         return Ok(());
     }
     let answer = client.evidence().await?;

@@ -127,11 +127,10 @@ fn tell(error: &anyhow::Error) -> Told {
             };
             of(problem.detail.clone(), &problem.code, &problem.hint, exit)
         }
-        Some(ClientError::Transport(cause)) => {
+        Some(transport @ ClientError::Transport(_)) => {
             let hint = "is the node running, and is this its address? A command that changes \
                         something may have taken effect all the same: look before you repeat it";
-            let detail = format!("no answer from the node: {}", root(cause));
-            of(detail, "no-answer", hint, Exit::Retry)
+            of(transport.summary(), "no-answer", hint, Exit::Retry)
         }
         Some(other) => {
             let exit = if other.retryable() { Exit::Retry } else { Exit::Failed };
@@ -139,15 +138,6 @@ fn tell(error: &anyhow::Error) -> Told {
         }
         None => of(format!("{error:#}"), "failed", "", Exit::Failed),
     }
-}
-
-/// What is behind an error: "connection refused" tells more than "error sending request".
-fn root(error: &(dyn std::error::Error + 'static)) -> String {
-    let mut deepest = error;
-    while let Some(source) = deepest.source() {
-        deepest = source;
-    }
-    deepest.to_string()
 }
 
 #[cfg(test)]

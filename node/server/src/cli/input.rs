@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::{self, Read},
+    io::{self, BufRead, BufReader, Read},
     path::Path,
 };
 
@@ -22,16 +22,17 @@ pub fn day(text: &str) -> Result<Date, String> {
 /// # Errors
 /// If it cannot be read.
 pub fn read(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
-    let name = file.display();
-    let source: Box<dyn Read> = if file.as_os_str() == "-" {
-        Box::new(io::stdin())
-    } else {
-        Box::new(File::open(file).with_context(|| format!("cannot read {name}"))?)
-    };
     let mut bytes = Vec::new();
-    let read = source.take(limit as u64).read_to_end(&mut bytes);
-    read.with_context(|| format!("cannot read {name}"))?;
+    let read = open(file)?.take(limit as u64).read_to_end(&mut bytes);
+    read.with_context(|| format!("cannot read {}", file.display()))?;
     Ok(bytes)
+}
+
+fn open(file: &Path) -> anyhow::Result<Box<dyn Read>> {
+    if file.as_os_str() == "-" {
+        return Ok(Box::new(io::stdin()));
+    }
+    Ok(Box::new(File::open(file).with_context(|| format!("cannot read {}", file.display()))?))
 }
 
 /// All of `file`, or of standard input if it is `-`.
@@ -39,7 +40,25 @@ pub fn read(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
 /// # Errors
 /// If it cannot be read, or has more than `limit` bytes.
 pub fn whole(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
-    let bytes = read(file, limit + 1)?;
-    ensure!(bytes.len() <= limit, "{} has more than {limit} bytes", file.display());
+    lines(file, limit, limit)
+}
+
+/// Reads all of `file`, or of standard input if it is `-`, and stops at the first line that is too long.
+///
+/// # Errors
+/// If it cannot be read, has more than `limit` bytes, or has a line of more than `line_limit` bytes.
+pub fn lines(file: &Path, limit: usize, line_limit: usize) -> anyhow::Result<Vec<u8>> {
+    let name = file.display();
+    let mut source = BufReader::new(open(file)?);
+    let (size, mut bytes) = (file.metadata().map_or(0, |it| it.len()), Vec::new());
+    for line in 1_u64.. {
+        let length = source.by_ref().take(line_limit as u64 + 1).read_until(b'\n', &mut bytes);
+        let length = length.with_context(|| format!("cannot read {name}"))?;
+        ensure!(size.max(bytes.len() as u64) <= limit as u64, "{name} has more than {limit} bytes");
+        ensure!(length <= line_limit, "line {line} of {name} has more than {line_limit} bytes");
+        if length == 0 {
+            break;
+        }
+    }
     Ok(bytes)
 }

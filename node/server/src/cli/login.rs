@@ -3,18 +3,21 @@
 
 use std::{
     fs::{self, DirBuilder},
-    io::{self, BufRead},
+    io::{self, BufRead, Read},
     os::unix::fs::DirBuilderExt,
     path::PathBuf,
 };
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use precinto_client::Client;
 use precinto_protocol::hash::sha256;
 use zeroize::Zeroizing;
 
 use super::{output, target::Target};
 use crate::keyfile;
+
+/// Longest line that is read as a password, in bytes.
+const MAX_LINE_BYTES: u64 = 64 * 1024;
 
 /// Who logs in.
 #[derive(Debug, clap::Args)]
@@ -42,7 +45,7 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
 }
 
 /// Begins a session and keeps it.
-pub async fn log_in(args: LoginArgs, target: &Target) -> anyhow::Result<()> {
+pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let url = target.url();
     let client = Client::anonymous(url)?;
     let password = password(&format!("Password of {} at {url}", args.name), args.password_stdin)?;
@@ -57,12 +60,16 @@ pub async fn log_in(args: LoginArgs, target: &Target) -> anyhow::Result<()> {
     keyfile::write_new(&file, &session.token)?;
     let (name, roles) = (&session.who.name, session.who.roles.join(", "));
     let until = session.who.expires_ms.map(output::time).unwrap_or_default();
-    output::line(format_args!("Logged in at {url} as {name} ({roles}) until {until} UTC"));
+    output::result(
+        json,
+        &session.who,
+        format_args!("Logged in at {url} as {name} ({roles}) until {until} UTC"),
+    );
     Ok(())
 }
 
 /// Ends the session that is kept.
-pub async fn log_out(target: &Target) -> anyhow::Result<()> {
+pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
     let file = session_file(target.url())?;
     if !file.exists() {
         bail!("not logged in at {}", target.url());
@@ -75,7 +82,12 @@ pub async fn log_out(target: &Target) -> anyhow::Result<()> {
         Err(error) if error.code() == Some("unauthorized") => {}
         other => other?,
     }
-    output::line(format_args!("Logged out at {}", target.url()));
+    let url = target.url();
+    output::result(
+        json,
+        &serde_json::json!({ "logged_out": url }),
+        format_args!("Logged out at {url}"),
+    );
     Ok(())
 }
 
@@ -87,7 +99,8 @@ pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<Stri
         return Ok(Zeroizing::new(typed));
     }
     let mut line = Zeroizing::new(String::new());
-    io::stdin().lock().read_line(&mut line)?;
+    let length = io::stdin().lock().take(MAX_LINE_BYTES).read_line(&mut line)?;
+    ensure!((length as u64) < MAX_LINE_BYTES, "the password has more than {MAX_LINE_BYTES} bytes");
     let password = line.strip_suffix('\n').unwrap_or(&line);
     Ok(Zeroizing::new(password.strip_suffix('\r').unwrap_or(password).to_owned()))
 }

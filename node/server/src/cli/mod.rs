@@ -42,6 +42,7 @@ pub mod webhook;
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Parser, Subcommand};
+use serde_json::json;
 
 use crate::{
     logging::{self, LogFormat},
@@ -58,7 +59,8 @@ const WAIT: Duration = Duration::from_secs(20);
 pub struct Cli {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print one JSON document (streams: one per line); errors too, on standard error
+    /// Print one JSON document (streams: one per line); errors too, on standard error. `network run`, `node run` and `completions`
+    /// print text
     #[arg(long, global = true)]
     json: bool,
     /// Form of the log lines of `node run`; node.toml says otherwise which
@@ -182,7 +184,14 @@ impl Cli {
             Command::Network(NetworkCommand::Init { config, contracts }) => {
                 let genesis = init::init(&config, &contracts, &target.dir)?;
                 let (name, dir) = (&genesis.name, target.dir.display());
-                output::line(format_args!("Made network {name} in {dir}: {}", genesis.hash()));
+                let channel = genesis.hash().to_hex();
+                let made =
+                    json!({ "network": name, "directory": dir.to_string(), "channel": channel });
+                output::result(
+                    json,
+                    &made,
+                    format_args!("Made network {name} in {dir}: {channel}"),
+                );
                 Ok(())
             }
             Command::Network(NetworkCommand::Run(args)) => run::run(&args, &target.dir).await,
@@ -194,7 +203,11 @@ impl Cli {
             Command::Network(NetworkCommand::Show) => network::show(&of(&target)?, json).await,
             Command::Network(NetworkCommand::Policy) => {
                 let policy = of(&target)?.client()?.tlog_policy().await?;
-                output::line(format_args!("{}", policy.trim_end()));
+                output::result(
+                    json,
+                    &json!({ "policy": policy }),
+                    format_args!("{}", policy.trim_end()),
+                );
                 Ok(())
             }
             Command::Identity(command) => identity::run(command, &of(&target)?, json).await,
@@ -216,8 +229,8 @@ impl Cli {
                 completions::print(shell);
                 Ok(())
             }
-            Command::Login(args) => login::log_in(args, &Target::from_args(&target)?).await,
-            Command::Logout => login::log_out(&Target::from_args(&target)?).await,
+            Command::Login(args) => login::log_in(args, &of(&target)?, json).await,
+            Command::Logout => login::log_out(&of(&target)?, json).await,
             Command::User(command) => user::run(command, &Target::from_args(&target)?, json).await,
             Command::Audit(args) => audit::run(args, &target, json).await,
         }

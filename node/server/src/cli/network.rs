@@ -1,6 +1,9 @@
 //! `precinto network show`, `precinto node show` and `precinto status`: what a node sees.
 
-use precinto_client::types::{AsOf, CheckpointsAnswer, NodeStatus, NodesAnswer};
+use precinto_client::{
+    Client,
+    types::{AsOf, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer},
+};
 use serde::Serialize;
 
 use super::{
@@ -48,11 +51,12 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
 
 /// Shows the asked node itself.
 pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
-    let status = target.client()?.status().await?;
+    let state = NodeState::read(&target.client()?).await?;
     if json {
-        output::json(&status);
+        output::json(&state);
         return Ok(());
     }
+    let status = &state.status;
     let mut table = Table::new(["NODE", &status.node.to_string()]);
     let leader = status.leader.map_or_else(|| "unknown".to_owned(), |leader| leader.to_string());
     let rows = [
@@ -70,21 +74,47 @@ pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
         table.row([name.to_owned(), value]);
     }
     output::table(&table);
-    print_halted(&status);
+    state.print_warnings();
     print_as_of(&status.as_of);
     Ok(())
 }
 
-fn print_halted(status: &NodeStatus) {
-    if let Some(reason) = &status.halted {
-        output::line(format_args!("HALTED: {reason}"));
+/// The status of a node, with what it knows of forks and convictions.
+#[derive(Serialize)]
+struct NodeState {
+    #[serde(flatten)]
+    status: NodeStatus,
+    #[serde(flatten)]
+    integrity: Integrity,
+}
+
+impl NodeState {
+    async fn read(client: &Client) -> anyhow::Result<NodeState> {
+        Ok(NodeState { status: client.status().await?, integrity: client.integrity().await? })
+    }
+
+    fn print_warnings(&self) {
+        if let Some(reason) = &self.status.halted {
+            output::line(format_args!("HALTED: {reason}"));
+        }
+        if self.integrity.disputed {
+            output::line(format_args!(
+                "SPLIT: half of the members, or the leader, have another history than this node; compare the log roots \
+                 with every member"
+            ));
+        }
+        for node in &self.integrity.convicted {
+            output::line(format_args!(
+                "CONVICTED: misconduct of node {node} is proven (see `precinto evidence`); its member must replace it"
+            ));
+        }
     }
 }
 
 /// The document of `precinto status --json`.
 #[derive(Serialize)]
 struct Overview {
-    node: NodeStatus,
+    node: NodeState,
     nodes: NodesAnswer,
     checkpoints: CheckpointsAnswer,
 }
@@ -94,9 +124,9 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let nodes = client.nodes().await?;
     let checkpoints = client.checkpoints().await?;
-    let node = client.status().await?;
+    let state = NodeState::read(&client).await?;
     if json {
-        output::json(&Overview { node, nodes, checkpoints });
+        output::json(&Overview { node: state, nodes, checkpoints });
         return Ok(());
     }
     let mut table =
@@ -118,11 +148,12 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
         ]);
     }
     output::table(&table);
+    let node = &state.status;
     output::line(format_args!(
         "Node {} of {}: {} leaves, log root {}",
         node.node, node.member, node.log_size, node.log_root
     ));
-    print_halted(&node);
+    state.print_warnings();
     print_as_of(&node.as_of);
     Ok(())
 }

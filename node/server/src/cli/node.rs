@@ -15,6 +15,7 @@ use precinto_protocol::{
     identity::NodeId,
     registry::Node,
 };
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -112,55 +113,79 @@ pub async fn run(
         NodeCommand::Run { node_dir } => node::run(&node_dir, log_format).await,
         NodeCommand::Config { node_dir } => {
             let explained = node_config::explain(&node_dir.join(NODE_FILE))?;
-            output::line(format_args!("{}", explained.trim_end()));
+            let settings: toml::Table = explained.parse()?;
+            output::result(json, &settings, format_args!("{}", explained.trim_end()));
             Ok(())
         }
         NodeCommand::Show => network::node(&Target::from_args(target)?, json).await,
         NodeCommand::RotateKey => {
             Target::from_args(target)?.client()?.rotate_vault_key().await?;
-            output::line(format_args!(
-                "The vault has a new key: save it, and a new copy of the vault"
-            ));
+            output::result(
+                json,
+                &json!({ "rotated": true }),
+                format_args!("The vault has a new key: save it, and a new copy of the vault"),
+            );
             Ok(())
         }
         NodeCommand::Backup { node_dir, to } => {
             let backup = Backup::take(&node_dir)?;
             backup.write(&to)?;
             let (node, to) = (backup.node, to.display());
-            output::line(format_args!("Saved node {node} to {to}. It holds secrets: keep it safe"));
+            output::result(
+                json,
+                &json!({ "node": node, "file": to.to_string() }),
+                format_args!("Saved node {node} to {to}. It holds secrets: keep it safe"),
+            );
             Ok(())
         }
-        NodeCommand::Restore { file, to, new } => make(&Backup::read(&file)?, &new, &to),
-        NodeCommand::Prepare { new_dir, from, new } => make(&Backup::take(&from)?, &new, &new_dir),
+        NodeCommand::Restore { file, to, new } => make(&Backup::read(&file)?, &new, &to, json),
+        NodeCommand::Prepare { new_dir, from, new } => {
+            make(&Backup::take(&from)?, &new, &new_dir, json)
+        }
         NodeCommand::Replace { request, admin_key } => {
-            replace(&request, &admin_key, &Target::from_args(target)?.client()?).await
+            replace(&request, &admin_key, &Target::from_args(target)?.client()?, json).await
         }
         NodeCommand::Promote { node, admin_key } => {
             let client = Target::from_args(target)?.client()?;
             let args = cbor::encode(&PromoteNode { node });
             govern(&client, "promote-node", args, &admin_key).await?;
-            output::line(format_args!("Node {node} becomes a voter as soon as it has caught up"));
+            output::result(
+                json,
+                &json!({ "promoted": node }),
+                format_args!("Node {node} becomes a voter as soon as it has caught up"),
+            );
             Ok(())
         }
     }
 }
 
-fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
+fn make(backup: &Backup, new: &NewNode, dir: &Path, json: bool) -> anyhow::Result<()> {
     successor::make(backup, new, dir)?;
     let request = dir.join(successor::REQUEST_FILE);
-    output::line(format_args!(
-        "Made node {} in place of node {} in {}. Next, as the member's admin:\n\n  \
+    let made = json!({ "node": new.node, "replaces": backup.node, "request": request.display().to_string() });
+    output::result(
+        json,
+        &made,
+        format_args!(
+            "Made node {} in place of node {} in {}. Next, as the member's admin:\n\n  \
          precinto node replace --request {} --admin-key FILE\n",
-        new.node,
-        backup.node,
-        dir.display(),
-        request.display(),
-    ));
+            new.node,
+            backup.node,
+            dir.display(),
+            request.display(),
+        ),
+    );
     Ok(())
 }
 
-async fn replace(request: &Path, admin_key: &Path, client: &Client) -> anyhow::Result<()> {
-    let bytes = fs::read(request).with_context(|| format!("cannot read {}", request.display()))?;
+async fn replace(
+    request: &Path,
+    admin_key: &Path,
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<()> {
+    let bytes = crate::files::read_small(request)
+        .with_context(|| format!("cannot read {}", request.display()))?;
     let args: ReplaceNode = cbor::decode(&bytes)
         .with_context(|| format!("{} is no registration of a node", request.display()))?;
     // Repeated after an interruption, all that is left to do is the list.
@@ -172,11 +197,15 @@ async fn replace(request: &Path, admin_key: &Path, client: &Client) -> anyhow::R
         .with_context(|| format!("cannot write {}", contacts.display()))?;
     let (new, old) = (args.successor.id, args.successor.replaces);
     let place = request.parent().unwrap_or(Path::new(".")).display();
-    output::line(format_args!(
-        "Node {old} is retired, node {new} registered in its place. Next:\n\n  \
+    output::result(
+        json,
+        &json!({ "node": new, "replaces": old }),
+        format_args!(
+            "Node {old} is retired, node {new} registered in its place. Next:\n\n  \
          precinto node run {place}\n  \
          precinto node promote {new} --admin-key FILE   (if it replaces a voter)\n"
-    ));
+        ),
+    );
     Ok(())
 }
 

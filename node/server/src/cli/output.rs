@@ -60,6 +60,11 @@ pub fn json<T: serde::Serialize>(value: &T) {
     line(format_args!("{text}"));
 }
 
+/// Prints the result of a command: `value` with `--json`, otherwise `text`.
+pub fn result<T: serde::Serialize>(as_json: bool, value: &T, text: fmt::Arguments<'_>) {
+    if as_json { json(value) } else { line(text) }
+}
+
 /// Prints a value as one line of JSON, for streams.
 pub fn json_line<T: serde::Serialize>(value: &T) {
     line(format_args!("{}", serde_json::to_string(value).expect("our own types serialize")));

@@ -3,10 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use futures::future::join_all;
 use precinto_client::{Client, ClientError, types::Node};
 use precinto_protocol::{
-    keys::PublicKey, receipt::TransparentStatement, transaction::TransactionId,
+    keys::PublicKey,
+    receipt::{ReceiptError, TransparentStatement},
+    registry::Signer,
+    transaction::TransactionId,
 };
 use serde::Serialize;
 use tokio::time::{Duration, Instant, sleep};
@@ -32,9 +34,9 @@ struct Collected<'a> {
 
 /// Whose receipt, and over which log.
 #[derive(Serialize)]
-struct Signed {
+pub(super) struct Signed {
     node: u64,
-    member: String,
+    pub(super) member: String,
     size: u64,
     root: String,
 }
@@ -46,29 +48,28 @@ pub async fn collect(
     target: &Target,
     json: bool,
 ) -> anyhow::Result<()> {
-    let nodes = target.client()?.nodes().await?.nodes;
-    let targets = target.everywhere()?;
-    let answers = join_all(targets.iter().map(|target| ask(target, id))).await;
-    let (mut whole, mut signed) = (None::<TransparentStatement>, Vec::new());
-    let mut failures = Vec::new();
-    for (target, answer) in targets.iter().zip(answers) {
-        match answer.and_then(|answer| check(&answer, id, &nodes)) {
-            Ok((statement, by)) => {
-                signed.push(by);
-                match &mut whole {
-                    Some(whole) => whole.receipts.extend(statement.receipts),
-                    None => whole = Some(statement),
-                }
-            }
-            Err(error) => failures.push((target.url(), error)),
-        }
-    }
-    let Some(whole) = whole else {
-        let (_, first) = failures.swap_remove(0);
-        return Err(first);
+    let client = target.client()?;
+    let nodes = client.nodes().await?.nodes;
+    let bad = |what: String| {
+        Failure::failed(
+            "bad-receipt",
+            what,
+            "the node that collected the receipts is wrong: ask another one",
+        )
     };
-    for (url, error) in failures {
-        output::notice(format_args!("no receipt of {url}: {error:#}"));
+    let whole =
+        TransparentStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
+    let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
+    let (signed, unknown) = check(&whole, &signers).map_err(|it| bad(it.to_string()))?;
+    if whole.statement.id() != id || unknown > 0 {
+        return Err(bad("a receipt is for another transaction, or by an unknown key".into()).into());
+    }
+    let active = nodes.iter().filter(|node| node.retired_ms.is_none());
+    for node in active.filter(|node| signed.iter().all(|it| it.node != node.id)) {
+        output::notice(format_args!(
+            "no receipt of node {} of {}: it is offline or behind",
+            node.id, node.member
+        ));
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
     let cannot = || format!("cannot write {}", file.display());
@@ -78,11 +79,10 @@ pub async fn collect(
 }
 
 /// Asks until the node has signed what covers the transaction, or will not.
-async fn ask(target: &Target, id: TransactionId) -> anyhow::Result<Vec<u8>> {
-    let client: Client = target.client()?;
+async fn ask(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
     let deadline = Instant::now() + SIGNED_WITHIN;
     loop {
-        match client.receipt(id).await {
+        match client.receipts(id).await {
             Err(ClientError::Problem(problem))
                 if problem.retryable && Instant::now() < deadline =>
             {
@@ -93,40 +93,28 @@ async fn ask(target: &Target, id: TransactionId) -> anyhow::Result<Vec<u8>> {
     }
 }
 
-/// Checks what a node gave with the key that the registry has for it.
-fn check(
-    answer: &[u8],
-    id: TransactionId,
-    nodes: &[Node],
-) -> anyhow::Result<(TransparentStatement, Signed)> {
-    let bad = |what: String| {
-        let hint = "the node that gave it, or the one that was asked for its key, is wrong";
-        Failure::failed("bad-receipt", what, hint)
-    };
-    let transparent =
-        TransparentStatement::decode(answer).map_err(|error| bad(error.to_string()))?;
-    let [receipt] = transparent.receipts.as_slice() else {
-        return Err(bad("a node gives one receipt".into()).into());
-    };
-    if transparent.statement.id() != id {
-        return Err(bad("the receipt is for another transaction".into()).into());
+fn signer(node: &Node) -> Option<Signer> {
+    let key = hex::decode(&node.attestation_key).ok()?.try_into().ok()?;
+    Some(Signer { node: node.id, member: node.member.clone(), key })
+}
+
+/// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other keys.
+pub(super) fn check(
+    file: &TransparentStatement,
+    signers: &[Signer],
+) -> Result<(Vec<Signed>, usize), ReceiptError> {
+    let (leaf, mut signed) = (file.statement.encode(), Vec::new());
+    for receipt in &file.receipts {
+        let mut keys =
+            signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
+        if let Some((signer, key)) = keys.find(|(_, key)| key.key_id() == receipt.key_id) {
+            let checkpoint = receipt.verify_inclusion(&leaf, &key)?;
+            let (size, root) = (checkpoint.size, checkpoint.root.to_hex());
+            signed.push(Signed { node: signer.node, member: signer.member.clone(), size, root });
+        }
     }
-    let signer = nodes.iter().find_map(|node| {
-        let key = hex::decode(&node.attestation_key).ok()?.try_into().ok()?;
-        let key = PublicKey::from_bytes(&key).ok()?;
-        (key.key_id() == receipt.key_id).then_some((node, key))
-    });
-    let (node, key) = signer.ok_or_else(|| bad("no node has the key that signed it".into()))?;
-    let leaf = transparent.statement.encode();
-    let checkpoint =
-        receipt.verify_inclusion(&leaf, &key).map_err(|error| bad(error.to_string()))?;
-    let signed = Signed {
-        node: node.id,
-        member: node.member.clone(),
-        size: checkpoint.size,
-        root: checkpoint.root.to_hex(),
-    };
-    Ok((transparent, signed))
+    let unknown = file.receipts.len() - signed.len();
+    Ok((signed, unknown))
 }
 
 fn print(collected: &Collected<'_>, json: bool) {

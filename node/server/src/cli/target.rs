@@ -129,20 +129,6 @@ impl Target {
         &self.channel
     }
 
-    /// This target, then the officers' accounts at the channel's other nodes on this machine.
-    pub fn everywhere(&self) -> anyhow::Result<Vec<Target>> {
-        let mut targets = vec![self.clone()];
-        if let Some(dir) = &self.dir {
-            for node in nodes(dir)? {
-                let other = Self::of_node(dir, node.id)?.in_channel(&self.channel);
-                if other.url != self.url && channel_dir(dir, node.id, &self.channel).exists() {
-                    targets.push(other);
-                }
-            }
-        }
-        Ok(targets)
-    }
-
     /// The node's address.
     pub fn url(&self) -> &str {
         &self.url

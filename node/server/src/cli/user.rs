@@ -118,7 +118,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             let current = password("Password in force", from.password_stdin)?;
             let new = new_password("New password", from.password_stdin)?;
             client.change_password(&current, &new).await?;
-            output::line(format_args!("The password is changed; your other sessions have ended"));
+            let text = format_args!("The password is changed; your other sessions have ended");
+            output::result(json, &serde_json::json!({ "password_changed": true }), text);
             return Ok(());
         }
         UserCommand::Token(TokenCommand::Add { user, name, roles, days }) => {

@@ -82,9 +82,11 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
         }
         WebhookCommand::Remove { id } => {
             client.remove_webhook(&id).await?;
-            if !json {
-                output::line(format_args!("removed webhook {id}"));
-            }
+            output::result(
+                json,
+                &serde_json::json!({ "removed": id }),
+                format_args!("removed webhook {id}"),
+            );
         }
     }
     Ok(())

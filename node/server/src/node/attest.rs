@@ -68,7 +68,10 @@ pub(super) async fn run(
     let steps = Attestation::new(attester, around.nodes.borrow().clone());
     let steps = or_end(steps);
     let signs = std::env::var_os(UNSIGNED).is_none();
-    Task { node, around, steps, signs, logged: BTreeSet::new() }.run(heights, gossip).await;
+    let earlier_dispute = around.halt.is_disputed().then(|| *heights.borrow());
+    Task { node, around, steps, signs, earlier_dispute, logged: BTreeSet::new() }
+        .run(heights, gossip)
+        .await;
 }
 
 /// Attestation under way.
@@ -78,6 +81,9 @@ struct Task {
     steps: Attestation,
     /// Whether this node signs at all.
     signs: bool,
+    /// Height at the start, if the last run ended in a dispute. That dispute is over when a majority has signed this node's
+    /// history up to there, or when a node is replaced.
+    earlier_dispute: Option<u64>,
     /// Kinds of dropped gossip logged, once per peer: a peer repeats itself at will.
     logged: BTreeSet<(&'static str, NodeId)>,
 }
@@ -106,7 +112,10 @@ impl Task {
                     quiet_at = None;
                 }
                 Some(frame) = gossip.recv() => self.hear(&frame),
-                Ok(()) = nodes.changed() => self.steps.set_nodes(nodes.borrow_and_update().clone()),
+                Ok(()) = nodes.changed() => {
+                    self.end_earlier_dispute(u64::MAX);
+                    self.steps.set_nodes(nodes.borrow_and_update().clone());
+                }
                 _ = again.tick() => {
                     if let Some(checkpoint) = self.steps.newest() {
                         self.tell(checkpoint);
@@ -120,7 +129,14 @@ impl Task {
             let attested = or_end(self.steps.attested());
             self.around.metrics.attested_size.set(attested as i64);
             let signed = Signed { attested, proven: self.steps.proven() };
+            self.end_earlier_dispute(signed.proven);
             self.around.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
+        }
+    }
+
+    fn end_earlier_dispute(&mut self, proven: u64) {
+        if self.earlier_dispute.take_if(|height| proven >= *height).is_some() {
+            self.around.halt.dispute(false);
         }
     }
 
@@ -188,6 +204,7 @@ impl Task {
                 }
             }
             Notice::Split { size } => {
+                self.earlier_dispute = None;
                 self.around.halt.dispute(true);
                 self.alarm("split");
                 tracing::error!(

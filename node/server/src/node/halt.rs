@@ -7,9 +7,10 @@ use std::{
     io::{self, Write},
     path::{Path, PathBuf},
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, bail};
@@ -18,12 +19,20 @@ use precinto_protocol::{governance, transaction::Transaction};
 
 use super::boot::HALTED_FILE as FILE;
 
+/// Present in the data directory during a dispute, so that a restart does not end it.
+const DISPUTED_FILE: &str = "DISPUTED";
+
+/// How long a refusal of the leader's log counts. A leader repeats what was refused several times a second.
+const DIVERGED_FOR: Duration = Duration::from_secs(15);
+
 /// Set once, kept on disk: a restart must not make a node forget that it was wrong.
 #[derive(Clone)]
 pub(super) struct Halt {
     directory: PathBuf,
     reason: Arc<OnceLock<String>>,
     disputed: Arc<AtomicBool>,
+    /// When this node last refused entries that contradict its own history.
+    diverged: Arc<Mutex<Option<Instant>>>,
     disk_full: Arc<AtomicBool>,
     clock_off: Arc<AtomicBool>,
 }
@@ -62,7 +71,8 @@ impl Halt {
         Ok(Halt {
             directory: data.to_owned(),
             reason: Arc::default(),
-            disputed: Arc::default(),
+            disputed: Arc::new(data.join(DISPUTED_FILE).exists().into()),
+            diverged: Arc::default(),
             disk_full: Arc::default(),
             clock_off: Arc::default(),
         })
@@ -75,7 +85,31 @@ impl Halt {
 
     /// Notes whether half of the members contradict this node.
     pub(super) fn dispute(&self, disputed: bool) {
-        self.disputed.store(disputed, Ordering::Relaxed);
+        if self.disputed.swap(disputed, Ordering::Relaxed) == disputed {
+            return;
+        }
+        let file = self.directory.join(DISPUTED_FILE);
+        let stored =
+            if disputed { File::create(file).map(drop) } else { std::fs::remove_file(file) };
+        if let Err(error) = stored {
+            tracing::error!(%error, "failed to store the state of the dispute");
+        }
+    }
+
+    /// Records that the leader's log contradicts this node's history.
+    pub(super) fn diverge(&self) {
+        *self.diverged.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub(super) fn is_forked(&self) -> bool {
+        let diverged = *self.diverged.lock().unwrap_or_else(PoisonError::into_inner);
+        self.is_disputed() || diverged.is_some_and(|at| at.elapsed() < DIVERGED_FOR)
+    }
+
+    /// Whether half of the members contradict this node.
+    pub(super) fn is_disputed(&self) -> bool {
+        self.disputed.load(Ordering::Relaxed)
     }
 
     /// Notes whether the disk is full; whether that is news.
@@ -120,7 +154,7 @@ impl Halt {
         if self.disk_full() {
             return Some(WritesStopped::DiskFull);
         }
-        self.disputed.load(Ordering::Relaxed).then_some(WritesStopped::Disputed)
+        self.is_disputed().then_some(WritesStopped::Disputed)
     }
 
     /// Why this node must not take this transaction in, if so. In a dispute, nodes are still replaced: one
@@ -177,7 +211,11 @@ mod tests {
         assert_eq!(halt.writes_stopped(), None);
         halt.dispute(true);
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Disputed));
+        assert!(Halt::open(dir.path()).unwrap().is_forked(), "a restart does not settle it");
         halt.dispute(false);
+        assert!(!Halt::open(dir.path()).unwrap().is_forked());
+        halt.diverge();
+        assert!(halt.is_forked());
         assert_eq!(halt.writes_stopped(), None);
         halt.set("roots differ".into());
         assert_eq!(halt.writes_stopped(), Some(WritesStopped::Halted));

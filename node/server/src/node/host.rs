@@ -5,12 +5,23 @@
 //! the node is to leave it. One that cannot be opened, has no leader or is halted leaves the others alone; what ends the
 //! process ends all of them.
 
-use std::{collections::BTreeSet, fs, path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::Path,
+    pin::pin,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use anyhow::ensure;
 use futures::future::join_all;
 use precinto_api::{Accounts, Channels, FurtherChannels, Router, audit::Trail};
 use precinto_core::open::Tools;
+use precinto_execution::CodeSource;
 use precinto_protocol::{genesis::Genesis, hash::Hash, identity::MemberId};
 use tokio::{
     join,
@@ -94,13 +105,30 @@ pub(super) struct Host {
     pub(super) stopping: watch::Receiver<bool>,
 }
 
+/// Contract code that is withheld once the start is cancelled, which ends compilation after the present contract.
+struct CancellableCode {
+    code: CodeDirectory,
+    cancelled: Arc<AtomicBool>,
+}
+
+impl CodeSource for CancellableCode {
+    fn code(&self, hash: &Hash) -> Result<Option<Vec<u8>>, String> {
+        match self.cancelled.load(Ordering::Relaxed) {
+            true => Err("the node is stopping".into()),
+            false => self.code.code(hash),
+        }
+    }
+}
+
 impl Host {
     fn open(
         config: &NodeConfig,
+        cancelled: Arc<AtomicBool>,
         channels: watch::Receiver<FurtherChannels>,
         stopping: watch::Receiver<bool>,
     ) -> anyhow::Result<Host> {
-        let code = Box::new(CodeDirectory(config.code.clone()));
+        let code =
+            Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
         let (tools, fingerprint) =
             boot::tools(precinto_execution::Runtime::new, code, &config.data)?;
         let accounts = Accounts::open(&config.users, config.sessions)?;
@@ -120,11 +148,30 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>) -> anyhow::Result<()
     logging::of_node(whose, log_format.unwrap_or(node.log_format), &node.log_level);
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
+    tracing::info!("starting");
     let (told, channels) = watch::channel(FurtherChannels::new());
     let (stop, stopping) = watch::channel(false);
-    let host = Host::open(&node, channels, stopping)?;
-    let (mut main, interface) =
-        Running::start(files, host.clone(), prometheus::Registry::new()).await?;
+    let cancelled = Arc::new(AtomicBool::new(false));
+    let host = Host::open(&node, cancelled.clone(), channels, stopping)?;
+    let mut signalled = pin!(async {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+    });
+    let mut starting = pin!(Running::start(files, host.clone(), prometheus::Registry::new()));
+    let (mut main, interface) = tokio::select! {
+        started = &mut starting => started?,
+        () = &mut signalled => {
+            tracing::info!("stopping before the start is complete");
+            cancelled.store(true, Ordering::Relaxed);
+            if let Ok((main, _)) = starting.await {
+                cancelled.store(false, Ordering::Relaxed);
+                main.stop().await;
+            }
+            return Ok(());
+        }
+    };
     let interfaces = Channels::new(interface, told);
     let served = Clients::serve(node.api, interfaces.router(), stop).await;
     if served.is_err() {
@@ -136,8 +183,7 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>) -> anyhow::Result<()
     let further = Further { host, node, interfaces, seen: BTreeSet::new(), running: Vec::new() };
     let further = tokio::spawn(further.open_until(ended));
     tokio::select! {
-        _ = interrupt.recv() => {}
-        _ = terminate.recv() => {}
+        () = signalled => {}
         Ok(_) = main.retired.wait_for(|retired| *retired) => {}
     }
     tracing::info!("stopping");

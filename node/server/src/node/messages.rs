@@ -4,8 +4,11 @@
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_exchange::{Ask, WantedChunk};
 use precinto_protocol::{
-    block::SignedHeader, checkpoint::SignedCheckpoint, host::is_code, registry::Node,
-    transaction::Endorsement,
+    block::SignedHeader,
+    checkpoint::SignedCheckpoint,
+    host::is_code,
+    registry::Node,
+    transaction::{Endorsement, TransactionId},
 };
 
 /// A request on the request lane.
@@ -30,6 +33,9 @@ pub(super) enum PeerRequest {
     /// The answer is a [`precinto_protocol::agreements::ToldList`], or null if it is not there.
     #[n(5)]
     Reading(#[n(0)] u64),
+    /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or null if the node has none.
+    #[n(6)]
+    Receipt(#[n(0)] TransactionId),
 }
 
 /// Transactions to be endorsed.

@@ -6,13 +6,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_consensus::{Alarm, Committed, Output, Returned, WriteTask};
+use precinto_consensus::{
+    Alarm, BlockRefusal, Committed, MessageRefusal, Output, Returned, WriteTask,
+};
 use precinto_core::{LedgerCell, evidence};
 use precinto_network::{FrameLane, NetworkHandle};
 use precinto_protocol::{block::SignedHeader, identity::NodeId};
 
 use super::{
-    log_writer::LogJob, metrics::Metrics, owner, raft::Outlet, roster::Registered,
+    halt::Halt, log_writer::LogJob, metrics::Metrics, owner, raft::Outlet, roster::Registered,
     snapshots::Snapshots, verify::Work,
 };
 
@@ -34,6 +36,8 @@ pub(super) struct NodeOutlet {
     pub node: NodeId,
     /// Where evidence is kept.
     pub ledger: LedgerCell,
+    /// Set when a leader shows that this node has lost a part of its log.
+    pub halt: Halt,
     /// All nodes of the channel.
     pub nodes: Registered,
     /// When an alarm of a kind about a node was logged last; bounded by kinds and peers.
@@ -117,6 +121,23 @@ impl NodeOutlet {
             Alarm::Stalled { .. } => ("stalled", self.node),
         };
         self.metrics.alarms.with_label_values(&[kind]).inc();
+        if let Alarm::Message { reason: MessageRefusal::LogLost { claimed, last_index }, .. } =
+            alarm
+        {
+            return self.halt.set(format!(
+                "this node acknowledged Raft entry {claimed} to node {from}, but its log ends at {last_index}: its disk \
+                 was restored from a copy or has lost data. The node votes no more; replace this node \
+                 (`precinto node prepare`, then `precinto node replace`)"
+            ));
+        }
+        if matches!(
+            alarm,
+            Alarm::Block { reason: BlockRefusal::BrokenChain, .. }
+                | Alarm::TwoBlocks { .. }
+                | Alarm::Message { reason: MessageRefusal::CommittedConflict(_), .. }
+        ) {
+            self.halt.diverge();
+        }
         let now = Instant::now();
         let logged = self.logged.get(&(kind, from));
         if logged.is_some_and(|at| now - *at < ALARM_PAUSE) {

@@ -116,6 +116,15 @@ pub(super) fn internal(error: &anyhow::Error) -> NodeError {
         return disk_full();
     }
     tracing::error!(error = format!("{error:#}"), "a request failed");
+    match error.downcast_ref() {
+        Some(VaultError::MissingFile(_)) => {
+            return NodeError::new(codes::FILE_MISSING, error.to_string());
+        }
+        Some(damage) if damage.is_damage() => {
+            return NodeError::new(codes::VAULT_DAMAGED, "this node's vault is damaged");
+        }
+        _ => {}
+    }
     NodeError::new(codes::INTERNAL, "the node could not answer; its log says why")
 }
 
@@ -334,6 +343,8 @@ impl NodePort for SharedPort {
             leader_settled: raft.settled,
             lag: raft.commit.saturating_sub(raft.applied),
             halted: self.0.halt.reason().map(str::to_owned),
+            disputed: self.0.halt.is_forked(),
+            convicted: self.0.docket.borrow().convicted.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
             clock_off: self.0.halt.clock_off(),
         }
@@ -450,6 +461,8 @@ fn node_status(port: &Port, head: Head) -> NodeStatus {
         state_root: head.block.state_root,
         protocol_version: precinto_protocol::limits::PROTOCOL_VERSION,
         halted: port.halt.reason().map(str::to_owned),
+        disputed: port.halt.is_forked(),
+        convicted: port.docket.borrow().convicted.clone(),
     }
 }
 

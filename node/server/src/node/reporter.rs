@@ -49,6 +49,8 @@ pub(super) struct Docket {
     read: u64,
     /// In the order in which it came.
     pub exhibits: Vec<Exhibit>,
+    /// Active nodes that this evidence, or a report on the ledger, convicts.
+    pub convicted: Vec<NodeId>,
 }
 
 /// A piece of evidence, and what has come of it.
@@ -90,6 +92,13 @@ impl Duty for Reporter {
                 } else if let Some(args) = exhibit.report.clone() {
                     due = Due::Call(GovernanceCall { method: "report", args });
                 }
+            }
+        }
+        docket.convicted.clear();
+        for node in docket.nodes.iter().filter(|it| it.is_active()) {
+            let convicts = |it: &Exhibit| it.node == node.id && it.misconduct.is_some();
+            if docket.exhibits.iter().any(convicts) || evidence::is_reported(view, node.id)? {
+                docket.convicted.push(node.id);
             }
         }
         self.count(&docket);

@@ -8,7 +8,7 @@ use tokio::sync::mpsc::Receiver;
 
 use super::{
     clock::ClockAnswer, endorse::Endorser, exchange::Exchange, messages::PeerRequest,
-    raft::wall_clock_ms, submit::Submitter,
+    raft::wall_clock_ms, submit::Submitter, tlog::Tlog,
 };
 
 /// Answers requests until the network ends.
@@ -17,10 +17,11 @@ pub(super) async fn answer_requests(
     submitter: Submitter,
     endorser: Endorser,
     exchange: Arc<Exchange>,
+    tlog: Arc<Tlog>,
 ) {
     while let Some(request) = requests.recv().await {
         let (submitter, endorser) = (submitter.clone(), endorser.clone());
-        let exchange = exchange.clone();
+        let (exchange, tlog) = (exchange.clone(), tlog.clone());
         // The asker counts as no answer, and sends again if it must, what it gets no answer for.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
@@ -56,6 +57,9 @@ pub(super) async fn answer_requests(
                 if let Ok(list) = exchange.tell(request.from, until_ms) {
                     let _ = request.respond.respond(cbor::encode(&list));
                 }
+            }
+            Ok(PeerRequest::Receipt(id)) => {
+                let _ = request.respond.respond(cbor::encode(&tlog.receipt_for_peer(id)));
             }
             Err(error) => tracing::warn!(from = request.from, %error, "a malformed request"),
         });

@@ -50,6 +50,7 @@ use super::{
     start::{Known, replica_config, start_network, this_node},
     steward::Steward,
     submit::{Submitter, SubmitterParts},
+    tlog::Tlog,
     verify,
     waiters::Waiters,
 };
@@ -296,6 +297,7 @@ impl Shared {
                 runtime: tokio::runtime::Handle::current(),
                 node: self.node.id,
                 ledger: self.ledger.clone(),
+                halt: self.halt.clone(),
                 nodes: self.registered.clone(),
                 logged: BTreeMap::new(),
             },
@@ -313,12 +315,13 @@ impl Shared {
             submitter: submitter.clone(),
         };
         let exchange = self.exchange(&config, calls.clone())?;
-        let peers = (&submitter, &endorser, &exchange);
+        let tlog = self.tlog(&config)?;
+        let peers = (&submitter, &endorser, &exchange, &tlog);
         let gossip = self.serve_peers(inbox, peers, snapshots);
         let signed = self.attest(gossip, heard, &config)?;
         let docket = self.see_to_duties(&config, calls);
         let signatures = clients::Signatures { signed, docket };
-        self.interface(&config, (submitter, endorser), (registry, signatures), exchange)
+        self.interface(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
     }
 
     /// What this node does for all by itself. Returns the evidence that it keeps.
@@ -389,14 +392,20 @@ impl Shared {
     fn serve_peers(
         &self,
         inbox: Inbox,
-        (submitter, endorser, exchange): (&Submitter, &Endorser, &Arc<Exchange>),
+        (submitter, endorser, exchange, tlog): (&Submitter, &Endorser, &Arc<Exchange>, &Arc<Tlog>),
         snapshots: Arc<Snapshots>,
     ) -> tokio::sync::mpsc::Receiver<Frame> {
         let Inbox { raft, gossip, requests, snapshots: chunks, mut events } = inbox;
         owner::spawn_task("raft inbox", hand_to_raft(raft, self.raft.clone()));
         owner::spawn_task(
             "requests",
-            answer_requests(requests, submitter.clone(), endorser.clone(), exchange.clone()),
+            answer_requests(
+                requests,
+                submitter.clone(),
+                endorser.clone(),
+                exchange.clone(),
+                tlog.clone(),
+            ),
         );
         owner::spawn_task("snapshots", snapshots.serve(chunks));
         owner::spawn_task("resend", submitter.clone().resend());

@@ -115,7 +115,7 @@ impl Backup {
         let name = path.display();
         let size = fs::metadata(path).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= 2 * MAX_BACKUP_BYTES, "{name} is too large for a backup");
-        let bytes = Zeroizing::new(fs::read(path)?);
+        let bytes = Zeroizing::new(crate::files::read_at_most(path, 2 * MAX_BACKUP_BYTES)?);
         let envelope: Envelope = cbor::decode(&bytes)
             .ok()
             .with_context(|| format!("{name} is no backup of a node, or damaged"))?;
@@ -188,7 +188,7 @@ pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
 }
 
 /// Writes a new file that its owner alone may read.
-pub(super) fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = OpenOptions::new()
         .write(true)
         .create_new(true)

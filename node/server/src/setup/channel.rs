@@ -124,7 +124,7 @@ impl Draft {
         let name = file.display();
         let size = fs::metadata(file).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= MAX_DRAFT_BYTES, "{name} is too large for a draft");
-        let draft: Draft = cbor::decode(&fs::read(file)?)
+        let draft: Draft = cbor::decode(&files::read_small(file)?)
             .with_context(|| format!("{name} is no draft of a channel, or of another release"))?;
         ensure!(draft.version == VERSION, "{name} is of another release");
         ensure!(is_channel_name(&draft.genesis.name), "{name} names no further channel");

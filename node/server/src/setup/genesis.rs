@@ -12,7 +12,8 @@ pub const GENESIS_FILE: &str = "genesis.cbor";
 
 /// Reads and checks a genesis file.
 pub fn read_genesis(file: &Path) -> anyhow::Result<Genesis> {
-    let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let bytes = crate::files::read_small(file)
+        .with_context(|| format!("cannot read {}", file.display()))?;
     let genesis: Genesis = precinto_protocol::cbor::decode(&bytes)
         .with_context(|| format!("{} is no genesis file", file.display()))?;
     Problems::check(file, genesis.problems())?;

@@ -71,7 +71,8 @@ impl NetworkConfig {
     /// # Errors
     /// Every problem of the file at once.
     pub fn read(file: &Path, modules: &Path) -> Result<NetworkConfig, Problems> {
-        let text = std::fs::read_to_string(file).map_err(|e| Problems::one(file, e.to_string()))?;
+        let text =
+            crate::files::read_small_text(file).map_err(|e| Problems::one(file, e.to_string()))?;
         let table: Table =
             text.parse().map_err(|e: toml::de::Error| Problems::one(file, e.to_string()))?;
         let mut problems = Vec::new();

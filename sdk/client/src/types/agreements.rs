@@ -48,14 +48,19 @@ pub struct Share {
     #[serde(rename = "type")]
     pub record_type: String,
     /// Fields that are not shown, as JSON pointers; `*` stands for every entry of a list.
+    #[serde(default)]
     pub withheld: Vec<String>,
     /// Only control results of goods of these HS chapters; of all if empty.
+    #[serde(default)]
     pub chapters: Vec<u8>,
     /// Only records with an irregularity of one of these categories; all if empty.
+    #[serde(default)]
     pub categories: Vec<String>,
     /// Only details of operators with an authorization of one of these types; all if empty.
+    #[serde(default)]
     pub aeo_types: Vec<String>,
     /// Only details of operators with an authorization for one of these roles; all if empty.
+    #[serde(default)]
     pub aeo_roles: Vec<String>,
 }
 

@@ -138,6 +138,22 @@ pub struct Sharing {
     pub keep_until_ms: Option<u64>,
 }
 
+/// A document with the secret of its commitment.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RecordOpening {
+    /// The member that owns the record.
+    pub member: String,
+    /// Number of the version.
+    pub version: u32,
+    /// SHA-256 of the schema under which the document is valid.
+    pub schema: String,
+    /// The document as its author wrote it.
+    pub record: Box<RawValue>,
+    /// The secret from which the salts of all fields are derived.
+    pub secret: String,
+}
+
 /// A page of records.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordsAnswer {

@@ -69,7 +69,7 @@ impl AsOfParams {
 
 /// What an identifier leads to.
 #[derive(Serialize, ToSchema)]
-pub(crate) struct FoundAnswer {
+pub(crate) struct FoundOperatorsAnswer {
     /// Scheme of the identifier.
     scheme: String,
     /// Normalized identifier.
@@ -127,7 +127,7 @@ impl From<FoundOperator> for OperatorAnswer {
     ),
     responses(
         (status = 200, description = "What it leads to, or a proof of it", content(
-            (FoundAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
+            (FoundOperatorsAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
         (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
     ),
@@ -150,7 +150,7 @@ pub(crate) async fn find(
         let what = proof::of_identifier(operator.tag, operators);
         return proof::bundle(&*node, &name, what).await;
     }
-    let answer = FoundAnswer {
+    let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),

@@ -117,6 +117,7 @@ pub(crate) async fn find(
     let tag = operator.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
     let asked = json!({
         "type": record_type.name(), "terms": terms.clone().into_sorted(), "operator": tag,
+        "words": terms.unindexed(),
     });
     if let Some((scheme, identifier)) = operator {
         terms.operator(scheme, &identifier);
@@ -216,7 +217,11 @@ impl FindParams {
         if let Some(category) = &self.category {
             terms.category(read::<Category>("category", category)?);
         }
-        terms.words(self.text.as_deref().unwrap_or_default());
+        let text = self.text.as_deref().unwrap_or_default();
+        if !text.trim().is_empty() && !text.contains(char::is_alphanumeric) {
+            return Err(ApiError::parameter("text", "expected at least one letter or digit"));
+        }
+        terms.words(text);
         Ok(terms)
     }
 }

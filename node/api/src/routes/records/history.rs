@@ -71,11 +71,9 @@ struct ChangeAnswer {
     pointer: String,
     /// What stood there before; absent if nothing did.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
     before: Option<Value>,
     /// What stands there now; absent if nothing does.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
     after: Option<Value>,
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod coverage;
 pub(crate) mod filing;
 pub(crate) mod finding;
 pub(crate) mod history;
+pub(crate) mod opening;
 pub(crate) mod proving;
 
 use precinto_protocol::{

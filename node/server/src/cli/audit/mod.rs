@@ -25,7 +25,7 @@ pub struct AuditArgs {
 pub async fn run(args: AuditArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match args.trail {
         None => ledger::run(args.ledger, target, json).await,
-        Some(trail::TrailCommand::Verify { files }) => trail::verify(&files),
+        Some(trail::TrailCommand::Verify { files }) => trail::verify(&files, json),
         Some(command) => trail::run(command, &Target::from_args(target)?, json).await,
     }
 }

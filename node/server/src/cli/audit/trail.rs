@@ -52,7 +52,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let (kind, filter) = match command {
         TrailCommand::Reads(filter) => (AuditKind::Reads, filter),
         TrailCommand::Accounts(filter) => (AuditKind::Accounts, filter),
-        TrailCommand::Verify { files } => return verify(&files),
+        TrailCommand::Verify { files } => return verify(&files, json),
     };
     let client = target.client()?;
     let Filter { of, from_ms, to_ms } = filter;
@@ -87,7 +87,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
 }
 
 /// Checks files of a trail.
-pub fn verify(files: &[PathBuf]) -> anyhow::Result<()> {
+pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let mut head: Option<Head> = None;
     let mut lines = 0;
     for path in files {
@@ -97,9 +97,11 @@ pub fn verify(files: &[PathBuf]) -> anyhow::Result<()> {
         lines += checked.with_context(|| format!("{name} is not as the node wrote it"))?;
     }
     let Some(Head { seq, hash }) = head else { bail!("there is no line in these files") };
-    output::line(format_args!(
-        "{lines} lines are whole, from {} to {seq}; the last hash is {hash}",
-        seq + 1 - lines
-    ));
+    let (first, hash) = (seq + 1 - lines, hash.to_string());
+    output::result(
+        json,
+        &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash }),
+        format_args!("{lines} lines are whole, from {first} to {seq}; the last hash is {hash}"),
+    );
     Ok(())
 }

@@ -55,6 +55,10 @@ fn print_unknown(digest: Hash) {
     output::line(format_args!("existence  NOT ON RECORD: no member issued this file by then"));
     output::line(format_args!("integrity  unknown: perhaps the file was changed, or saved anew"));
     output::line(format_args!("           SHA-256 {digest}"));
+    output::notice(format_args!(
+        "This command checks trade documents. For a control result or another record, use `precinto verify` on the file \
+         that its owner writes with `precinto record export`."
+    ));
 }
 
 fn print(document: &DocumentAnswer) {

@@ -73,11 +73,18 @@ impl Decision {
     }
 
     /// Drops them.
-    pub(super) async fn decline(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let waiting = waiting(client, self.record_type).await?;
-        for declined in choose(&waiting, &self.proposals)? {
+        let chosen = choose(&waiting, &self.proposals)?;
+        for declined in &chosen {
             client.decline_record(self.record_type.name(), named(declined)).await?;
-            output::line(format_args!("declined: record {}", declined.id));
+            if !json {
+                output::line(format_args!("declined: record {}", declined.id));
+            }
+        }
+        if json {
+            let ids: Vec<&str> = chosen.iter().map(|it| it.id.as_str()).collect();
+            output::json(&serde_json::json!({ "declined": ids }));
         }
         Ok(())
     }

@@ -17,6 +17,9 @@ use crate::cli::{
 /// million ordinary records.
 const MAX_FILE_BYTES: usize = 2 * 1024 * 1024 * 1024;
 
+/// Longest line, in bytes. A shorter line that exceeds a record's limit is reported as one bad record.
+const MAX_LINE_BYTES: usize = 64 * 1024 * 1024;
+
 /// What Parquet files begin with.
 const PARQUET: &[u8] = b"PAR1";
 
@@ -36,7 +39,7 @@ pub(in crate::cli) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
         let hint = "its rows are filed with `python -m precinto.records import` (docs/RECORDS.md)";
         Failure::failed("is-a-table", format!("{name} is a table, and no JSON"), hint)
     };
-    let bytes = input::whole(file, MAX_FILE_BYTES)?;
+    let bytes = input::lines(file, MAX_FILE_BYTES, MAX_LINE_BYTES)?;
     ensure!(!bytes.starts_with(PARQUET), table());
     let text = text::decode(bytes).with_context(|| format!("cannot read {name}"))?;
     let format = Format::of(&text).with_context(|| format!("cannot read {name}"))?;

@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::Context;
@@ -20,6 +20,27 @@ pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result
     let unreadable = || format!("cannot read {}", path.display());
     let sent = upload(&mut File::open(path).with_context(unreadable)?, client, quiet).await;
     sent.map_err(|error| if error.is::<io::Error>() { error.context(unreadable()) } else { error })
+}
+
+/// Sends files to the node and prints their digests.
+pub(super) async fn attach_all(
+    paths: &[PathBuf],
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<()> {
+    let mut files = Vec::new();
+    for path in paths {
+        let (digest, path) =
+            (attach(path, client, json).await?.to_hex(), path.display().to_string());
+        if !json {
+            output::line(format_args!("{digest}  {path}"));
+        }
+        files.push(serde_json::json!({ "sha256": digest, "path": path }));
+    }
+    if json {
+        output::json(&serde_json::json!({ "files": files }));
+    }
+    Ok(())
 }
 
 /// Sends the content of `file` to the node, as [`attach`] does.
@@ -106,13 +127,21 @@ pub(super) async fn fetch(
     let record = client.record(record_type.name(), id, member).await?;
     let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot make {}", to.display()))?;
+    let mut files = Vec::new();
     for file in images.iter().chain(&spectra).chain(&file) {
         let target = to.join(&file.sha256).with_extension(file.extension());
         if !target.exists() {
             let of = (record_type.name(), id, record.member.as_str());
             write(client, of, file, &target, json).await?;
         }
-        output::line(format_args!("{}", target.display()));
+        let path = target.display().to_string();
+        if !json {
+            output::line(format_args!("{path}"));
+        }
+        files.push(serde_json::json!({ "sha256": file.sha256, "path": path }));
+    }
+    if json {
+        output::json(&serde_json::json!({ "files": files }));
     }
     Ok(())
 }

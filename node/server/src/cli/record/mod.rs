@@ -4,6 +4,7 @@ mod approval;
 mod codes;
 mod delays;
 pub(super) mod documents;
+pub(super) mod export;
 mod file;
 mod files;
 mod find;
@@ -88,6 +89,9 @@ pub enum RecordCommand {
         #[command(flatten)]
         proof: ProofArgs,
     },
+    /// Write a whole record of your member with its proof to one JSON file, which `precinto verify` checks offline
+    #[command(disable_version_flag = true)]
+    Export(export::Export),
     /// All versions of a record: who judged and how, and what changed, field by field
     History {
         /// What it is
@@ -226,15 +230,9 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             approval::pending(&client()?, record_type, proposal, json).await
         }
         RecordCommand::Approve(decision) => decision.approve(&client()?, json).await,
-        RecordCommand::Decline(decision) => decision.decline(&client()?).await,
-        RecordCommand::Attach { files } => {
-            let client = client()?;
-            for file in files {
-                let digest = attach(&file, &client, json).await?;
-                output::line(format_args!("{digest}  {}", file.display()));
-            }
-            Ok(())
-        }
+        RecordCommand::Decline(decision) => decision.decline(&client()?, json).await,
+        RecordCommand::Attach { files } => files::attach_all(&files, &client()?, json).await,
+        RecordCommand::Export(export) => export.run(&client()?, json).await,
         RecordCommand::Fetch { record_type, id, member, to } => {
             files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await
         }

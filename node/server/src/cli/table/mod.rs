@@ -146,7 +146,11 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         TableCommand::Fetch { table: (owner, name), day, to } => {
             let version = client.table_in_force(&owner, &name, day.as_deref(), None).await?;
             let file = client.table_file(&owner, &name, &version.digest).await?;
-            fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))
+            fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))?;
+            if json {
+                output::json(&version);
+            }
+            Ok(())
         }
         TableCommand::Correlate(correlate) => correlate.run(&client, json).await,
     }

@@ -4,6 +4,8 @@
 mod aliases;
 mod convicted;
 mod documents;
+mod exported;
+mod receipts;
 mod record;
 mod shown;
 mod subject;
@@ -18,7 +20,8 @@ use clap::Args;
 use precinto_protocol::{
     aeo::{self, AsOf, Scheme},
     evidence::Evidence,
-    proof::{MAX_BUNDLE_BYTES, ProofBundle, ProofError, Proven, trace::Trace},
+    proof::{ProofBundle, ProofError, Proven, trace::Trace},
+    receipt::TransparentStatement,
 };
 use serde::Serialize;
 
@@ -27,6 +30,7 @@ use super::{
     document::file::digest,
     exit::{Failure, Negative},
     input, output, qr,
+    record::export::ExportedRecord,
     target::TargetArgs,
 };
 use crate::keyfile;
@@ -34,8 +38,8 @@ use crate::keyfile;
 /// What is to be verified, and what is believed.
 #[derive(Debug, Args)]
 pub struct Verify {
-    /// The proof, or the evidence against a node: a `.precinto` file, or the text of a QR code; - for
-    /// standard input
+    /// A proof or evidence (a `.precinto` file, or the text of a QR code), a file of `record export`, or the receipts of
+    /// `tx receipt`; - for standard input
     file: PathBuf,
     /// Genesis file of the channel; that of the network's directory if not given
     #[arg(long, value_name = "FILE")]
@@ -67,7 +71,7 @@ pub struct Verify {
     remember: Option<PathBuf>,
     /// End with exit code 5 unless an authorization, or the document, is in force; where an operator is named, one
     /// of its own: others to whom an alias leads do not count. For a proof of `model trace`: unless the record is
-    /// in the training set
+    /// in the training set. For an exported record: unless it is the newest version and not withdrawn
     #[arg(long)]
     check: bool,
 }
@@ -106,6 +110,23 @@ impl Verify {
         let mut trusted = TrustFile::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
+        if let Some((exported, bundle)) = exported::read(&file)? {
+            return self.bundle(&bundle, Some(&exported), (&trusted, &keys), json);
+        }
+        if let Ok(receipts) = TransparentStatement::decode(&file) {
+            let about_more = self.operator.is_some() || self.document.is_some() || self.check;
+            if about_more
+                || self.effective.is_some()
+                || self.known.is_some()
+                || self.remember.is_some()
+            {
+                let hint = "with receipts, use only --genesis, --trust and --members";
+                return Err(
+                    Failure::failed("no-proof", "receipts prove only a commit", hint).into()
+                );
+            }
+            return Ok(receipts::verify(&receipts, &trusted.trust()?, json)?);
+        }
         match Trace::decode(&file) {
             Err(ProofError::UnknownFormat) => {}
             trace => return self.trace(&trace.map_err(|error| refused(&error))?, trusted, json),
@@ -119,16 +140,35 @@ impl Verify {
             evidence => return convicted::show(evidence, &genesis, json),
         }
         let bundle = ProofBundle::decode(&file).map_err(|error| refused(&error))?;
+        self.bundle(&bundle, None, (&trusted, &keys), json)
+    }
+
+    /// Verifies a proof bundle, and the exported record that it belongs to.
+    fn bundle(
+        &self,
+        bundle: &ProofBundle,
+        exported: Option<&ExportedRecord>,
+        (trusted, keys): (&TrustFile, &Path),
+        json: bool,
+    ) -> anyhow::Result<()> {
         let proven = bundle.verify(&trusted.trust()?).map_err(|error| refused(&error))?;
-        let subject = self.subject(&keys)?;
+        let subject = self.subject(keys)?;
         let subject = subject.as_ref();
         let as_of = self.as_of(bundle.head.block.time_ms)?;
-        let shown = Shown::all(&bundle, &trusted.contracts, as_of);
+        let mut shown = Shown::all(bundle, &trusted.contracts, as_of);
+        let record = exported
+            .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
+            .transpose()?;
+        let (unaltered, is_current) = match &record {
+            Some(record) => (record.check(), record.current),
+            None => (Ok(()), true),
+        };
+        shown.extend(record.map(Shown::Record));
         subject.map_or(Ok(()), |subject| subject.check(&shown))?;
         if json {
-            output::json(&report(&bundle, &proven, as_of, subject, &shown));
+            output::json(&report(bundle, &proven, as_of, subject, &shown));
         } else {
-            print(&bundle, &proven, as_of);
+            print(bundle, &proven, as_of);
             for shown in &shown {
                 shown::print(shown, subject.and_then(|subject| subject.name(shown)));
             }
@@ -136,11 +176,12 @@ impl Verify {
                 "Not proven: what happened afterwards; that what members recorded is true."
             ));
         }
+        unaltered?;
         if let Some(file) = &self.remember {
             trusted.remember(&proven.pin(), file)?;
         }
         let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
-        let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
+        let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
     }
 
@@ -209,7 +250,7 @@ impl Verify {
 
 /// A file, or as much of it as shows that it is too large.
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let bytes = input::read(file, MAX_BUNDLE_BYTES + 1)?;
+    let bytes = input::read(file, exported::MAX_BYTES + 1)?;
     Ok(qr::read(&bytes).unwrap_or(bytes))
 }
 

@@ -132,7 +132,7 @@ pub(super) fn disclosed(bundle: &ProofBundle) -> Option<ShownFields> {
     Some(ShownFields { member, id: id.to_string(), number, fields: field.collect() })
 }
 
-fn json(value: &Value) -> serde_json::Value {
+pub(super) fn json(value: &Value) -> serde_json::Value {
     match value {
         Value::Text(text) => text.as_str().into(),
         Value::Bool(truth) => (*truth).into(),

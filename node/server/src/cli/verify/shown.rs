@@ -16,6 +16,7 @@ use serde::Serialize;
 use super::{
     aliases::{self, ShownAliases},
     documents::ShownDocument,
+    exported::ShownRecord,
     record::{self, ShownFields, ShownVersion},
     tables::ShownTable,
 };
@@ -39,6 +40,8 @@ pub(super) enum Shown {
     Versions { versions: Vec<ShownVersion> },
     /// Fields of a record that its owner keeps.
     Fields(ShownFields),
+    /// A whole record, compared with its notarized version.
+    Record(ShownRecord),
     /// A document that is shown at a border.
     Document(ShownDocument),
     /// A reference table.
@@ -129,6 +132,7 @@ impl Shown {
         match self {
             Shown::Authorizations(all) => all.authorizations.iter().any(|it| it.standing == valid),
             Shown::Document(document) => document.in_force(),
+            Shown::Record(record) => record.current,
             _ => false,
         }
     }
@@ -256,6 +260,7 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
         Shown::NoArrangement { id } => output::line(format_args!("There is no arrangement {id}")),
         Shown::Aliases(it) => aliases::print(it, name),
         Shown::Versions { versions } => record::print_versions(versions),
+        Shown::Record(record) => record.print(),
         Shown::Fields(fields) => record::print_fields(fields),
         Shown::Records { prefix, records } => {
             output::line(format_args!("{records} records under the state key {prefix}"));

@@ -74,7 +74,8 @@ impl TrustFile {
     pub(super) fn read(trust: Option<&Path>, genesis: &Path) -> anyhow::Result<TrustFile> {
         let Some(file) = trust else { return Ok(TrustFile::from(&read_genesis(genesis)?)) };
         let name = file.display();
-        let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {name}"))?;
+        let text =
+            crate::files::read_small_text(file).with_context(|| format!("cannot read {name}"))?;
         serde_json::from_str(&text).with_context(|| format!("{name} is no trust file"))
     }
 

@@ -1,12 +1,14 @@
 //! Finding records: by the vault's index, or as the changes since a point in time.
 
+use std::collections::BTreeSet;
+
 use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound};
 use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef},
     records::{Version, WithdrawalReason},
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::{Facts, RecordType, Terms};
 
 use super::{
     Parts,
@@ -27,6 +29,8 @@ struct Page<'a> {
     parts: &'a Parts,
     agreed: Agreed,
     search: Search,
+    /// Words that the index does not have, and that a document must contain.
+    words: BTreeSet<String>,
     record_type: RecordType,
     purpose: Option<Purpose>,
     records: Vec<KeptRecord>,
@@ -45,12 +49,13 @@ impl Parts {
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
+        let words = terms.unindexed().clone();
         let (kind, terms) = (record_type.name().into(), terms.into_sorted());
         let search =
             Search { kind, terms, from_ms, until_ms, after: None, limit: limit.min(MAX_FOUND) };
         let (records, excluded) = (Vec::new(), 0);
         let mut page =
-            Page { parts: self, agreed, search, record_type, purpose, records, excluded };
+            Page { parts: self, agreed, search, words, record_type, purpose, records, excluded };
         let next = match changed_since {
             None => page.search(after.as_deref())?,
             Some(since) => page.changes(since, after.as_deref())?,
@@ -90,7 +95,8 @@ impl Page<'_> {
         for _ in 0..MAX_VAULT_PAGES {
             let found = self.parts.exchange.vault.find(&search).map_err(vault_error)?;
             for commitment in found.commitments {
-                let Some(entry) = self.parts.exchange.readable(&commitment)? else { continue };
+                let entry = self.parts.exchange.readable(&commitment)?;
+                let Some(entry) = entry.filter(|it| self.has_words(it)) else { continue };
                 let record = RecordKey { owner: entry.member.clone(), id: entry.id };
                 let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
                 // Otherwise it was corrected, or never reached the ledger.
@@ -194,6 +200,13 @@ impl Page<'_> {
         let Search { terms, from_ms, until_ms, .. } = &self.search;
         (*from_ms..=*until_ms).contains(&entry.time_ms)
             && terms.iter().all(|term| entry.terms.contains(term))
+            && self.has_words(entry)
+    }
+
+    fn has_words(&self, entry: &Entry) -> bool {
+        self.words.is_empty()
+            || serde_json::from_str(&entry.text)
+                .is_ok_and(|it| self.words.is_subset(Terms::of_texts(&it).unindexed()))
     }
 
     /// Whether an earlier version of a record may have been returned for this search.

@@ -22,8 +22,8 @@ use std::{
 use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, FileState, Filed, Holder, KeptRecord,
-    NodeError, NodePort, OfficerCall, Partner, PendingPage, PortFuture, Proposed, RecordQuestion,
-    RecordsFound, RecordsPort, Told, Unfiled, codes,
+    NodeError, NodePort, OfficerCall, Opened, Partner, PendingPage, PortFuture, Proposed,
+    RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
@@ -242,6 +242,15 @@ impl RecordsPort for Keeper {
         )
     }
 
+    fn opening(
+        &self,
+        record_type: RecordType,
+        id: RecordId,
+        version: Option<u32>,
+    ) -> PortFuture<'_, Opened> {
+        Box::pin(self.read(move |parts| parts.opening(&parts.own(record_type, id), version)))
+    }
+
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         Box::pin(self.read(move |parts| {
             let shown = parts.version(&record, version)?;
@@ -421,19 +430,28 @@ impl Parts {
         Ok(Some((standing, entry)))
     }
 
+    fn opening(&self, record: &RecordRef, version: Option<u32>) -> Result<Opened, NodeError> {
+        match self.version(record, version)? {
+            Some((
+                (version, _),
+                Some(Entry { schema, text, opening: Opening::Secret(secret), .. }),
+            )) => Ok(Opened { version: version.number, schema, document: text, secret }),
+            _ => {
+                let message =
+                    format!("this node has no document of its member's record {}", record.id);
+                Err(NodeError::new(codes::UNKNOWN_RECORD, message))
+            }
+        }
+    }
+
     fn disclose(
         &self,
         record: &RecordRef,
         version: Option<u32>,
         fields: &[String],
     ) -> Result<Disclosure, NodeError> {
-        let &RecordRef { record_type, id, .. } = record;
-        let entry = self.version(record, version)?.and_then(|(_, entry)| entry);
-        let Some(Entry { schema, text, opening: Opening::Secret(secret), .. }) = entry else {
-            let message = format!("this node has no document of record {id}");
-            return Err(NodeError::new(codes::UNKNOWN_RECORD, message));
-        };
-        let record = commitment::Record::read(record_type, schema, &text);
+        let Opened { schema, document, secret, .. } = self.opening(record, version)?;
+        let record = commitment::Record::read(record.record_type, schema, &document);
         let record = record.map_err(|error| internal(&error.into()))?;
         let fields: Vec<&str> = fields.iter().map(String::as_str).collect();
         let disclosed = record.disclose(&Secret::new(secret), &fields);

@@ -40,7 +40,7 @@ impl Shared {
         config: &NodeConfig,
         (submitter, endorser): (Submitter, Endorser),
         (registry, signatures): (prometheus::Registry, Signatures),
-        exchange: Arc<Exchange>,
+        (exchange, tlog): (Arc<Exchange>, Arc<Tlog>),
     ) -> anyhow::Result<Router> {
         let port = Port {
             genesis: self.genesis.clone(),
@@ -77,7 +77,7 @@ impl Shared {
         Ok(precinto_api::router(ApiConfig {
             webhooks: Webhooks::open(&config.webhooks, node.clone(), records.clone())?,
             node,
-            tlog: self.tlog(config)?,
+            tlog,
             records,
             analytics,
             accounts: self.host.accounts.clone(),
@@ -92,7 +92,7 @@ impl Shared {
     }
 
     /// What proves the log to others; witnesses are asked from now on.
-    fn tlog(&self, config: &NodeConfig) -> anyhow::Result<Arc<Tlog>> {
+    pub(super) fn tlog(&self, config: &NodeConfig) -> anyhow::Result<Arc<Tlog>> {
         let tlog = Arc::new(Tlog {
             node: self.node.id,
             origin: self.origin,
@@ -100,6 +100,8 @@ impl Shared {
             ledger: self.ledger.clone(),
             pending: self.pending.clone(),
             provable: self.provable.clone(),
+            nodes: self.registered.clone(),
+            network: self.network.clone(),
             witnessed: watch::Sender::new(Witnessed::recall(config)),
         });
         let rounds = Rounds::new(&tlog, config, self.metrics.witnessed.clone())?;

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use futures::FutureExt;
 use precinto_api::{BoxFuture, NodeError, Tile, TlogPort, codes};
 use precinto_core::{LedgerCell, LookUp, log_path, pending::Pending, provable::Provable};
+use precinto_network::NetworkHandle;
 use precinto_protocol::{
     block::Origin,
     cbor,
@@ -29,7 +30,7 @@ use tokio::sync::watch;
 pub use witness::WitnessAddress;
 pub(super) use witness::{Rounds, Witnessed};
 
-use super::port::internal;
+use super::{port::internal, roster::Registered};
 
 /// See the module.
 pub(super) struct Tlog {
@@ -45,6 +46,10 @@ pub(super) struct Tlog {
     pub pending: Arc<Pending>,
     /// What most members signed.
     pub provable: Provable,
+    /// All nodes of the channel.
+    pub nodes: Registered,
+    /// Connections to them, for their receipts.
+    pub network: NetworkHandle,
     /// What outside witnesses cosigned last.
     pub witnessed: watch::Sender<Option<Witnessed>>,
 }
@@ -52,6 +57,10 @@ pub(super) struct Tlog {
 impl TlogPort for Tlog {
     fn receipt(&self, id: TransactionId) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
         async move { self.receipt_of(id) }.boxed()
+    }
+
+    fn receipts(&self, id: TransactionId) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        self.receipts_of(id).boxed()
     }
 
     fn consistency(&self, from: u64) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {

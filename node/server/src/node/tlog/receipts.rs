@@ -1,17 +1,32 @@
 //! COSE receipts.
 
+use std::time::Duration;
+
+use futures::future::join_all;
+use minicbor::bytes::ByteVec;
 use precinto_api::{NodeError, codes};
 use precinto_core::{Found, Look, find};
+use precinto_network::RequestLane;
 use precinto_protocol::{
     cbor,
+    keys::PublicKey,
     log::{consistency_proof, inclusion_proof},
     outcome::{Outcome, OutcomeRecord, Status},
     receipt::{Evidence, Receipt, TransparentStatement},
+    registry::Node,
     statement::Statement,
     transaction::TransactionId,
 };
+use tokio::time::{sleep, timeout};
 
 use super::{Tlog, not_held, or_internal, path};
+use crate::node::messages::PeerRequest;
+
+/// Time that another node has to execute a transaction, sign a checkpoint over it and reply.
+const COLLECTED_WITHIN: Duration = Duration::from_secs(5);
+
+/// Pause before a node without a receipt is asked again.
+const PAUSE: Duration = Duration::from_millis(200);
 
 impl Tlog {
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
@@ -23,6 +38,49 @@ impl Tlog {
         let receipt = Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &self.key);
         let statement = or_internal(Statement::decode(&leaf))?;
         Ok(TransparentStatement { statement, receipts: vec![receipt] }.encode())
+    }
+
+    /// Returns this node's transparent statement for another node, if it has one.
+    pub(in crate::node) fn receipt_for_peer(&self, id: TransactionId) -> Option<ByteVec> {
+        self.receipt_of(id).ok().map(ByteVec::from)
+    }
+
+    /// Returns the statement with the receipts of this node and of all others that reply in time.
+    pub(super) async fn receipts_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
+        let own = match self.receipt_of(id) {
+            Ok(own) => Some(or_internal(TransparentStatement::decode(&own))?),
+            // A node that came by a snapshot can still collect the receipts of the others.
+            Err(error) if error.code == codes::HISTORY_NOT_HELD => None,
+            Err(error) => return Err(error),
+        };
+        let nodes = self.nodes.borrow().clone();
+        let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
+        let replies =
+            join_all(others.map(|it| timeout(COLLECTED_WITHIN, self.request(it, id)))).await;
+        let mut all = own.into_iter().chain(replies.into_iter().flatten().flatten());
+        let mut whole = all.next().ok_or_else(not_held)?;
+        whole.receipts.extend(all.flat_map(|it| it.receipts));
+        Ok(whole.encode())
+    }
+
+    /// Requests a node's receipt until the node has one. Returns `None` if the node is unreachable or its reply is invalid.
+    async fn request(&self, node: &Node, id: TransactionId) -> Option<TransparentStatement> {
+        let reply: ByteVec = loop {
+            let body = cbor::encode(&PeerRequest::Receipt(id));
+            let reply = self.network.request(node.id, RequestLane::Request, body, COLLECTED_WITHIN);
+            match cbor::decode(&reply.await.ok()?).ok()? {
+                Some(reply) => break reply,
+                None => sleep(PAUSE).await,
+            }
+        };
+        let found = TransparentStatement::decode(&reply).ok()?;
+        let [receipt] = found.receipts.as_slice() else { return None };
+        let key = PublicKey::from_bytes(&node.attestation_key).ok()?;
+        let signed = receipt.verify_inclusion(&found.statement.encode(), &key).ok()?;
+        let is_valid = found.statement.id() == id
+            && signed.genesis == self.origin.channel
+            && receipt.key_id == key.key_id();
+        is_valid.then_some(found)
     }
 
     pub(super) fn receipt_since(&self, old: u64) -> Result<Vec<u8>, NodeError> {

@@ -1,0 +1,84 @@
+//! The opening of a commitment: a whole document with its secret.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{check_reader, read_id, read_type};
+use crate::{
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    port::NodePort,
+    reading::Reading,
+    records::{Opened, RecordsPort},
+};
+
+/// Selects a version.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct OpeningParams {
+    /// Number of the version, from 1; the newest if absent.
+    version: Option<u32>,
+}
+
+/// A document with the secret of its commitment.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct OpeningAnswer {
+    /// The member that owns the record.
+    member: String,
+    /// Number of the version.
+    version: u32,
+    /// SHA-256 of the schema under which the document is valid.
+    schema: String,
+    /// The document as its author wrote it.
+    #[schema(value_type = Object)]
+    record: Box<RawValue>,
+    /// The secret from which the salts of all fields are derived.
+    secret: String,
+}
+
+/// Returns a record of this node's member with the secret of its commitment.
+///
+/// Document and secret give the commitment on the ledger, which proves that the document is complete. A disclosure of
+/// fields cannot prove that.
+#[utoipa::path(
+    get, path = "/v1/records/{type}/{id}/opening", operation_id = "record_opening", tag = "records",
+    params(
+        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
+        ("id" = String, Path, description = "Id of the record"),
+        OpeningParams,
+    ),
+    responses(
+        (status = 200, description = "Document and secret", body = OpeningAnswer),
+        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn show(
+    State(node): State<Arc<dyn NodePort>>,
+    State(records): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    reading: Reading,
+    ApiPath((record_type, id)): ApiPath<(String, String)>,
+    ApiQuery(OpeningParams { version }): ApiQuery<OpeningParams>,
+) -> Result<Json<OpeningAnswer>, ApiError> {
+    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    check_reader(&caller, record_type)?;
+    let Opened { version, schema, document, secret } =
+        records.opening(record_type, id, version).await?;
+    let asked = json!({ "type": record_type.name(), "id": id.to_string(), "version": version });
+    reading.record(asked, None, 1)?;
+    let record = RawValue::from_string(document);
+    Ok(Json(OpeningAnswer {
+        member: node.member(),
+        version,
+        schema: schema.to_hex(),
+        record: record.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?,
+        secret: hex::encode(secret),
+    }))
+}

@@ -1,0 +1,42 @@
+//! HTTP proxies that the environment names (`HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY`).
+
+use std::net::IpAddr;
+
+use hyper_util::client::proxy::matcher::Matcher;
+use reqwest::Url;
+
+/// Whether a URL names this machine. A proxy could not reach such a node, and would see the bearer token.
+pub(crate) fn is_local(url: &Url) -> bool {
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']).trim_end_matches('.');
+    match host.parse().map(|address: IpAddr| address.to_canonical()) {
+        Ok(address) => address.is_loopback() || address.is_unspecified(),
+        Err(_) => host == "localhost" || host.ends_with(".localhost"),
+    }
+}
+
+/// Returns " through the proxy HOST:PORT" if requests for this URL use a proxy, and otherwise an empty text.
+pub(crate) fn through(url: Option<&Url>) -> String {
+    let remote = url.filter(|url| !is_local(url)).and_then(|url| url.as_str().parse().ok());
+    let proxy = remote.and_then(|uri| Matcher::from_env().intercept(&uri));
+    // The matcher has removed user and password from the address.
+    let address = proxy.as_ref().and_then(|it| it.uri().authority());
+    address.map(|it| format!(" through the proxy {it}")).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_spelling_of_this_machine_is_local() {
+        let local = |host| is_local(&format!("http://{host}:8701").parse().unwrap());
+        for host in
+            ["127.0.0.1", "127.9.8.7", "[::1]", "[::ffff:127.0.0.1]", "0.0.0.0", "LOCALHOST."]
+        {
+            assert!(local(host), "{host}");
+        }
+        for host in ["node.example", "192.0.2.1", "localhost.example", "127.0.0.1.example"] {
+            assert!(!local(host), "{host}");
+        }
+    }
+}
