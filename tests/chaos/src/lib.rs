@@ -21,6 +21,7 @@
 
 pub mod clients;
 pub mod dice;
+mod erasure;
 pub mod faults;
 pub mod inside;
 mod ledger;

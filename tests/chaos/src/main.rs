@@ -40,9 +40,10 @@ fn main() -> ExitCode {
         }
     };
     if let Some(reason) = reason {
-        say(format_args!(
-            "SKIPPED: faults of links and disks, namespaces are not allowed ({reason})"
-        ));
+        precinto_cluster_tests::skip(
+            "chaos::links_and_disks",
+            &format!("namespaces are not allowed ({reason})"),
+        );
     }
     let seed = *options.seed.get_or_insert_with(clock_seed);
     runtime.block_on(run(&options, seed, &means));

@@ -22,21 +22,21 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-const TYPE: &str = "control-result";
+pub(crate) const TYPE: &str = "control-result";
 const FINDING: &str =
     include_str!("../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 
 /// The owner's node, its partners', and one whose member has no agreement.
-const OWNER: u64 = 1;
-const PARTNERS: [u64; 2] = [2, 4];
+pub(crate) const OWNER: u64 = 1;
+pub(crate) const PARTNERS: [u64; 2] = [2, 4];
 const STRANGER: u64 = 3;
 
 /// How long a node may take to answer, and to commit.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
-const COMMIT_WITHIN: Duration = Duration::from_secs(2);
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+pub(crate) const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// Pause between findings, and before one is filed once more.
-const PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 
 /// How long the last record may take to its partners once everything is healed.
 const ARRIVED_WITHIN: Duration = Duration::from_secs(30);
@@ -63,7 +63,7 @@ impl Pool {
 
     async fn work(self: Arc<Self>, client: Client) {
         while !self.stop.load(Ordering::Relaxed) {
-            let document = finding(self.filed.load(Ordering::Relaxed));
+            let document = finding(&format!("CHAOS-{}", self.filed.load(Ordering::Relaxed)));
             while !file(&client, &document).await {
                 sleep(PAUSE).await;
             }
@@ -93,14 +93,14 @@ impl Pool {
     }
 }
 
-fn finding(number: usize) -> Box<RawValue> {
+pub(crate) fn finding(reference: &str) -> Box<RawValue> {
     let mut record: Value = serde_json::from_str(FINDING).expect("the example is JSON");
-    record["reference"] = format!("CHAOS-{number}").into();
+    record["reference"] = reference.into();
     RawValue::from_string(record.to_string()).expect("it is JSON")
 }
 
 /// Whether the ledger has the finding now. The same again changes nothing, so it is filed until it has.
-async fn file(client: &Client, document: &RawValue) -> bool {
+pub(crate) async fn file(client: &Client, document: &RawValue) -> bool {
     let documents = [document.to_owned()];
     let filing = client.file_records(TYPE, &documents, BatchMode::Strict, Some(COMMIT_WITHIN));
     let Ok(Ok(mut answer)) = timeout(ANSWER_WITHIN, filing).await else { return false };

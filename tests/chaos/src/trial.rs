@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::{
     clients::{Desk, Office},
     dice::Dice,
+    erasure::{self, Erasures},
     faults::{self, Kinds, Planned},
     ledger::Ledger,
     pool::Pool,
@@ -75,6 +76,7 @@ impl Trial {
             say(format_args!("  {planned}"));
         }
         let office = Office::open(self.desk.clone(), self.round, &mut dice).await;
+        let erasures = Erasures::begin(&self.site.network, self.round, self.length).await;
         let clients = office.send_clients(&mut dice);
         let filing = self.pool.open(&self.site.network);
         self.harm().await;
@@ -83,9 +85,10 @@ impl Trial {
         let recovery = healed.elapsed();
         office.settle(clients, &mut dice).await;
         office.read_all(&mut dice).await;
+        erasures.check(&self.site.network).await;
         let findings = self.pool.close(filing, &self.site.network).await;
         let calls = self.check().await;
-        self.rest(dice.per_mille(500)).await;
+        self.rest(&mut dice).await;
         let (packets, lost) = self.site.packets();
         say(format_args!(
             "  held: height {}, {} transactions acknowledged, {findings} findings shared, {} \
@@ -141,7 +144,8 @@ impl Trial {
     }
 
     /// Stops all nodes, in good order or not, examines their disks and starts them again.
-    async fn rest(&mut self, in_order: bool) {
+    async fn rest(&mut self, dice: &mut Dice) {
+        let in_order = dice.per_mille(500);
         for id in NODES {
             self.desk.book.restarted(id);
             match in_order {
@@ -153,6 +157,7 @@ impl Trial {
             let status = self.site.network.ended(id).await;
             assert!(status.success(), "node {id} was asked to end: {status}");
         }
+        erasure::flip_bits(&self.site.network, dice.pick(&NODES), dice);
         for id in NODES {
             self.examine(id);
             self.site.network.boot(id);

@@ -30,6 +30,8 @@ mod metrics;
 mod network;
 mod node;
 mod program;
+mod skip;
+pub mod vault;
 mod wait;
 
 pub use agreement::terms;
@@ -39,4 +41,5 @@ pub use metrics::Figures;
 pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS};
 pub use node::{Node, can_make_small_disks};
 pub use program::{Program, built};
+pub use skip::skip;
 pub use wait::eventually;

@@ -39,8 +39,10 @@ pub(crate) fn fill(file: &Path) {
 #[tokio::test]
 async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
     if !can_make_small_disks() {
-        eprintln!("skipped: this machine lets users mount no file systems (unshare, tmpfs)");
-        return;
+        return precinto_cluster_tests::skip(
+            "disk::full_leader",
+            "users cannot mount a tmpfs with unshare",
+        );
     }
     let mut network = Network::make().await;
     for id in VOTERS {

@@ -252,8 +252,10 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
 #[tokio::test]
 async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
     if !can_make_small_disks() {
-        eprintln!("skipped: this machine lets users mount no file systems (unshare, tmpfs)");
-        return;
+        return precinto_cluster_tests::skip(
+            "exchange::room_for_own_writes",
+            "users cannot mount a tmpfs with unshare",
+        );
     }
     let mut network = Network::make().await;
     network.use_small_disk(2, DISK_MIB);

@@ -13,12 +13,12 @@ const WRITTEN: usize = 30;
 /// Within the first values of a file.
 const AT: usize = 16;
 
-fn fsck(network: &Network, id: u64, options: &[&str]) -> Output {
+pub(crate) fn fsck(network: &Network, id: u64, options: &[&str]) -> Output {
     let directory = network.node(id).directory().to_owned();
     network.program().command(["fsck"]).arg(directory).args(options).output().unwrap()
 }
 
-fn report(output: &Output) -> Value {
+pub(crate) fn report(output: &Output) -> Value {
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}\n{errors}"))

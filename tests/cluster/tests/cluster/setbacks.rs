@@ -35,8 +35,10 @@ async fn all_given(owner: &Client, records: u64) {
 #[tokio::test]
 async fn what_a_full_disk_interrupts_at_the_receiver_is_outstanding_until_there_is_room() {
     if !can_make_small_disks() {
-        eprintln!("skipped: this machine lets users mount no file systems (unshare, tmpfs)");
-        return;
+        return precinto_cluster_tests::skip(
+            "setbacks::full_receiver",
+            "users cannot mount a tmpfs with unshare",
+        );
     }
     let mut network = Network::make().await;
     network.use_small_disk(2, DISK_MIB);

@@ -78,3 +78,16 @@ async fn every_node_ends_well_on_sigterm_and_goes_on_where_it_was() {
     network.ready(&NODES).await;
     audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
 }
+
+#[tokio::test]
+async fn a_node_that_is_compiling_its_contracts_stops_without_compiling_the_rest() {
+    let mut network = Network::make().await;
+    let modules = network.node(LEARNER).directory().join("data/modules");
+    std::fs::remove_file(&modules).unwrap();
+    network.boot(LEARNER);
+    let is_starting = async || modules.exists().then_some(());
+    precinto_cluster_tests::eventually("the start", Duration::from_secs(60), is_starting).await;
+    network.terminate(LEARNER);
+    assert_eq!(network.ended(LEARNER).await.code(), Some(0));
+    assert!(std::fs::read_dir(modules).unwrap().count() < network.genesis().contracts.len());
+}

@@ -133,13 +133,16 @@ async fn an_image_is_no_table_though_somebody_publishes_its_digest() {
 /// The lists that members really use. `PRECINTO_DATA` names their folder.
 #[tokio::test]
 async fn open_tables_are_published_as_they_are() {
-    let data = env::var_os("PRECINTO_DATA").map_or("../../../shared/data".into(), PathBuf::from);
+    let data = env::var_os("PRECINTO_DATA").map(PathBuf::from).unwrap_or_default();
     let path = |name: &str| data.join(name).to_str().unwrap().to_owned();
     let (Ok(hs), Ok(countries)) = (
         fs::read_to_string(path("harmonized-system.csv")),
         fs::read_to_string(path("country-codes.csv")),
     ) else {
-        return eprintln!("skipped: no open tables in {}: set PRECINTO_DATA", data.display());
+        return precinto_cluster_tests::skip(
+            "tables::open_tables",
+            "PRECINTO_DATA names no directory with the public code lists",
+        );
     };
     let network = Network::start().await;
     let hs = file(&network, "hs.csv", &hs.replacen("hscode", "code", 1));

@@ -1,0 +1,126 @@
+//! What the command line takes from files, the environment and its user, and what it prints for programs.
+
+use std::{fs, net::TcpListener};
+
+use precinto_cluster_tests::Network;
+
+use crate::{
+    commands::{assert_fails, json, run},
+    exchange::{TYPE, file, finding},
+};
+
+const HEADINGS: &str =
+    "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish";
+
+fn path(network: &Network, name: &str) -> String {
+    network.root().join(name).to_str().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn a_status_is_neither_ignored_by_an_import_nor_hidden_by_an_export() {
+    let network = Network::start().await;
+    let list = path(&network, "list.csv");
+    let write = |heading: &str, statuses: [&str; 2]| {
+        let row = |at: usize| {
+            format!(
+                "duns,25000003{at},ST-{at},AEOS,importer,2025-03-01,,yes,yes,{}\n",
+                statuses[at]
+            )
+        };
+        fs::write(&list, format!("{HEADINGS},{heading}\n{}{}", row(0), row(1))).unwrap();
+    };
+    let export = |format| {
+        String::from_utf8(run(&network, &["aeo", "export", "--format", format]).stdout).unwrap()
+    };
+    for (heading, statuses) in [
+        ("status", ["valid", "suspended"]),
+        ("Situação", ["Ativo", "Revogado"]),
+        ("Estado", ["vigente", "vencido"]),
+        ("Statut", ["valide", ""]),
+        ("Fecha de suspensión", ["", "2026-01-01"]),
+        ("Notes", ["", "revoked"]),
+    ] {
+        write(heading, statuses);
+        assert_fails(&network, &["aeo", "import", &list], 1, &[heading]);
+    }
+    assert_eq!(export("jsonl"), "", "nothing became valid");
+    write("status", ["valid", "revoked"]);
+    assert_eq!(json(&network, &["aeo", "import", &list, "--skip-bad"])["done"], 1);
+    write("Estado", ["SP", "RJ"]);
+    assert_eq!(json(&network, &["aeo", "import", &list, "--ignore-column", "Estado"])["done"], 1);
+
+    json(&network, &["aeo", "suspend", "duns", "250000031", "ST-1", "--reason", "security"]);
+    assert!(export("csv").starts_with(&format!("{HEADINGS},operator,status,status_since\n")));
+    assert!(
+        export("csv").contains(",valid,2025-03-01T00:00:00Z")
+            && export("csv").contains(",suspended,20")
+    );
+    for format in ["csv", "jsonl"] {
+        fs::write(&list, export(format)).unwrap();
+        assert_eq!(json(&network, &["aeo", "import", &list])["unchanged"], 2);
+    }
+    write("status", ["valid", "valid"]);
+    assert_fails(&network, &["aeo", "import", &list], 1, &["ST-1 is suspended"]);
+}
+
+#[tokio::test]
+async fn searches_proxies_large_files_and_json_output() {
+    let network = Network::start().await;
+    for (reference, remarks) in [("A-1", "Behind a TV."), ("A-2", "Behind a radio.")] {
+        file(&network.client(1), finding(reference, remarks)).await;
+    }
+    for (words, count) in [("behind", 2), ("tv", 1), ("behind TV", 1), ("zq", 0)] {
+        let found = json(&network, &["record", "find", TYPE, words]);
+        assert_eq!(found["records"].as_array().unwrap().len(), count, "{words}");
+    }
+    assert_fails(&network, &["record", "find", TYPE, "?!"], 1, &["[invalid-parameter]"]);
+
+    // A proxy that refuses every connection: only a direct request succeeds.
+    let proxy = TcpListener::bind((network.address(), 0)).unwrap().local_addr().unwrap();
+    let show = |url: &str| {
+        let mut command = network.program().command(["node", "show", "--url", url, "--token-file"]);
+        command.arg(network.node(1).directory().join("tokens/officer")).env("NO_PROXY", "");
+        command.env("HTTP_PROXY", format!("http://user:secret@{proxy}")).output().unwrap()
+    };
+    assert!(show(network.node(1).url()).status.success());
+    let error = String::from_utf8(show("http://node.invalid").stderr).unwrap();
+    assert!(error.contains(&format!("the proxy {proxy}")) && !error.contains("secret"), "{error}");
+
+    let large = path(&network, "large");
+    fs::File::create(&large).unwrap().set_len(1 << 30).unwrap();
+    for command in [
+        &["record", "check", TYPE][..],
+        &["record", "file", TYPE],
+        &["verify", "-", "--genesis"],
+        &["verify", "-", "--trust"],
+    ] {
+        assert_fails(&network, &[command, &[&large]].concat(), 1, &["has more than"]);
+    }
+
+    let node = network.node(1).directory().to_str().unwrap();
+    let (trail, backup) =
+        (format!("{node}/audit/trail-00000000000000000001.jsonl"), path(&network, "backup"));
+    for command in [
+        &["network", "policy"][..],
+        &["node", "config", node],
+        &["node", "backup", node, "--to", &backup],
+        &["node", "restore", &backup, "--to", &path(&network, "restored"), "--node", "9"],
+        &["--account", "admin", "node", "rotate-key"],
+        &[
+            "channel",
+            "draft",
+            "two",
+            node,
+            "--member",
+            "uy-dna",
+            "--member",
+            "br-rfb",
+            "--to",
+            &path(&network, "draft"),
+        ],
+        &["aeo", "export", "--output", &path(&network, "export")],
+        &["audit", "verify", &trail],
+    ] {
+        assert!(json(&network, command).is_object(), "{command:?}");
+    }
+}
