@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts build run test lint simulate mutations chaos fuzz bench clean-network
+.PHONY: help setup contracts build run test lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## what can be made
@@ -25,6 +25,9 @@ lint: ## check format, clippy, licences and advisories
 
 mutations: ## check that simulation finds every deliberate bug
 	@scripts/mutations.sh
+
+properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
+	@scripts/properties.sh $(or $(ROUNDS),10) $(SEED)
 
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)

@@ -4,6 +4,10 @@
 # Outside the clone, so that every clone on the machine shares the compiled dependencies.
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/precinto/target}"
 
+# Programs that scripts/setup.sh installs for the checks.
+export PRECINTO_TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/tools"
+export PATH="$PATH:$PRECINTO_TOOLS/bin"
+
 # The system's RocksDB where it is one that the crate builds against (Debian 12: librocksdb-dev
 # 7.8.3); otherwise the crate compiles the bundled C++, which takes over 40 CPU-minutes the first
 # time.

@@ -2,9 +2,11 @@
 # Format, clippy with warnings as errors, and licences and advisories of dependencies.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh
+scripts/setup.sh lint
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
+# shellcheck source=scripts/skips.sh
+. scripts/skips.sh
 
 for manifest in Cargo.toml contracts/Cargo.toml; do
   cargo fmt --all --check --manifest-path "$manifest"
@@ -12,18 +14,17 @@ for manifest in Cargo.toml contracts/Cargo.toml; do
 done
 
 # The golden vectors against the programs that wrote them from docs/FORMATS.md.
-if python3 -c 'import cryptography' 2>/dev/null; then
-  for generator in generate_log_state generate_core; do
-    python3 "schemas/vectors/$generator.py" --check
-  done
-else
-  echo "lint: python3-cryptography is not installed, the golden vectors were not checked against their generators"
-fi
+venv="$(scripts/python.sh --venv | tail -n 1)"
+for generator in generate_log_state generate_core; do
+  "$venv/bin/python" -B "schemas/vectors/$generator.py" --check
+done
 
 scripts/lint-docker.sh
 
-if command -v cargo-deny >/dev/null 2>&1; then
-  cargo deny --all-features check
+cargo-deny --all-features check licenses bans sources
+if timeout 60 cargo-deny fetch db >/dev/null 2>&1; then
+  cargo-deny --all-features check advisories
 else
-  echo "lint: cargo-deny is not installed, licences and advisories were not checked (cargo install cargo-deny)"
+  skip lint:advisories "the RustSec advisory database cannot be fetched"
 fi
+report_skips

@@ -29,10 +29,8 @@ make_venv() {
 
 scripts/setup.sh python
 if ! make_venv; then
-  echo "python: $venv could not be made (see above); nothing written in Python was checked" >&2
-  # Without a network the rest can be tested all the same.
-  [ "${1:-}" != --venv ] || exit 1
-  exit 0
+  echo "python: failed to install the packages in $venv (see above)" >&2
+  exit 1
 fi
 if [ "${1:-}" = --venv ]; then
   echo "$venv"

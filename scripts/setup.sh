@@ -2,7 +2,7 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [postgresql] [chaos] [typescript]    the same, and what the named parts need
+#   setup.sh [python] [postgresql] [chaos] [typescript] [ops] [lint]    the same, and what the named parts need
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -97,6 +97,28 @@ install_on_debian() {
   [ ${#missing[@]} -eq 0 ] || install_packages "${missing[@]}"
 }
 
+# Unpacks promtool from Debian's package, whose installation would start a Prometheus server.
+install_promtool() {
+  say "unpacking promtool into $PRECINTO_TOOLS"
+  local work
+  work="$(mktemp -d)"
+  compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update
+  (cd "$work" && { apt-get -qq download promtool 2>/dev/null || apt-get -qq download prometheus; } && dpkg -x ./*.deb .)
+  install -D "$work/usr/bin/promtool" "$PRECINTO_TOOLS/bin/promtool"
+  rm -rf "$work"
+}
+
+# conda-forge's build takes seconds; compiling cargo-deny takes minutes.
+install_cargo_deny() {
+  say "installing cargo-deny into $PRECINTO_TOOLS"
+  if have micromamba && micromamba create -qy -p "$PRECINTO_TOOLS/cargo-deny" -c conda-forge cargo-deny; then
+    mkdir -p "$PRECINTO_TOOLS/bin"
+    ln -sf ../cargo-deny/bin/cargo-deny "$PRECINTO_TOOLS/bin/"
+  else
+    cargo install --quiet --locked --root "$PRECINTO_TOOLS" cargo-deny
+  fi
+}
+
 explain() {
   fail "this machine lacks: $*" \
     "  a C compiler and make    Debian: build-essential; Fedora: gcc make; macOS: xcode-select --install" \
@@ -128,7 +150,12 @@ main() {
       # Where it cannot be had, the verifying page is not tested.
       have apt-get && ! have_browser && missing+=(chromium)
       ;;
-    *) fail "$part is none of: python, postgresql, chaos, typescript" ;;
+    ops)
+      have apt-get && ! have systemd-analyze && missing+=(systemd)
+      if have apt-get && ! have promtool; then install_promtool; fi
+      ;;
+    lint) have cargo-deny || install_cargo_deny ;;
+    *) fail "$part is none of: python, postgresql, chaos, typescript, ops, lint" ;;
     esac
   done
   local wasm=yes

@@ -2,9 +2,12 @@
 # Every test of both workspaces.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh chaos
+scripts/setup.sh chaos ops
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
+# shellcheck source=scripts/skips.sh
+. scripts/skips.sh
+echo "test: PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-$(sed -n 's/^PROPTEST_RNG_SEED = "\(.*\)"/\1/p' .cargo/config.toml)}"
 
 stage() {
   local name="$1" start=$SECONDS
@@ -22,3 +25,4 @@ stage "generated requests" tests/security/schemathesis.sh
 stage "compatibility with earlier releases" scripts/compat.sh
 stage "Python" scripts/python.sh
 stage "TypeScript" scripts/typescript.sh
+report_skips

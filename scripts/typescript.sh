@@ -17,8 +17,7 @@ install_packages() {
 }
 
 if ! install_packages; then
-  # Without a network the rest can be tested all the same.
-  echo "typescript: packages could not be installed (see above); nothing written in TypeScript was checked" >&2
-  exit 0
+  echo "typescript: failed to install the packages (see above)" >&2
+  exit 1
 fi
 npm test --silent

@@ -14,15 +14,13 @@ readonly ADDRESS=127.254.254.1
 readonly API="http://$ADDRESS:8701"
 readonly READY_SECONDS=180
 readonly CHECKS=not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance
+readonly SEED="${PROPTEST_RNG_SEED:-1}"
 readonly ROLES=(officer analyst supervisor auditor admin)
 
 requirements=tests/security/requirements.txt
 venv="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/schemathesis-$(sha256sum <"$requirements" | cut -c1-16)"
 
-if ! python3 -c 'import venv, ensurepip' 2>/dev/null; then
-  echo "schemathesis: SKIPPED, because Python 3 with venv is missing (Debian: apt-get install python3-venv)"
-  exit 0
-fi
+scripts/setup.sh python
 if [ ! -e "$venv/complete" ]; then
   rm -rf "$venv"
   python3 -m venv "$venv"
@@ -65,10 +63,10 @@ cat >"$work/schemathesis.toml" <<'TOML'
 expected-statuses = ["2xx", "3xx", "4xx", "503"]
 TOML
 for role in "${ROLES[@]}"; do
-  printf 'schemathesis: as %s\n' "$role"
+  printf 'schemathesis: as %s, seed %s\n' "$role" "$SEED"
   if ! (cd "$work" && "$venv/bin/schemathesis" run openapi.json --url "$API" \
     --header "Authorization: Bearer $(token "$role")" --exclude-operation-id follow_events \
-    --checks "$CHECKS" --phases examples,coverage,fuzzing --max-examples 50 \
+    --checks "$CHECKS" --phases examples,coverage,fuzzing --max-examples 50 --seed "$SEED" \
     --max-time "$SECONDS_PER_ROLE" --warnings off --no-color >"$work/$role.log" 2>&1); then
     cat "$work/$role.log" >&2
     exit 1

@@ -17,7 +17,7 @@ from korean_declarations import COLUMNS, MAKERS, REMARKS
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(__file__).resolve().parents[1] / "korean_declarations.py"
-DATA = Path(os.environ.get("PRECINTO_DATA", ROOT.parent / "shared" / "data"))
+DATA = Path(os.environ.get("PRECINTO_DATA", ROOT / "data"))
 """Open data that is too large for the repository."""
 
 ROW = {

@@ -4,5 +4,6 @@ mod cargo;
 mod dependencies;
 mod determinism;
 mod operation;
+mod scripts;
 mod shape;
 mod sources;

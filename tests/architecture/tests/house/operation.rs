@@ -129,7 +129,6 @@ fn the_unit_is_one_that_systemd_takes_and_calls_hardened() {
 
 /// Runs a tool's check, which must succeed, and gives what it said; where the tool is not installed,
 /// tells that.
-#[expect(clippy::print_stderr, reason = "a check that is not made must be told")]
 fn run_where_there(tool: &str, command: &mut Command) -> String {
     match command.output() {
         Ok(output) => {
@@ -139,7 +138,10 @@ fn run_where_there(tool: &str, command: &mut Command) -> String {
             said.into_owned()
         }
         Err(error) => {
-            eprintln!("skipped: {tool} is not installed ({error})");
+            precinto_cluster_tests::skip(
+                &format!("operation::{tool}"),
+                &format!("not installed ({error})"),
+            );
             String::new()
         }
     }
