@@ -38,6 +38,7 @@ pub struct SharingTerms {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
     /// Whether each party needs two supervisors: the first initials the agreement, another one signs it within seven days.
+    #[serde(default)]
     pub two_persons: bool,
 }
 
