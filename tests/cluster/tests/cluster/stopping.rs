@@ -89,5 +89,8 @@ async fn a_node_that_is_compiling_its_contracts_stops_without_compiling_the_rest
     precinto_cluster_tests::eventually("the start", Duration::from_secs(60), is_starting).await;
     network.terminate(LEARNER);
     assert_eq!(network.ended(LEARNER).await.code(), Some(0));
-    assert!(std::fs::read_dir(modules).unwrap().count() < network.genesis().contracts.len());
+    // The cache has one directory for each configuration of the engine.
+    let engines = std::fs::read_dir(modules).unwrap();
+    let compiled: usize = engines.map(|engine| std::fs::read_dir(engine.unwrap().path()).unwrap().count()).sum();
+    assert!(compiled < network.genesis().contracts.len(), "{compiled} contracts were compiled");
 }
