@@ -159,11 +159,11 @@ impl IntoResponse for TransactionAnswer {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct WaitParams {
-    /// `committed`: answer once the status is final; `attested`: once members have signed it, too;
-    /// or when the time is up.
+    /// Status to wait for. `committed`: respond when the status is final. `attested`: respond when
+    /// members have also attested the transaction. The node also responds when the timeout expires.
     #[param(inline)]
     pub(crate) wait: Option<WaitFor>,
-    /// How long to wait at most: up to 30000, 10000 if absent.
+    /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     pub(crate) timeout_ms: Option<u64>,
 }
 

@@ -203,14 +203,16 @@ impl From<Share> for ShareForm {
     }
 }
 
-/// Proposes an agreement, and by that signs it for the caller's member. Needs the role `supervisor`.
+/// Proposes a data-sharing agreement.
+///
+/// The proposal also signs the agreement for the caller's member. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/agreements", operation_id = "propose_agreement", tag = "agreements", params(WaitParams),
     request_body = AgreementForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn propose(
@@ -223,18 +225,20 @@ pub(crate) async fn propose(
     run(&*node, supervisor, &wait, call("propose", &form.read()?)).await
 }
 
-/// Changes how the caller's member stands to an agreement, with immediate effect. Needs the role `supervisor`.
+/// Signs, suspends, resumes or leaves an agreement for the caller's member.
+///
+/// The change takes effect immediately. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/agreements/{id}/{change}", operation_id = "change_agreement", tag = "agreements",
     params(
-        ("id" = String, Path, description = "The agreement"),
-        ("change" = String, Path, description = "`sign`, `suspend`, `resume` or `leave` (for ever)"),
+        ("id" = String, Path, description = "Id of the agreement"),
+        ("change" = String, Path, description = "Action: `sign`, `suspend`, `resume` or `leave` (permanent)"),
         WaitParams,
     ),
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn change(
@@ -305,12 +309,12 @@ pub(crate) struct AgreementsAnswer {
     agreements: Vec<AgreementAnswer>,
 }
 
-/// All agreements of the network.
+/// Lists all agreements of the network.
 #[utoipa::path(
     get, path = "/v1/agreements", operation_id = "list_agreements", tag = "agreements",
     responses(
         (status = 200, description = "The agreements", body = AgreementsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -335,13 +339,13 @@ async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
     }
 }
 
-/// One agreement.
+/// Returns an agreement.
 #[utoipa::path(
     get, path = "/v1/agreements/{id}", operation_id = "show_agreement", tag = "agreements",
-    params(("id" = String, Path, description = "The agreement")),
+    params(("id" = String, Path, description = "Id of the agreement")),
     responses(
         (status = 200, description = "The agreement", body = AgreementAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(
@@ -362,9 +366,9 @@ pub(crate) async fn show(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct GrantsParams {
-    /// Whose records: a member's id.
+    /// Id of the member that owns the records.
     owner: String,
-    /// Who would have them; this node's member if absent.
+    /// Id of the member that would receive the records. Default: this node's member.
     receiver: Option<String>,
 }
 
@@ -392,12 +396,14 @@ struct GrantAnswer {
     share: Option<ShareForm>,
 }
 
-/// What a member may have of another's records now, and why not.
+/// Shows which records of an owner a member may receive now.
+///
+/// For each record type that is not shared, the response gives the reason.
 #[utoipa::path(
     get, path = "/v1/grants", operation_id = "list_grants", tag = "agreements", params(GrantsParams),
     responses(
-        (status = 200, description = "One answer for each type of record", body = GrantsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One result for each record type", body = GrantsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn grants(

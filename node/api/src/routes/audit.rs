@@ -22,15 +22,15 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct AuditParams {
-    /// Only of this account.
+    /// Only entries of this account.
     account: Option<String>,
-    /// Not before this time, milliseconds since 1970.
+    /// Only entries at or after this time, Unix time in milliseconds.
     from_ms: Option<u64>,
-    /// Before this time, milliseconds since 1970.
+    /// Only entries before this time, Unix time in milliseconds.
     to_ms: Option<u64>,
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     after: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
 }
 
@@ -48,12 +48,14 @@ pub(crate) struct AuditAnswer {
     head_hash: String,
 }
 
-/// Who read which records at this node. Needs the role `auditor`.
+/// Lists the audit trail entries for reads of records at this node.
+///
+/// The entries show which account read which records. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/audit/reads", operation_id = "list_reads", tag = "audit", params(AuditParams),
     responses(
-        (status = 200, description = "A page", body = AuditAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = AuditAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn reads(
@@ -65,12 +67,14 @@ pub(crate) async fn reads(
     search(state, &caller, reading, params, Kind::Read).await
 }
 
-/// Who logged in or out, or changed accounts at this node. Needs the role `auditor`.
+/// Lists the audit trail entries for logins, logouts and account changes at this node.
+///
+/// Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/audit/accounts", operation_id = "list_account_acts", tag = "audit", params(AuditParams),
     responses(
-        (status = 200, description = "A page", body = AuditAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = AuditAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn accounts(

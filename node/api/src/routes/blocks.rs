@@ -21,9 +21,9 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct BlocksParams {
-    /// Height of the first; if absent, so that the page ends at the newest block.
+    /// Height of the first block. If absent, the page ends at the newest block.
     from: Option<u64>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
 }
 
@@ -87,12 +87,12 @@ impl From<BlockSummary> for BlockAnswer {
     }
 }
 
-/// A page of blocks.
+/// Lists blocks, one page at a time.
 #[utoipa::path(
     get, path = "/v1/blocks", operation_id = "list_blocks", tag = "ledger", params(BlocksParams),
     responses(
-        (status = 200, description = "A page", body = BlocksAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = BlocksAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -141,13 +141,13 @@ impl From<BlockItem> for BlockItemAnswer {
     }
 }
 
-/// One block.
+/// Returns a block.
 #[utoipa::path(
     get, path = "/v1/blocks/{height}", operation_id = "show_block", tag = "ledger",
-    params(("height" = u64, Path, description = "Height, from 1")),
+    params(("height" = u64, Path, description = "Block height, starting at 1")),
     responses(
         (status = 200, description = "The block", body = BlockDetailAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

@@ -26,12 +26,12 @@ pub(crate) struct ChannelAnswer {
     problem: Option<String>,
 }
 
-/// The channels at this node besides `main`.
+/// Lists this node's channels other than `main`.
 #[utoipa::path(
     get, path = "/v1/channels", tag = "network",
     responses(
-        (status = 200, description = "Channels", body = ChannelsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The channels", body = ChannelsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(State(state): State<AppState>) -> Json<ChannelsAnswer> {

@@ -44,12 +44,12 @@ pub(crate) struct CheckpointAnswer {
     note: String,
 }
 
-/// The newest checkpoint of each node that this one has.
+/// Lists the newest checkpoint of each node, as known to this node.
 #[utoipa::path(
     get, path = "/v1/checkpoints", operation_id = "list_checkpoints", tag = "ledger",
     responses(
-        (status = 200, description = "Checkpoints", body = CheckpointsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The checkpoints", body = CheckpointsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -67,12 +67,12 @@ pub(crate) async fn list(
     Ok(Json(CheckpointsAnswer { checkpoints: checkpoints.collect(), as_of }))
 }
 
-/// This node's newest checkpoint, as a signed note.
+/// Returns this node's newest checkpoint as a signed note.
 #[utoipa::path(
     get, path = "/v1/checkpoint", operation_id = "own_checkpoint", tag = "ledger",
     responses(
         (status = 200, description = "The signed note", body = String, content_type = "text/plain"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn own(State(node): State<Arc<dyn NodePort>>) -> Result<Response, ApiError> {

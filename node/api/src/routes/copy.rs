@@ -30,16 +30,18 @@ const WASM: &str = "application/wasm";
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct CopyParams {
-    /// Height of the first, from 1.
+    /// Height of the first block to return. Heights start at 1.
     from: u64,
 }
 
-/// The channel's genesis (CBOR, docs/FORMATS.md). Needs the role `auditor`.
+/// Returns the channel's genesis.
+///
+/// The encoding is CBOR (docs/FORMATS.md). Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/genesis", operation_id = "copy_genesis", tag = "ledger",
     responses(
         (status = 200, description = "The genesis", body = Vec<u8>, content_type = "application/cbor"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn genesis(
@@ -50,14 +52,15 @@ pub(crate) async fn genesis(
     Ok(bytes(CBOR, node.genesis()))
 }
 
-/// A contract module, by its SHA-256: the code that blocks were executed with. Needs the role
-/// `auditor`.
+/// Returns a contract module by its SHA-256 hash.
+///
+/// Modules are the code with which blocks were executed. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/modules/{hash}", operation_id = "copy_module", tag = "ledger",
     params(("hash" = String, Path, description = "SHA-256 of the module")),
     responses(
         (status = 200, description = "The module", body = Vec<u8>, content_type = "application/wasm"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn module(
@@ -72,14 +75,16 @@ pub(crate) async fn module(
     Ok(bytes(WASM, node.module(hash).await?.ok_or_else(unknown)?))
 }
 
-/// Whole blocks from a height on, as their leaders signed them (CBOR, docs/FORMATS.md): up to 4 MiB,
-/// go on from the last one. A node that came by a snapshot answers `history-not-held` for older ones.
-/// Needs the role `auditor`.
+/// Returns complete blocks as their leaders signed them, starting at a height.
+///
+/// The encoding is CBOR (docs/FORMATS.md). A response has up to 4 MiB; continue after the last block
+/// returned. A node that was restored from a snapshot responds with `history-not-held` for older
+/// blocks. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/blocks", operation_id = "copy_blocks", tag = "ledger", params(CopyParams),
     responses(
-        (status = 200, description = "Blocks", body = Vec<u8>, content_type = "application/cbor"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The blocks", body = Vec<u8>, content_type = "application/cbor"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn blocks(

@@ -49,15 +49,16 @@ const LAST_EVENT_ID: &str = "last-event-id";
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct EventsParams {
-    /// Where to begin: a height, or an event's id (inclusive); 0 for everything. If absent, with
-    /// the next block. The header Last-Event-ID (exclusive) takes precedence.
+    /// Start of the stream: a block height or an event id (inclusive); 0 for all events. Default: the
+    /// next block. The Last-Event-ID header (exclusive) takes precedence.
     from: Option<String>,
     /// Only events of this contract.
     contract: Option<String>,
-    /// Only events of this topic, such as `aeo.suspended`, or of all that begin so: `aeo.`.
+    /// Only events with this topic, such as `aeo.suspended`, or with this topic prefix, such as `aeo.`.
     topic: Option<String>,
-    /// Instead of the ledger's events: records of other members that have come to this node and are the notarized ones. Each is
-    /// an event such as `control-results.received`; its `height` is its number at this node.
+    /// `true`: instead of ledger events, stream an event for each record of another member that this
+    /// node has received and verified against the ledger. An example topic is
+    /// `control-results.received`. The `height` of such an event is its sequence number at this node.
     #[serde(default)]
     received: bool,
 }
@@ -144,11 +145,11 @@ pub(crate) struct ClosedData {
     resume: String,
 }
 
-/// Follows the ledger's events.
+/// Streams the ledger's events as server-sent events.
 ///
-/// Messages have the id `<height>-<index>` and an `EventData` as data. A message of type `closed`
-/// with a `ClosedData` ends a stream that the node cannot go on with. A node that came by a snapshot answers
-/// `history-not-held` for older events.
+/// Each message has the id `<height>-<index>` and an `EventData` as data. If the node cannot continue
+/// the stream, the last message has the type `closed` and a `ClosedData` as data. A node that was
+/// restored from a snapshot responds with `history-not-held` for older events.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "follow_events", tag = "events",
     params(
@@ -157,7 +158,7 @@ pub(crate) struct ClosedData {
     ),
     responses(
         (status = 200, description = "A stream of events", content_type = "text/event-stream", body = EventData),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn follow(

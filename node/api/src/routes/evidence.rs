@@ -62,12 +62,12 @@ impl From<EvidenceView> for EvidenceItem {
     }
 }
 
-/// Which nodes signed what no honest node signs, as far as this node has evidence.
+/// Lists the evidence of node misconduct that this node holds.
 #[utoipa::path(
     get, path = "/v1/evidence", operation_id = "list_evidence", tag = "network",
     responses(
-        (status = 200, description = "Evidence", body = EvidenceAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The evidence entries", body = EvidenceAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -81,13 +81,15 @@ pub(crate) async fn list(
     Ok(Json(EvidenceAnswer { evidence, as_of }))
 }
 
-/// One piece of evidence: a file that convinces anybody, without this node (`precinto verify`).
+/// Downloads one evidence file.
+///
+/// Anyone can verify the file offline with `precinto verify`.
 #[utoipa::path(
     get, path = "/v1/evidence/{number}", operation_id = "download_evidence", tag = "network",
-    params(("number" = u64, Path, description = "Its number at this node, as /v1/evidence lists it")),
+    params(("number" = u64, Path, description = "Number of the evidence entry at this node, as listed by /v1/evidence")),
     responses(
-        (status = 200, description = "The file (docs/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The evidence file (docs/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn file(

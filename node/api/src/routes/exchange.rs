@@ -25,12 +25,15 @@ pub(crate) struct ExchangeAnswer {
     partners: Vec<Partner>,
 }
 
-/// What is owed, held and lacking of each member's records.
+/// Returns the status of the record exchange with each member.
+///
+/// The response counts the records that are pending delivery (`owed`), received (`held`) and missing
+/// (`lacking`).
 #[utoipa::path(
     get, path = "/v1/exchange", operation_id = "show_exchange", tag = "records",
     responses(
-        (status = 200, description = "How it stands with each member", body = ExchangeAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The exchange status for each member", body = ExchangeAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(
@@ -39,13 +42,15 @@ pub(crate) async fn show(
     Ok(Json(ExchangeAnswer { partners: keeper.partners().await? }))
 }
 
-/// Seals this node's private records under another key, while they are used. The new key is made by the node, or comes from where
-/// its configuration says (`vault.key`). Needs the role `admin`.
+/// Rotates the key that encrypts this node's private records.
+///
+/// The records stay available during the rotation. The node generates the new key, or gets the key from
+/// the source that its configuration specifies (`vault.key`). Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/vault/key", operation_id = "rotate_vault_key", tag = "records",
     responses(
-        (status = 204, description = "The vault has the new key; keys of single records are wrapped anew from now on"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 204, description = "The vault has the new key; the node now re-wraps the keys of individual records"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn rotate_key(
@@ -138,16 +143,18 @@ impl From<Holder> for HolderAnswer {
     }
 }
 
-/// To which members a record of the caller's member was given, and which of them have destroyed it.
+/// Lists the members that received a record of the caller's member.
+///
+/// The response also shows which of these members have erased the record.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/holders", operation_id = "list_holders", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
         ("id" = String, Path, description = "Id of the record"),
     ),
     responses(
-        (status = 200, description = "The members", body = HoldersAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The holders of the record", body = HoldersAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn holders(
@@ -216,13 +223,15 @@ impl From<Told> for ToldAnswer {
     }
 }
 
-/// What a node of another member has told of its reading of the caller's member's records, notarized in a transaction.
+/// Returns a partner node's access report, by the transaction that notarized the report.
+///
+/// The report lists that node's reads of the records of the caller's member.
 #[utoipa::path(
     get, path = "/v1/exchange/reading/{id}", operation_id = "show_reading", tag = "records",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
     responses(
-        (status = 200, description = "Who read which records, with its proof", body = ToldAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The access report with its proof", body = ToldAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn told(

@@ -61,13 +61,15 @@ fn check_author(caller: &Caller) -> Result<(), ApiError> {
     }
 }
 
-/// What the node has of a file; `unknown-file` if nothing.
+/// Returns the upload status of a file.
+///
+/// The error is `unknown-file` if the node has no part of the file.
 #[utoipa::path(
     get, path = "/v1/files/{sha256}", operation_id = "show_file", tag = "records",
     params(("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters")),
     responses(
-        (status = 200, description = "How much is there", body = FileAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The upload status", body = FileAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(
@@ -90,21 +92,22 @@ pub(crate) struct ChunkParams {
     bytes: u64,
 }
 
-/// Adds a chunk of a file that belongs to a record or table of the caller's member: 262,144 bytes, the last one what is
-/// left.
+/// Uploads one chunk of a file that belongs to a record or table of the caller's member.
 ///
-/// Chunks come in order; one that is there already changes nothing. Needs the role `analyst`, `annotator`, `officer` or `supervisor`.
+/// A chunk has 262,144 bytes; the last chunk has the remaining bytes. Send the chunks in order. The
+/// operation is idempotent: a chunk that is already stored changes nothing. Requires the role
+/// `analyst`, `annotator`, `officer` or `supervisor`.
 #[utoipa::path(
     put, path = "/v1/files/{sha256}/{chunk}", operation_id = "add_chunk", tag = "records",
     params(
         ("sha256" = String, Path, description = "SHA-256 of the whole file, 64 hexadecimal characters"),
-        ("chunk" = u32, Path, description = "Number of the chunk, from 0"),
+        ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
         ChunkParams,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses(
-        (status = 200, description = "How much is there now", body = FileAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The upload status after this chunk", body = FileAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn add(
@@ -125,26 +128,27 @@ pub(crate) async fn add(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct OwnerParams {
-    /// The record's member; the caller's member if absent.
+    /// Id of the member that owns the record. Default: the caller's member.
     member: Option<String>,
 }
 
-/// A chunk of a file that a record lists: 262,144 bytes, the last one what is left.
+/// Downloads one chunk of a file that a record lists.
 ///
-/// What the node does not have yet it fetches from the record's owner; then chunks must be asked for in order. Check
-/// the whole file against its digest.
+/// A chunk has 262,144 bytes; the last chunk has the remaining bytes. If the node does not have the
+/// data yet, the node fetches the data from the record's owner, and you must request the chunks in
+/// order. Verify the complete file against its digest.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/files/{sha256}/{chunk}", operation_id = "read_chunk", tag = "records",
     params(
-        ("type" = String, Path, description = "`reference-data`"),
+        ("type" = String, Path, description = "Record type: `reference-data`"),
         ("id" = String, Path, description = "Id of the record"),
         ("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters"),
-        ("chunk" = u32, Path, description = "Number of the chunk, from 0"),
+        ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
         OwnerParams,
     ),
     responses(
         (status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn read(

@@ -23,10 +23,10 @@ use crate::{
 /// Media type of the Prometheus text format.
 const METRICS_TEXT: &str = "text/plain; version=0.0.4";
 
-/// The process answers.
+/// Checks that the process responds (liveness probe).
 #[utoipa::path(
     get, path = "/livez", tag = "operation", security(()),
-    responses((status = 200, description = "The process answers", body = String)),
+    responses((status = 200, description = "The process is running", body = String)),
 )]
 pub(crate) async fn live() -> &'static str {
     "ok\n"
@@ -58,7 +58,10 @@ pub(crate) struct Readiness {
     clock_off: bool,
 }
 
-/// The node can serve: a settled leader is known, execution keeps up, disk and clock are in order.
+/// Checks that the node can serve requests (readiness probe).
+///
+/// The node is ready if a leader is known and has committed in its term, execution keeps up, and disk
+/// and clock are healthy.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation", security(()),
     responses(
@@ -95,13 +98,15 @@ pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode,
     (status, Json(body))
 }
 
-/// Metrics in the Prometheus text format. Needs the role `auditor`, or a client on this machine
-/// where the node's configuration allows it.
+/// Returns metrics in the Prometheus text format.
+///
+/// Requires the role `auditor`. A client on the node's machine needs no role if the node's
+/// configuration allows this.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation", security(("token" = []), ()),
     responses(
         (status = 200, description = "Metrics", body = String, content_type = "text/plain"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {

@@ -28,7 +28,7 @@ pub(crate) struct QueryForm {
     /// Arguments (CBOR in hexadecimal), defined by the query.
     #[schema(example = "80")]
     args: String,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     consistency: ConsistencyParam,
 }
@@ -42,12 +42,14 @@ pub(crate) struct QueryResult {
     as_of: AsOf,
 }
 
-/// Runs a query of any contract: nothing is ordered, nothing is written.
+/// Runs a read-only query of any contract.
+///
+/// The query is not ordered by consensus and writes nothing.
 #[utoipa::path(
     post, path = "/v1/query", tag = "ledger", request_body = QueryForm,
     responses(
-        (status = 200, description = "Its result", body = QueryResult),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The query result", body = QueryResult),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn query(
@@ -96,12 +98,15 @@ pub(crate) struct MethodAnswer {
     policy: String,
 }
 
-/// The active contracts, with the version to sign for and the policy of each method.
+/// Lists the active contracts.
+///
+/// Each entry has the contract version to sign transactions for, and the endorsement policy of each
+/// method.
 #[utoipa::path(
     get, path = "/v1/contracts", tag = "ledger",
     responses(
         (status = 200, description = "The active contracts", body = ContractsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn contracts(

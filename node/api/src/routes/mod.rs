@@ -57,15 +57,15 @@ use crate::{
 #[openapi(
     info(
         title = "Precinto node",
-        description = "Transactions, Authorized Economic Operators, private records and agreements on sharing them, risk models, documents, reference tables, blocks, network and events of one channel, as one node of a member serves them. Hashes, keys and encoded bytes are lower-case hex unless said otherwise; times are milliseconds since 1970; dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
+        description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
     ),
     components(schemas(events::ClosedData)),
     servers(
         (url = "/", description = "The channel `main`"),
         (
             url = "/channels/{name}",
-            description = "Another channel of the node: the same interface, with the same accounts",
-            variables(("name" = (default = "name", description = "Its name: see /v1/channels")))
+            description = "An additional channel of the node, with the same API and the same accounts",
+            variables(("name" = (default = "name", description = "Channel name: see /v1/channels")))
         ),
     ),
     modifiers(&BearerToken),

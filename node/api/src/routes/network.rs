@@ -32,12 +32,12 @@ pub(crate) struct MemberAnswer {
     country: String,
 }
 
-/// The channel's members.
+/// Lists the channel's members.
 #[utoipa::path(
     get, path = "/v1/members", tag = "network",
     responses(
         (status = 200, description = "Members", body = MembersAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn members(
@@ -94,12 +94,12 @@ pub(crate) struct NodeAnswer {
     refused: Option<String>,
 }
 
-/// The channel's nodes, as this one sees them.
+/// Lists the channel's nodes, as seen by this node.
 #[utoipa::path(
     get, path = "/v1/nodes", tag = "network",
     responses(
         (status = 200, description = "Nodes", body = NodesAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn nodes(
@@ -168,12 +168,12 @@ pub(crate) struct StatusAnswer {
     as_of: AsOf,
 }
 
-/// This node now.
+/// Returns the current status of this node.
 #[utoipa::path(
     get, path = "/v1/status", tag = "network",
     responses(
-        (status = 200, description = "Its status", body = StatusAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The node's status", body = StatusAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn status(

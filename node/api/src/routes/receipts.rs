@@ -18,19 +18,22 @@ use crate::{
     tlog::TlogPort,
 };
 
-/// The statement of a committed transaction with this node's receipt.
+/// Returns the statement of a committed transaction with this node's receipt.
 ///
-/// An IETF SCITT transparent statement: the signed statement, and in its unprotected header a COSE
-/// receipt (RFC 9942) by which others verify that it is in the log. Receipts of several nodes can be put
-/// together. Answered with `not-committed` if the transaction is not, or not yet; with `no-checkpoint`
-/// while the node has signed no checkpoint that covers it: try again in a moment; with `history-not-held` where
-/// the node lacks this old part of the log: ask another member's.
+/// The response is an IETF SCITT transparent statement: the signed statement, with a COSE receipt
+/// (RFC 9942) in its unprotected header. The receipt is an inclusion proof: others can use it to verify
+/// that the statement is in the log. Receipts from several nodes can be combined.
+///
+/// The error is `not-committed` if the transaction is not committed, or not yet. The error is
+/// `no-checkpoint` until the node has signed a checkpoint that covers the transaction: retry shortly.
+/// The error is `history-not-held` if the node does not have this old part of the log: use another
+/// member's node.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipt", operation_id = "transaction_receipt", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
     responses(
         (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn of_transaction(
@@ -53,7 +56,7 @@ pub(crate) async fn of_transaction(
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
     responses(
         (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn of_all_nodes(
@@ -72,19 +75,20 @@ pub(crate) async fn of_all_nodes(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ConsistencyParams {
-    /// Its number of leaves, as an earlier receipt or checkpoint gave it.
+    /// Size of the older log in leaves, from an earlier receipt or checkpoint.
     from: u64,
 }
 
-/// This node's receipt that nothing was rewritten: its newest checkpoint's log begins with the older
-/// one.
+/// Returns this node's consistency proof, which shows that the log was not rewritten.
 ///
-/// A COSE receipt of consistency (RFC 9942). Answered with `no-checkpoint` while there is no newer one.
+/// The response is a COSE receipt of consistency (RFC 9942). The receipt proves that the older log is a
+/// prefix of the log at this node's newest checkpoint. The error is `no-checkpoint` until a newer
+/// checkpoint exists.
 #[utoipa::path(
     get, path = "/v1/consistency", operation_id = "consistency_receipt", tag = "ledger", params(ConsistencyParams),
     responses(
         (status = 200, description = "The receipt", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn of_consistency(

@@ -77,12 +77,14 @@ impl WhoAnswer {
     }
 }
 
-/// Logs in. Failed attempts are throttled per account and per address.
+/// Logs in and creates a session.
+///
+/// Failed attempts are rate limited per account and per address.
 #[utoipa::path(
     post, path = "/v1/session", operation_id = "log_in", tag = "session", security(()), request_body = LoginForm,
     responses(
-        (status = 200, description = "A session", body = SessionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The new session", body = SessionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn log_in(
@@ -118,12 +120,12 @@ pub(crate) async fn log_in(
     }
 }
 
-/// Who am I?
+/// Returns the account and roles of the caller's credentials.
 #[utoipa::path(
     get, path = "/v1/session", operation_id = "show_session", tag = "session",
     responses(
         (status = 200, description = "The account in use", body = WhoAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<WhoAnswer> {
@@ -135,7 +137,7 @@ pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<
     delete, path = "/v1/session", operation_id = "log_out", tag = "session",
     responses(
         (status = 204, description = "The session has ended"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn log_out(
@@ -165,12 +167,14 @@ pub(crate) struct PasswordForm {
     new: String,
 }
 
-/// Changes one's own password, which ends one's other sessions.
+/// Changes the caller's own password.
+///
+/// The caller's other sessions end.
 #[utoipa::path(
     put, path = "/v1/session/password", operation_id = "change_password", tag = "session", request_body = PasswordForm,
     responses(
-        (status = 204, description = "Changed"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 204, description = "The password is changed"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn change_password(

@@ -68,14 +68,16 @@ pub(crate) struct PublishForm {
     common: bool,
 }
 
-/// Publishes a version of a table of the caller's member (role `officer`), or of one that is common to all (role
-/// `supervisor`).
+/// Publishes a version of a reference table.
+///
+/// A table of the caller's member requires the role `officer`. A table that is common to all members
+/// requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn publish(
@@ -114,13 +116,15 @@ pub(crate) struct WithdrawTableForm {
     common: bool,
 }
 
-/// Withdraws a version that was published by mistake: the one before it counts again.
+/// Withdraws a table version that was published by mistake.
+///
+/// The previous version applies again.
 #[utoipa::path(
     post, path = "/v1/tables/withdraw", operation_id = "withdraw_table", tag = "tables", params(WaitParams), request_body = WithdrawTableForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn withdraw(
@@ -187,30 +191,31 @@ impl From<TableVersion> for TableVersionView {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct InForceParams {
-    /// The day; today if absent.
+    /// Date on which the version is in force. Default: today.
     #[param(format = Date)]
     day: Option<String>,
-    /// As the ledger knew it then: a date, an RFC 3339 time or milliseconds since 1970; now if absent.
+    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date, an
+    /// RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
-    /// `bundle`: a file that proves to anybody, without this node, all that was published and withdrawn of the table, and so
-    /// which version counted on any day.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves every publication
+    /// and withdrawal of the table, and therefore which version was in force on any day.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
 
-/// The version that is in force on a day.
+/// Returns the version of a table that is in force on a date.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}", operation_id = "table_in_force", tag = "tables",
     params(
-        ("owner" = String, Path, description = "A member's id, or `common`"),
+        ("owner" = String, Path, description = "Owner of the table: a member id, or `common`"),
         ("name" = String, Path, description = "The table's name"),
         InForceParams,
     ),
     responses(
-        (status = 200, description = "The version, or a proof of it", content(
+        (status = 200, description = "The version, or a proof of the version", content(
             (TableVersionView = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn in_force(
@@ -242,21 +247,23 @@ pub(crate) async fn in_force(
     found.map(view).ok_or_else(unknown)
 }
 
-/// A chunk of the file of a published version: 262,144 bytes, the last one what is left; empty after it.
+/// Downloads one chunk of the file of a published table version.
 ///
-/// What the node does not have it fetches from the owner of a record that describes the table; then chunks must be asked for
-/// in order. Check the whole file against its digest.
+/// A chunk has 262,144 bytes; the last chunk has the remaining bytes, and a chunk after the last is
+/// empty. If the node does not have the data, the node fetches the data from the owner of a record that
+/// describes the table, and you must request the chunks in order. Verify the complete file against its
+/// digest.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", operation_id = "read_table", tag = "tables",
     params(
-        ("owner" = String, Path, description = "A member's id, or `common`"),
+        ("owner" = String, Path, description = "Owner of the table: a member id, or `common`"),
         ("name" = String, Path, description = "The table's name"),
         ("sha256" = String, Path, description = "SHA-256 of the version's file, 64 hexadecimal characters"),
-        ("chunk" = u32, Path, description = "Number of the chunk, from 0"),
+        ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
     ),
     responses(
         (status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn read(
@@ -290,9 +297,9 @@ fn read_owner(text: &str) -> String {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PageParams {
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
 }
 
@@ -315,17 +322,17 @@ pub(crate) struct TableVersionsAnswer {
     next: Option<String>,
 }
 
-/// All versions of a table.
+/// Lists all versions of a table.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/versions", operation_id = "table_versions", tag = "tables",
     params(
-        ("owner" = String, Path, description = "A member's id, or `common`"),
+        ("owner" = String, Path, description = "Owner of the table: a member id, or `common`"),
         ("name" = String, Path, description = "The table's name"),
         PageParams,
     ),
     responses(
-        (status = 200, description = "A page", body = TableVersionsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = TableVersionsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn versions(
@@ -369,12 +376,12 @@ pub(crate) struct TableView {
     changed_ms: u64,
 }
 
-/// The tables of all members.
+/// Lists the reference tables of all members.
 #[utoipa::path(
     get, path = "/v1/tables", operation_id = "list_tables", tag = "tables", params(PageParams),
     responses(
-        (status = 200, description = "A page", body = TablesAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = TablesAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

@@ -58,16 +58,17 @@ async fn tile(
     Ok((headers, bytes).into_response())
 }
 
-/// The statement of a committed transaction with its place in the log.
+/// Returns the statement of a committed transaction with its inclusion proof.
 ///
-/// C2SP tlog-proof: the leaf is the value of `extra`, the checkpoint has the signatures of the nodes that
-/// `/tlog/policy` lists. Answered as `/v1/transactions/{id}/receipt` where there is none.
+/// The format is C2SP tlog-proof. The leaf is the value of `extra`, and the checkpoint has the
+/// signatures of the nodes that `/tlog/policy` lists. If no proof is available, the errors are those of
+/// `/v1/transactions/{id}/receipt`.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/tlog-proof", operation_id = "transaction_tlog_proof", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
     responses(
         (status = 200, description = "The proof", body = String, content_type = "text/plain"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn proof(

@@ -35,14 +35,14 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct SubmitParams {
-    /// `committed`: answer once the status is final; `attested`: once members have signed it, too;
-    /// or when the time is up.
+    /// Status to wait for. `committed`: respond when the status is final. `attested`: respond when
+    /// members have also attested the transaction. The node also responds when the timeout expires.
     #[param(inline)]
     wait: Option<WaitFor>,
-    /// How long to wait at most: up to 30000, 10000 if absent.
+    /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `collect`: before anything is submitted, ask other members' nodes for the endorsements that
-    /// the method's policy asks for beyond those that are there.
+    /// `collect`: before submission, the node requests from other members' nodes the endorsements that
+    /// the method's policy requires and the transaction does not have yet.
     #[param(inline)]
     endorse: Option<Endorse>,
 }
@@ -131,17 +131,21 @@ enum Submission {
 
 /// Submits signed transactions.
 ///
-/// One: `application/octet-stream` (an encoded transaction) or `application/cose` (a bare signed
-/// statement, without endorsements). Many: `application/json`, or `application/cbor` (an array of
-/// byte strings, each an encoded transaction). Submitting the same bytes again is safe. With
-/// `wait`, a transaction that was executed and refused is answered with status `rejected` and its
-/// code: the submission itself succeeded. With `endorse=collect`, a transaction whose endorsements
-/// cannot be collected is refused with `endorsement-failed`, and one whose call fails already with
-/// the code of that; neither is submitted.
+/// Send one transaction as `application/octet-stream` (an encoded transaction) or `application/cose` (a
+/// signed statement without endorsements). Send several as `application/json` or `application/cbor` (an
+/// array of byte strings, each an encoded transaction). Submission is idempotent: sending the same
+/// bytes again is safe.
+///
+/// With `wait`, a transaction that was executed and refused is returned with the status `rejected` and
+/// its error code; the submission itself succeeded.
+///
+/// With `endorse=collect`, the node refuses a transaction with `endorsement-failed` if the endorsements
+/// cannot be collected. If the contract call already fails at this stage, the node refuses the
+/// transaction with the error code of the call. In both cases the transaction is not submitted.
 #[utoipa::path(
     post, path = "/v1/transactions", operation_id = "submit_transactions", tag = "transactions", params(SubmitParams),
     request_body(
-        description = "One transaction or many",
+        description = "One or several transactions",
         content(
             (Vec<u8> = "application/octet-stream"),
             (Vec<u8> = "application/cose"),
@@ -151,8 +155,8 @@ enum Submission {
     ),
     responses(
         (status = 200, description = "One transaction with its final status", body = TransactionAnswer),
-        (status = 202, description = "One transaction accepted; of many, what became of each", body = SubmitAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 202, description = "One transaction: the transaction is accepted. Several transactions: the result of each", body = SubmitAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn submit(
@@ -303,28 +307,29 @@ pub(crate) fn miscounted() -> ApiError {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ShowParams {
-    /// `committed`: answer once the status is final; `attested`: once members have signed it, too;
-    /// or when the time is up.
+    /// Status to wait for. `committed`: respond when the status is final. `attested`: respond when
+    /// members have also attested the transaction. The node also responds when the timeout expires.
     #[param(inline)]
     wait: Option<WaitFor>,
-    /// How long to wait at most: up to 30000, 10000 if absent.
+    /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `bundle`: a file that proves the outcome to anybody.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves the outcome of the
+    /// transaction.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
 
-/// What this node knows of a transaction.
+/// Returns the status of a transaction, as known to this node.
 ///
-/// An id the node has never seen is answered with status `unknown`: it may still arrive.
+/// If the node has never seen the id, the status is `unknown`: the transaction may still arrive.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}", operation_id = "show_transaction", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), ShowParams),
     responses(
-        (status = 200, description = "Its status, or a proof of its outcome", content(
+        (status = 200, description = "The status of the transaction, or a proof of its outcome", content(
             (TransactionAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

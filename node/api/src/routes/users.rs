@@ -117,12 +117,14 @@ fn answer(state: &AppState, name: &str) -> Answer {
     Ok(Json(UserAnswer::from(&*state.accounts.get(name)?)))
 }
 
-/// The accounts of this node. Needs the role `admin`.
+/// Lists the accounts of this node.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     get, path = "/v1/users", operation_id = "list_users", tag = "users",
     responses(
         (status = 200, description = "All accounts", body = UsersAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -149,12 +151,14 @@ pub(crate) struct NewUserForm {
     password: Option<String>,
 }
 
-/// Adds an account. Needs the role `admin`.
+/// Creates an account.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users", operation_id = "add_user", tag = "users", request_body = NewUserForm,
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn add(
@@ -180,13 +184,15 @@ pub(crate) struct RolesForm {
     roles: Vec<String>,
 }
 
-/// Gives an account other roles, at once. Needs the role `admin`.
+/// Replaces the roles of an account.
+///
+/// The change takes effect immediately. Requires the role `admin`.
 #[utoipa::path(
     put, path = "/v1/users/{name}/roles", operation_id = "set_user_roles", tag = "users", request_body = RolesForm,
     params(("name" = String, Path, description = "Name of the account")),
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn set_roles(
@@ -204,13 +210,15 @@ pub(crate) async fn set_roles(
     answer(&state, &name)
 }
 
-/// Disables an account, which ends its sessions. Needs the role `admin`.
+/// Disables an account and ends its sessions.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/disable", operation_id = "disable_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn disable(
@@ -222,13 +230,15 @@ pub(crate) async fn disable(
     set_disabled(&state, &caller, &parts, &name, true).await
 }
 
-/// Enables an account again. Needs the role `admin`.
+/// Enables a disabled account.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/enable", operation_id = "enable_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn enable(
@@ -262,13 +272,15 @@ pub(crate) struct ResetForm {
     password: String,
 }
 
-/// Gives an account another password, which ends its sessions. Needs the role `admin`.
+/// Resets the password of an account and ends its sessions.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     put, path = "/v1/users/{name}/password", operation_id = "reset_password", tag = "users", request_body = ResetForm,
     params(("name" = String, Path, description = "Name of the account")),
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn reset_password(
@@ -308,13 +320,15 @@ pub(crate) struct NewTokenAnswer {
     kept: TokenAnswer,
 }
 
-/// Makes a token of an account, for a program. Needs the role `admin`.
+/// Creates an API token for an account, for use by an application.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users/{name}/tokens", operation_id = "add_token", tag = "users", request_body = NewTokenForm,
     params(("name" = String, Path, description = "Name of the account")),
     responses(
         (status = 200, description = "The token", body = NewTokenAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn add_token(
@@ -336,7 +350,9 @@ pub(crate) async fn add_token(
     Ok(Json(NewTokenAnswer { token, kept: TokenAnswer::from(&kept) }))
 }
 
-/// Revokes a token of an account, at once. Needs the role `admin`.
+/// Revokes an API token of an account immediately.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     delete, path = "/v1/users/{name}/tokens/{token}", operation_id = "revoke_token", tag = "users",
     params(
@@ -345,7 +361,7 @@ pub(crate) async fn add_token(
     ),
     responses(
         (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn revoke_token(

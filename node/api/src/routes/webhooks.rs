@@ -87,16 +87,16 @@ pub(crate) struct WebhookAnswer {
     problem: Option<String>,
 }
 
-/// Adds a webhook.
+/// Creates a webhook.
 ///
-/// Events are posted as JSON `{"channel", "events": [...]}`, each event as in the stream of
-/// `/v1/events` with its `id`, in order, at least once, signed after the Standard Webhooks
-/// specification. Needs the role `admin`.
+/// The node posts events as JSON: `{"channel", "events": [...]}`. Each event has the same format as in
+/// the `/v1/events` stream, plus its `id`. Events are delivered in order and at least once, and are
+/// signed according to the Standard Webhooks specification. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks", operation_id = "add_webhook", tag = "events", request_body = WebhookForm,
     responses(
-        (status = 201, description = "Added", body = NewWebhookAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 201, description = "The webhook is created", body = NewWebhookAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn add(
@@ -115,12 +115,14 @@ pub(crate) async fn add(
     Ok((StatusCode::CREATED, Json(answer)))
 }
 
-/// All webhooks of this node. Needs the role `admin`.
+/// Lists the webhooks of this node.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     get, path = "/v1/webhooks", operation_id = "list_webhooks", tag = "events",
     responses(
         (status = 200, description = "Webhooks", body = WebhooksAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -132,13 +134,15 @@ pub(crate) async fn list(
     Ok(Json(WebhooksAnswer { webhooks }))
 }
 
-/// Removes a webhook. Needs the role `admin`.
+/// Deletes a webhook.
+///
+/// Requires the role `admin`.
 #[utoipa::path(
     delete, path = "/v1/webhooks/{id}", operation_id = "remove_webhook", tag = "events",
-    params(("id" = String, Path, description = "Its id")),
+    params(("id" = String, Path, description = "Id of the webhook")),
     responses(
-        (status = 204, description = "Removed"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 204, description = "The webhook is deleted"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn remove(

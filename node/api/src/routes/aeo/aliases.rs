@@ -71,13 +71,13 @@ pub(crate) struct RetireForm {
     operator: IdentifierForm,
 }
 
-/// Declares, for the caller's member, that an identifier means an operator.
+/// Declares an alias for an operator, on behalf of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/aliases", operation_id = "declare_alias", tag = "aeo", params(WaitParams), request_body = AliasForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn declare(
@@ -97,13 +97,15 @@ pub(crate) async fn declare(
     run(&*node, officer, &wait, call("declare-alias", &args)).await
 }
 
-/// Retires a declaration of the caller's member: it leads nobody any more.
+/// Retires an alias that the caller's member declared.
+///
+/// The declaration no longer resolves the alias to the operator.
 #[utoipa::path(
     post, path = "/v1/aeo/aliases/retire", operation_id = "retire_alias", tag = "aeo", params(WaitParams), request_body = RetireForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn retire(
@@ -122,10 +124,10 @@ pub(crate) async fn retire(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct AliasesParams {
-    /// Only what the ledger had recorded by then: a date (its last millisecond in UTC), an RFC 3339
-    /// time or milliseconds since 1970; now if absent.
+    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date (its
+    /// last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -142,17 +144,17 @@ pub(crate) struct AliasesAnswer {
     as_of: AsOf,
 }
 
-/// Every declaration that another identifier means this operator.
+/// Lists all alias declarations for an operator.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}/aliases", operation_id = "operator_aliases", tag = "aeo",
     params(
-        ("scheme" = String, Path, description = "Scheme of the identifier"),
-        ("identifier" = String, Path, description = "Identifier, percent-encoded; separators do not matter"),
+        ("scheme" = String, Path, description = "Identifier scheme"),
+        ("identifier" = String, Path, description = "The identifier, percent-encoded; separators are ignored"),
         AliasesParams,
     ),
     responses(
-        (status = 200, description = "The declarations", body = AliasesAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The alias declarations", body = AliasesAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

@@ -58,14 +58,15 @@ pub(crate) struct BatchAnswer {
     results: Vec<Option<ItemAnswer>>,
 }
 
-/// Grants and changes many authorizations of the caller's member.
+/// Grants and changes authorizations of the caller's member in a batch.
 ///
-/// Rows are independent transactions: one that the contract refuses does not undo the others.
+/// Each row is an independent transaction: a row that the contract refuses does not undo the other
+/// rows.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/batch", operation_id = "authorization_batch", tag = "aeo", params(WaitParams), request_body = BatchForm,
     responses(
-        (status = 200, description = "What became of each row", body = BatchAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The result of each row", body = BatchAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn run(

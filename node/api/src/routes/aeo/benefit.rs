@@ -32,32 +32,35 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct BenefitParams {
-    /// The arrangement.
+    /// Id of the mutual recognition arrangement (MRA).
     mra: String,
-    /// Who authorized the operator.
+    /// Id of the member that authorized the operator.
     partner: String,
-    /// Who would grant the benefit; this node's member if absent.
+    /// Id of the member that would grant the benefit. Default: this node's member.
     member: Option<String>,
     /// Scheme of the identifier under which the operator appears.
     scheme: String,
-    /// The identifier.
+    /// The operator's identifier.
     identifier: String,
-    /// What the operator does in this consignment.
+    /// The operator's role in this consignment.
     role: String,
-    /// The type the benefit asks for: `AEOC` or `AEOS`.
+    /// AEO type that the benefit requires: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
     aeo_type: String,
-    /// The time that is asked about: a date (its last millisecond in UTC), an RFC 3339 time or
-    /// milliseconds since 1970. If absent, that of `known`; without either, now.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
+    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
     date: Option<String>,
-    /// Only what the ledger had recorded by then counts, in the same forms; all of it if absent.
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
+    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: all recorded data.
     known: Option<String>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// `bundle`: a file that proves to anybody what the answer follows from, the arrangement and the
-    /// operator's authorizations. It holds their whole past, so no time is asked for.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves the inputs of the
+    /// decision: the arrangement and the operator's authorizations. The file contains their complete
+    /// history, so do not specify a time.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -82,14 +85,17 @@ pub(crate) struct BenefitAnswer {
     as_of: AsKnown,
 }
 
-/// Whether a member owes a benefit to an operator that a partner authorized, and why.
+/// Checks whether an operator is eligible for MRA benefits.
+///
+/// The response says whether a member must grant a benefit to an operator that a partner authorized,
+/// and gives the reason.
 #[utoipa::path(
     get, path = "/v1/aeo/benefit", operation_id = "benefit", tag = "aeo", params(BenefitParams),
     responses(
-        (status = 200, description = "The answer, with its reason, or a proof of what it follows from", content(
+        (status = 200, description = "The decision with its reason, or a proof of the inputs of the decision", content(
             (BenefitAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn benefit(

@@ -20,13 +20,13 @@ pub(super) const ROLE: Role = Role::Officer;
 
 pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
 
-/// Grants an authorization to an operator of the caller's member.
+/// Grants an authorization to an operator, on behalf of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations", tag = "aeo", params(WaitParams), request_body = CertifyForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn certify(
@@ -39,13 +39,13 @@ pub(crate) async fn certify(
     run(&*node, officer, &wait, form.read(&*node)?).await
 }
 
-/// Gives an authorization of the caller's member other terms.
+/// Amends the terms of an authorization of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn amend(
@@ -65,9 +65,9 @@ macro_rules! change {
         #[utoipa::path(
             post, path = $path, tag = "aeo", params(WaitParams), request_body = ChangeForm,
             responses(
-                (status = 200, description = "Committed", body = TransactionAnswer),
-                (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-                (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+                (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+                (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+                (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
             ),
         )]
         pub(crate) async fn $name(
@@ -93,21 +93,25 @@ change! {
 }
 
 change! {
-    /// Ends an authorization of the caller's member that its holder gave up, for ever.
+    /// Withdraws an authorization of the caller's member that the holder gave up.
+    ///
+    /// Withdrawal is permanent.
     withdraw, "/v1/aeo/authorizations/withdraw", Action::Withdraw
 }
 
 change! {
-    /// Proposes to revoke an authorization of the caller's member, for ever.
+    /// Proposes to permanently revoke an authorization of the caller's member.
     ///
-    /// It takes effect once a second person approves it; the id of this transaction is the proposal.
+    /// The change takes effect when a second person approves it (four-eyes approval). The id of this
+    /// transaction identifies the proposal.
     revoke, "/v1/aeo/authorizations/revoke", Action::Revoke
 }
 
 change! {
-    /// Proposes to annul an authorization of the caller's member: void from the beginning.
+    /// Proposes to annul an authorization of the caller's member, making it void from the start.
     ///
-    /// It takes effect once a second person approves it; the id of this transaction is the proposal.
+    /// The change takes effect when a second person approves it (four-eyes approval). The id of this
+    /// transaction identifies the proposal.
     annul, "/v1/aeo/authorizations/annul", Action::Annul
 }
 

@@ -34,17 +34,18 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct OperatorHistoryParams {
-    /// The member that granted it.
+    /// Id of the member that granted the authorization.
     member: String,
-    /// Its number.
+    /// Authorization number.
     number: String,
-    /// Index of the first entry; 0 if absent.
+    /// Index of the first history entry to return. Default: 0.
     #[serde(default)]
     from: u64,
-    /// Only what the ledger had recorded by then: a date (its last millisecond in UTC), an RFC 3339
-    /// time or milliseconds since 1970; all if absent.
+    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format: a
+    /// date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: all
+    /// entries.
     known: Option<String>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -55,13 +56,14 @@ pub(crate) struct OperatorHistoryParams {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct NumberHistoryParams {
-    /// Index of the first entry; 0 if absent.
+    /// Index of the first history entry to return. Default: 0.
     #[serde(default)]
     from: u64,
-    /// Only what the ledger had recorded by then: a date (its last millisecond in UTC), an RFC 3339
-    /// time or milliseconds since 1970; all if absent.
+    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format: a
+    /// date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: all
+    /// entries.
     known: Option<String>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -110,20 +112,20 @@ impl HistoryEntry {
     }
 }
 
-/// The history of an operator's authorization.
+/// Returns the history of an operator's authorization.
 ///
-/// The identifier is the one under which it was granted; see `/v1/aeo/numbers/{member}/{number}/history`
-/// where only an alias is at hand.
+/// Specify the identifier under which the authorization was granted. If you have only an alias, use
+/// `/v1/aeo/numbers/{member}/{number}/history`.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}/history", operation_id = "operator_history", tag = "aeo",
     params(
-        ("scheme" = String, Path, description = "Scheme of the identifier"),
-        ("identifier" = String, Path, description = "Identifier, percent-encoded; separators do not matter"),
+        ("scheme" = String, Path, description = "Identifier scheme"),
+        ("identifier" = String, Path, description = "The identifier, percent-encoded; separators are ignored"),
         OperatorHistoryParams,
     ),
     responses(
-        (status = 200, description = "Its history", body = HistoryAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The history of the authorization", body = HistoryAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn of_operator(
@@ -139,19 +141,19 @@ pub(crate) async fn of_operator(
     answer.recorded(reading, &operator)
 }
 
-/// The history of the authorization of this number.
+/// Returns the history of an authorization, by authorization number.
 ///
-/// A file that proves it: `/v1/aeo/numbers/{member}/{number}?proof=bundle`.
+/// For a proof of the history, use `/v1/aeo/numbers/{member}/{number}?proof=bundle`.
 #[utoipa::path(
     get, path = "/v1/aeo/numbers/{member}/{number}/history", operation_id = "authorization_history", tag = "aeo",
     params(
-        ("member" = String, Path, description = "The member that granted it"),
-        ("number" = String, Path, description = "Its number"),
+        ("member" = String, Path, description = "Id of the member that granted the authorization"),
+        ("number" = String, Path, description = "Authorization number"),
         NumberHistoryParams,
     ),
     responses(
-        (status = 200, description = "Its history", body = HistoryAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The history of the authorization", body = HistoryAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn of_number(

@@ -49,35 +49,37 @@ const CATCH_UP_WITHIN: Duration = Duration::from_secs(1);
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ListParams {
-    /// Granted by this member.
+    /// Only authorizations that this member granted.
     member: Option<String>,
-    /// Stood so: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
-    /// `annulled`.
+    /// Only authorizations with this status at the effective time: `not-yet-valid`, `valid`,
+    /// `suspended`, `expired`, `revoked`, `withdrawn` or `annulled`.
     standing: Option<String>,
-    /// Has this type: `AEOC` or `AEOS`.
+    /// Only authorizations of this type: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
     aeo_type: Option<String>,
-    /// Has this role in the supply chain.
+    /// Only authorizations with this supply chain role.
     role: Option<String>,
-    /// Of a kind that this arrangement recognizes.
+    /// Only authorizations of a kind that this mutual recognition arrangement recognizes.
     mra: Option<String>,
-    /// The last day of validity comes by this day.
+    /// Only authorizations whose last day of validity is on or before this date.
     #[param(format = Date)]
     ends_by: Option<String>,
-    /// The last day of validity is the day that is asked about, or comes within this many days
-    /// after it.
+    /// Only authorizations whose last day of validity is the effective date of the query, or at most
+    /// this number of days later. Cannot be combined with `ends_by`.
     ends_within_days: Option<u32>,
-    /// The time that is asked about: a date (its last millisecond in UTC), an RFC 3339 time or
-    /// milliseconds since 1970. If absent, that of `known`; without either, now.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
+    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
     effective: Option<String>,
-    /// Only what the ledger had recorded by then counts, in the same forms; all of it if absent.
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
+    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: all recorded data.
     known: Option<String>,
-    /// `next` of the page before; absent for the first. Filter and times are those of the first page:
-    /// leave them out or repeat them.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page. The filters and times
+    /// of the first page still apply: omit them or repeat them unchanged.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -96,12 +98,12 @@ pub(crate) struct ListAnswer {
     as_of: AsKnown,
 }
 
-/// Authorizations of all members, filtered, page by page.
+/// Lists the authorizations of all members, with filters and cursor pagination.
 #[utoipa::path(
     get, path = "/v1/aeo/authorizations", operation_id = "list_authorizations", tag = "aeo", params(ListParams),
     responses(
-        (status = 200, description = "A page", body = ListAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = ListAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

@@ -126,13 +126,15 @@ fn id(text: &str) -> Result<String, Wrong> {
     Err(Wrong::new("id", rule))
 }
 
-/// Proposes an arrangement, and by that accepts it for the caller's member.
+/// Proposes a mutual recognition arrangement (MRA).
+///
+/// The proposal also accepts the arrangement for the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/mras", operation_id = "propose_mra", tag = "aeo", params(WaitParams), request_body = MraForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn propose(
@@ -145,14 +147,14 @@ pub(crate) async fn propose(
     run(&*node, supervisor, &wait, call("propose-mra", &form.read()?)).await
 }
 
-/// Accepts an arrangement for the caller's member.
+/// Accepts a mutual recognition arrangement for the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/mras/{id}/accept", operation_id = "accept_mra", tag = "aeo",
-    params(("id" = String, Path, description = "The arrangement"), WaitParams),
+    params(("id" = String, Path, description = "Id of the arrangement"), WaitParams),
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn accept(
@@ -174,14 +176,14 @@ pub(crate) struct LeaveForm {
     effective: Option<TimeForm>,
 }
 
-/// Leaves an arrangement for the caller's member, for ever.
+/// Leaves a mutual recognition arrangement permanently, on behalf of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/mras/{id}/leave", operation_id = "leave_mra", tag = "aeo",
-    params(("id" = String, Path, description = "The arrangement"), WaitParams), request_body = LeaveForm,
+    params(("id" = String, Path, description = "Id of the arrangement"), WaitParams), request_body = LeaveForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn leave(
@@ -204,11 +206,11 @@ pub(crate) async fn leave(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct MrasParams {
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -226,12 +228,12 @@ pub(crate) struct MrasAnswer {
     as_of: AsOf,
 }
 
-/// All arrangements, page by page.
+/// Lists all mutual recognition arrangements, with cursor pagination.
 #[utoipa::path(
     get, path = "/v1/aeo/mras", operation_id = "list_mras", tag = "aeo", params(MrasParams),
     responses(
-        (status = 200, description = "A page", body = MrasAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = MrasAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(
@@ -252,11 +254,11 @@ pub(crate) async fn list(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct MraParams {
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// `bundle`: a file that proves it to anybody.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves the arrangement.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -270,15 +272,15 @@ pub(crate) struct OneMraAnswer {
     as_of: AsOf,
 }
 
-/// One arrangement, with all that happened to it.
+/// Returns a mutual recognition arrangement with its history.
 #[utoipa::path(
     get, path = "/v1/aeo/mras/{id}", operation_id = "show_mra", tag = "aeo",
-    params(("id" = String, Path, description = "The arrangement"), MraParams),
+    params(("id" = String, Path, description = "Id of the arrangement"), MraParams),
     responses(
-        (status = 200, description = "The arrangement, or a proof of it", content(
+        (status = 200, description = "The arrangement, or a proof of the arrangement", content(
             (OneMraAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

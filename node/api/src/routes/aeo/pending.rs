@@ -52,13 +52,15 @@ impl DecideForm {
     }
 }
 
-/// Approves a revocation or annulment that another person of the caller's member proposed.
+/// Approves a proposed revocation or annulment (four-eyes approval).
+///
+/// Another person of the caller's member must have made the proposal.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/approve", tag = "aeo", params(WaitParams), request_body = DecideForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn approve(
@@ -75,9 +77,9 @@ pub(crate) async fn approve(
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/decline", tag = "aeo", params(WaitParams), request_body = DecideForm,
     responses(
-        (status = 200, description = "Committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn decline(
@@ -98,11 +100,11 @@ pub(crate) async fn decline(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PendingParams {
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -120,12 +122,12 @@ pub(crate) struct PendingListAnswer {
     as_of: AsOf,
 }
 
-/// What waits for a second person of this node's member.
+/// Lists the revocations and annulments of this node's member that await four-eyes approval.
 #[utoipa::path(
     get, path = "/v1/aeo/pending", operation_id = "list_pending", tag = "aeo", params(PendingParams),
     responses(
-        (status = 200, description = "A page", body = PendingListAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = PendingListAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

@@ -40,16 +40,19 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct AsOfParams {
-    /// The time that is asked about: a date (its last millisecond in UTC), an RFC 3339 time or
-    /// milliseconds since 1970. If absent, that of `known`; without either, now.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
+    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
     pub(super) effective: Option<String>,
-    /// Only what the ledger had recorded by then counts, in the same forms; all of it if absent.
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
+    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: all recorded data.
     pub(super) known: Option<String>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     pub(super) consistency: ConsistencyParam,
-    /// `bundle`: a file that proves the answer to anybody. It holds the whole past, so no time is asked for.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves the result and
+    /// contains the complete history, so do not specify a time.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
 }
@@ -115,21 +118,21 @@ impl From<FoundOperator> for OperatorAnswer {
     }
 }
 
-/// What an identifier leads to: operators and all their authorizations.
+/// Looks up operators and all their authorizations by identifier.
 ///
-/// That it leads to none is a definite answer (an empty list), not an error.
+/// If no operator matches, the response has an empty list. This is a definite result, not an error.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}", operation_id = "find_operator", tag = "aeo",
     params(
-        ("scheme" = String, Path, description = "Scheme of the identifier"),
-        ("identifier" = String, Path, description = "Identifier, percent-encoded; separators do not matter"),
+        ("scheme" = String, Path, description = "Identifier scheme"),
+        ("identifier" = String, Path, description = "The identifier, percent-encoded; separators are ignored"),
         AsOfParams,
     ),
     responses(
-        (status = 200, description = "What it leads to, or a proof of it", content(
+        (status = 200, description = "The matching operators, or a proof of the result", content(
             (FoundOperatorsAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn find(
@@ -169,19 +172,19 @@ pub(crate) struct NumberAnswer {
     as_of: AsKnown,
 }
 
-/// The authorization of this number.
+/// Returns an authorization by its number.
 #[utoipa::path(
     get, path = "/v1/aeo/numbers/{member}/{number}", operation_id = "show_authorization", tag = "aeo",
     params(
-        ("member" = String, Path, description = "The member that granted it"),
-        ("number" = String, Path, description = "Its number"),
+        ("member" = String, Path, description = "Id of the member that granted the authorization"),
+        ("number" = String, Path, description = "Authorization number"),
         AsOfParams,
     ),
     responses(
         (status = 200, description = "The authorization, or a proof of its history", content(
             (NumberAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn number(

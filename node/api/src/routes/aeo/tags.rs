@@ -29,12 +29,14 @@ pub(crate) struct TagsAnswer {
     tags: Vec<String>,
 }
 
-/// The lookup tags of identifiers, under the channel's lookup key. Nothing is looked up.
+/// Computes the lookup tags of identifiers.
+///
+/// The node uses the channel's lookup key, and does not look up the identifiers.
 #[utoipa::path(
     post, path = "/v1/aeo/tags", operation_id = "lookup_tags", tag = "aeo", request_body = TagsForm,
     responses(
-        (status = 200, description = "The tags", body = TagsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The lookup tags", body = TagsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn tags(

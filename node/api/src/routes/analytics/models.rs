@@ -20,17 +20,17 @@ use crate::{
     state::AppState,
 };
 
-/// Makes a model the member's active one and retires the previous one.
+/// Activates a risk model for the member and retires the previously active model.
 ///
-/// Needs the role `supervisor` and another person than the model's author. The node first checks
+/// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
 /// that it can load the model.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn activate(
@@ -45,14 +45,16 @@ pub(crate) async fn activate(
     run(&*state.node, supervisor, &wait, call("activate", id)).await
 }
 
-/// Takes a model out of use. Needs the role `supervisor`.
+/// Retires a risk model.
+///
+/// Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/retire", operation_id = "retire_model", tag = "analytics",
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn retire(

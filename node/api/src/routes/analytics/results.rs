@@ -28,11 +28,11 @@ const MAX_RESULTS: usize = 1000;
 pub(crate) struct ResultsParams {
     /// Only the results of this member.
     member: Option<String>,
-    /// `next` of the previous page.
+    /// Pagination cursor: `next` from the previous page.
     cursor: Option<String>,
-    /// Most results on the page: 1 to 1000, default 1000.
+    /// Maximum page size: 1 to 1000, default 1000.
     limit: Option<usize>,
-    /// `true`: leave out the documents. No read is reported to the owners.
+    /// `true`: omit the documents. No read is reported to the owners.
     #[serde(default)]
     outline: bool,
     /// `true`: the client stores the results, so the owners see an ordinary read instead of a
@@ -104,8 +104,8 @@ impl TryFrom<TrainingResult> for ResultAnswer {
     get, path = "/v1/analytics/results", operation_id = "list_training_results", tag = "analytics",
     params(ResultsParams),
     responses(
-        (status = 200, description = "A page", body = ResultsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = ResultsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

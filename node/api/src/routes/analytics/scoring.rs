@@ -31,9 +31,10 @@ const DEFAULT_RANDOM_SHARE: f64 = 0.05;
 pub(crate) struct ScoreParams {
     /// Name of a registered model of any status; default: the active model.
     model: Option<String>,
-    /// Most reasons for each score: 0 to 20, default 3. Scoring without reasons is much faster.
+    /// Maximum number of reasons for each score: 0 to 20, default 3. Scoring without reasons is much
+    /// faster.
     reasons: Option<usize>,
-    /// Share of the declarations to draw for a random control: 0 to 1, default 0.05.
+    /// Fraction of the declarations to select for a random control: 0 to 1, default 0.05.
     random_share: Option<f64>,
 }
 
@@ -112,7 +113,7 @@ impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
     request_body = ScoreForm,
     responses(
         (status = 200, description = "The scores", body = ScoresAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn score(

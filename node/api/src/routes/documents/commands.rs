@@ -63,13 +63,15 @@ pub(crate) struct HolderForm {
     acceptance: String,
 }
 
-/// Issues a document in the name of the caller's member. Needs the role `officer`.
+/// Issues a document on behalf of the caller's member.
+///
+/// Requires the role `officer`.
 #[utoipa::path(
     post, path = "/v1/documents", operation_id = "issue_document", tag = "documents", params(WaitParams), request_body = IssueForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn issue(
@@ -110,14 +112,16 @@ pub(crate) struct RevokeForm {
     reason: String,
 }
 
-/// Revokes a document of the caller's member, for ever. Needs the role `officer`.
+/// Revokes a document of the caller's member permanently.
+///
+/// Requires the role `officer`.
 #[utoipa::path(
     post, path = "/v1/documents/{document}/revoke", operation_id = "revoke_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), WaitParams), request_body = RevokeForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn revoke(
@@ -147,15 +151,17 @@ pub(crate) struct TransferForm {
     acceptance: Option<String>,
 }
 
-/// Hands a title over, as its holder and the next one signed, or gives it up to its issuer. Any account with the
-/// role `officer` may carry it.
+/// Transfers a title to the next holder, or surrenders the title to its issuer.
+///
+/// A transfer needs the signatures of the current holder and the next holder. Any account with the role
+/// `officer` may submit the request.
 #[utoipa::path(
     post, path = "/v1/documents/{document}/transfer", operation_id = "transfer_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), WaitParams), request_body = TransferForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn transfer(
@@ -203,14 +209,16 @@ pub(crate) struct GoodsForm {
     pieces: u32,
 }
 
-/// Records that goods under an ATA carnet crossed the border of the caller's member. Needs the role `officer`.
+/// Records that goods under an ATA carnet crossed the border of the caller's member.
+///
+/// Requires the role `officer`.
 #[utoipa::path(
     post, path = "/v1/documents/{document}/movements", operation_id = "move_goods", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the carnet's file"), WaitParams), request_body = MovementForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn record_movement(

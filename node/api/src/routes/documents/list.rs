@@ -47,23 +47,27 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ListParams {
-    /// The member that issued them; without it, `holder` and `text`, those of the node's own member.
+    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent, the
+    /// default is this node's member.
     issuer: Option<String>,
-    /// Ed25519 public key of who holds the title.
+    /// Only documents whose title holder has this Ed25519 public key.
     holder: Option<String>,
-    /// Words of what they say, or their number, as far as this node has records of that.
+    /// Words from the content of a document, or the document's number. The search covers only documents
+    /// for which this node has a record.
     text: Option<String>,
-    /// `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or `other`.
+    /// Only documents of this kind: `certificate-of-origin`, `ata-carnet`, `phytosanitary`,
+    /// `bill-of-lading` or `other`.
     kind: Option<String>,
-    /// `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or `surrendered`.
+    /// Only documents with this status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
+    /// `surrendered`.
     standing: Option<String>,
-    /// Issued from this time on: a date, an RFC 3339 time or milliseconds since 1970.
+    /// Earliest time of issue: a date, an RFC 3339 time or Unix time in milliseconds.
     from: Option<String>,
-    /// Issued until this time; a date stands for its end.
+    /// Latest time of issue, in the same formats as `from`. A date means the end of that day.
     until: Option<String>,
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
 }
 
@@ -80,12 +84,12 @@ pub(crate) struct DocumentsAnswer {
     as_of: AsOf,
 }
 
-/// Documents that are shown at a border, filtered, page by page.
+/// Lists documents that are presented at a border, with filters and cursor pagination.
 #[utoipa::path(
     get, path = "/v1/documents", operation_id = "list_documents", tag = "documents", params(ListParams),
     responses(
-        (status = 200, description = "A page", body = DocumentsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = DocumentsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(

@@ -35,13 +35,14 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DocumentParams {
-    /// How it stood then: a date (its last millisecond in UTC), an RFC 3339 time or milliseconds since 1970;
-    /// now if absent.
+    /// Time for which to return the document's status: a date (its last millisecond in UTC), an RFC
+    /// 3339 time or Unix time in milliseconds. Default: now.
     at: Option<String>,
-    /// `bundle`: a file that proves the whole history of the document to anybody, without this node.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves the complete
+    /// history of the document.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// `local` (if absent) or `linearizable`.
+    /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
@@ -109,15 +110,17 @@ pub(crate) struct GoodsView {
     pieces: Vec<u32>,
 }
 
-/// What the ledger knows of a file, by the SHA-256 that whoever has the file computes.
+/// Returns the ledger's entry for a document, by the SHA-256 hash of the file.
+///
+/// Anyone who has the file can compute the hash.
 #[utoipa::path(
     get, path = "/v1/documents/{document}", operation_id = "show_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), DocumentParams),
     responses(
-        (status = 200, description = "The document, or a proof of it", content(
+        (status = 200, description = "The document, or a proof of the document", content(
             (DocumentView = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

@@ -34,16 +34,17 @@ pub(crate) struct AgreeForm {
     member: String,
 }
 
-/// Agrees for the caller's member with the annotations of another member's images, as this node was given them. Needs
-/// the role `annotator`.
+/// Agrees with the annotations of another member's images, on behalf of the caller's member.
+///
+/// The request applies to the annotations as this node received them. Requires the role `annotator`.
 #[utoipa::path(
     post, path = "/v1/records/reference-data/{id}/agree", operation_id = "agree_with_annotations", tag = "records",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
     request_body = AgreeForm,
     responses(
-        (status = 200, description = "Committed", body = TransactionAnswer),
-        (status = 202, description = "Accepted, not final yet", body = TransactionAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn agree(

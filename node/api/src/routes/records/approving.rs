@@ -30,9 +30,9 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct WaitingParams {
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// Up to 100, 50 if absent.
+    /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
 }
 
@@ -85,13 +85,13 @@ impl From<Pending> for WaitingProposal {
     }
 }
 
-/// What waits for a second person of the caller's member at this node.
+/// Lists the proposals of the caller's member that await four-eyes approval at this node.
 #[utoipa::path(
     get, path = "/v1/records/{type}/pending", operation_id = "list_pending_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitingParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitingParams),
     responses(
-        (status = 200, description = "A page", body = WaitingAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = WaitingAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn pending(
@@ -138,15 +138,17 @@ pub(crate) struct ApprovalForm {
     proposals: Vec<ProposalForm>,
 }
 
-/// Approves what other persons of the caller's member have proposed: it goes to the ledger on behalf of those, with the
-/// caller's pseudonym beside theirs. Needs the role `supervisor`.
+/// Approves proposals that other persons of the caller's member made (four-eyes approval).
+///
+/// The node submits each proposal to the ledger on behalf of the proposer, with the pseudonyms of both
+/// the proposer and the caller. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/approve", operation_id = "approve_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitParams),
     request_body = ApprovalForm,
     responses(
-        (status = 200, description = "What became of each proposal", body = FiledAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The result of each proposal", body = FiledAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn approve(
@@ -166,14 +168,16 @@ pub(crate) async fn approve(
     Ok(Json(FiledAnswer::new(settle(&*node, filed, limit).await?)))
 }
 
-/// Drops what a person of the caller's member has proposed, and its document. Who proposed it may do so, too.
+/// Declines a proposal that a person of the caller's member made, and discards its document.
+///
+/// The proposer may also decline the proposal.
 #[utoipa::path(
     post, path = "/v1/records/{type}/decline", operation_id = "decline_record", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`")),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`")),
     request_body = ProposalForm,
     responses(
-        (status = 204, description = "Dropped"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 204, description = "The proposal is discarded"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn decline(

@@ -29,12 +29,12 @@ pub(crate) struct CoverageParams {
 #[utoipa::path(
     get, path = "/v1/records/{type}/coverage", operation_id = "record_coverage", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
         CoverageParams,
     ),
     responses(
         (status = 200, description = "The counts", body = Coverage),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn coverage(

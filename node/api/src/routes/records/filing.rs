@@ -108,18 +108,18 @@ impl FiledAnswer {
     }
 }
 
-/// Files records of the caller's member: keeps the documents at this node and puts their commitments on the
-/// ledger.
+/// Files records of the caller's member.
 ///
-/// A document whose reference is known becomes a new version of that record; one that says the same as the newest
-/// version changes nothing, so that a request can be repeated.
+/// The node stores the documents and writes their commitments to the ledger. A document with a known
+/// reference becomes a new version of that record. Filing is idempotent: a document with the same
+/// content as the newest version changes nothing, so a request can be repeated.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), WaitParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), WaitParams),
     request_body = RecordsForm,
     responses(
-        (status = 200, description = "What became of each document", body = FiledAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The result for each document", body = FiledAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn file(
@@ -198,19 +198,20 @@ pub(crate) struct WithdrawalForm {
     reason: String,
 }
 
-/// Withdraws a record of the caller's member, for ever. It stays visible, as a version of its own. Needs the role
-/// `supervisor`.
+/// Withdraws a record of the caller's member permanently.
+///
+/// The withdrawal stays visible as a separate version of the record. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/{id}/withdraw", operation_id = "withdraw_record", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         WaitParams,
     ),
     request_body = WithdrawalForm,
     responses(
-        (status = 200, description = "Withdrawn, or proposed to a second person", body = FilingAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The record is withdrawn, or the withdrawal awaits four-eyes approval", body = FilingAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn withdraw(

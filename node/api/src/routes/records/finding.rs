@@ -34,27 +34,30 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct FindParams {
-    /// Whose: a member's id. All that this node has if absent, also what others gave under agreements.
+    /// Only records that this member owns. Default: all records at this node, including those received
+    /// under agreements.
     member: Option<String>,
     /// The administration's own reference.
     reference: Option<String>,
-    /// An identifier after its scheme: of a consignment (`container CSQU3054383`, `mrn ...`, `ucr ...`,
-    /// `parcel ...`), or of an operator whose details are looked for (`uy-rut ...`).
+    /// A scheme followed by an identifier. The identifier belongs to a consignment
+    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in a search for operator
+    /// details, to an operator (`uy-rut ...`).
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     hs: Option<String>,
-    /// `conforming`, `minor`, `discrepancy` or `not-verified`.
+    /// Only records with this finding: `conforming`, `minor`, `discrepancy` or `not-verified`.
     finding: Option<String>,
     /// Code of a type of irregularity, such as `drugs`.
     irregularity: Option<String>,
     /// Category of irregularities, such as `narcotics`.
     category: Option<String>,
-    /// Words of descriptions and remarks.
+    /// Words to search for in descriptions and remarks.
     text: Option<String>,
     /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time or
     /// Unix time in milliseconds.
     from: Option<String>,
-    /// Until this time; a date stands for its end.
+    /// Latest time of the control or image, in the same formats as `from`. A date means the end of that
+    /// day.
     until: Option<String>,
     /// Only own records, and partners' records that an agreement in force shares for this purpose, such
     /// as `risk-model-training`. Fields that this agreement withholds are removed.
@@ -64,12 +67,13 @@ pub(crate) struct FindParams {
     /// without a document was erased, or no longer matches or is no longer shared after a correction: drop
     /// your copy. Only `member` filters erased records.
     changed_since: Option<String>,
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// `true`: without the documents, to see which are new. Other members are not told that somebody has read theirs.
+    /// `true`: omit the documents, for example to see which records are new. No read is reported to the
+    /// owners.
     #[serde(default)]
     outline: bool,
-    /// Up to 100, 50 if absent; up to 1000 in an outline.
+    /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
     limit: Option<u32>,
 }
 
@@ -94,13 +98,13 @@ pub(crate) struct FoundAnswer {
     resume: Option<String>,
 }
 
-/// Finds records that this node has.
+/// Searches the records that this node holds.
 #[utoipa::path(
     get, path = "/v1/records/{type}", operation_id = "find_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FindParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FindParams),
     responses(
-        (status = 200, description = "A page", body = FoundAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = FoundAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn find(
@@ -238,31 +242,33 @@ pub(super) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ShowParams {
-    /// Whose: a member's id; the caller's member if absent.
+    /// Id of the member that owns the record. Default: the caller's member.
     member: Option<String>,
-    /// Number of the version, from 1; the newest if absent. Of records of others, those are here that were given.
+    /// Version number, starting at 1. Default: the newest version. For another member's record, only
+    /// the versions that this node received are available.
     version: Option<u32>,
-    /// `bundle`: a file that proves all versions of the record to anybody, without this node.
+    /// `bundle`: return a proof file that anyone can verify offline. The file proves all versions of
+    /// the record.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`: fields that the file shows, as JSON pointers with commas between them, such as
-    /// `/result,/lines/0/hs`. Of all others it shows nothing.
+    /// With `proof`: the fields to disclose in the file (selective disclosure), as comma-separated JSON
+    /// pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields.
     fields: Option<String>,
 }
 
-/// A version of a record.
+/// Returns one version of a record.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}", operation_id = "show_record", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         ShowParams,
     ),
     responses(
-        (status = 200, description = "The record, or a proof of it", content(
+        (status = 200, description = "The record, or a proof of the record", content(
             (RecordAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

@@ -30,9 +30,9 @@ const MAX_CHANGES: usize = 200;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct VersionsParams {
-    /// Whose: a member's id; the caller's member if absent.
+    /// Id of the member that owns the record. Default: the caller's member.
     member: Option<String>,
-    /// `next` of the page before; absent for the first.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
     from: Option<u32>,
 }
 
@@ -104,19 +104,20 @@ impl VersionAnswer {
     }
 }
 
-/// The versions of a record, each with who judged and what changed: nothing that was on record is ever lost.
+/// Lists the versions of a record, each with its author and its changes.
 ///
-/// Of records of others, documents are here as far as they were given.
+/// No recorded version is ever lost. For another member's record, only the documents that this node
+/// received are available.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/versions", operation_id = "list_record_versions", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         VersionsParams,
     ),
     responses(
-        (status = 200, description = "A page", body = VersionsAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "One page of results", body = VersionsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn versions(

@@ -23,7 +23,7 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct OpeningParams {
-    /// Number of the version, from 1; the newest if absent.
+    /// Version number, starting at 1. Default: the newest version.
     version: Option<u32>,
 }
 
@@ -50,13 +50,13 @@ pub(crate) struct OpeningAnswer {
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/opening", operation_id = "record_opening", tag = "records",
     params(
-        ("type" = String, Path, description = "`control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
+        ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"),
         ("id" = String, Path, description = "Id of the record"),
         OpeningParams,
     ),
     responses(
         (status = 200, description = "Document and secret", body = OpeningAnswer),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

@@ -38,16 +38,17 @@ pub(crate) struct RecordName {
     id: String,
 }
 
-/// Proves what the ledger has of records: all of their versions, each with its commitment, facts and transaction.
+/// Returns one proof file for up to 1000 records.
 ///
-/// One file for up to 1000 of them, which anybody can check without this node. Documents are not in it.
+/// The file proves all versions of each record on the ledger, each with its commitment, public facts
+/// and transaction. Anyone can verify the file offline. The file does not contain the documents.
 #[utoipa::path(
     post, path = "/v1/records/{type}/proof", operation_id = "prove_records", tag = "records",
-    params(("type" = String, Path, description = "`control-result`, `reference-data` or `aeo`")),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data` or `aeo`")),
     request_body = ProofForm,
     responses(
         (status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
-        (status = "default", description = "Problem", body = Problem, content_type = "application/problem+json"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn prove(
