@@ -27,40 +27,40 @@ use super::{
 /// What to do about agreements. Changes need the role `supervisor`.
 #[derive(Debug, Subcommand)]
 pub enum AgreementCommand {
-    /// Propose an agreement, and sign it by that
+    /// Propose an agreement; proposing also signs it for your member
     Propose(Box<Propose>),
-    /// Sign an agreement: records begin to travel between those who have
+    /// Sign an agreement; the parties that have signed start to share records
     Sign {
-        /// Its id
+        /// Id of the agreement
         id: String,
     },
-    /// Suspend an agreement for your member: from now on nothing is given or received under it
+    /// Suspend an agreement for your member, which immediately stops sending and receiving records under that agreement
     Suspend {
-        /// Its id
+        /// Id of the agreement
         id: String,
     },
-    /// End your member's suspension
+    /// Resume an agreement that your member suspended
     Resume {
-        /// Its id
+        /// Id of the agreement
         id: String,
     },
-    /// Leave an agreement, for ever
+    /// Leave an agreement permanently
     Leave {
-        /// Its id
+        /// Id of the agreement
         id: String,
     },
-    /// One agreement
+    /// Show an agreement
     Show {
-        /// Its id
+        /// Id of the agreement
         id: String,
     },
-    /// All agreements
+    /// List all agreements
     List,
-    /// What a member may have of another's records now, and why not
+    /// Show which of an owner's records a member may receive now, or why the member may not receive them
     Check {
-        /// Whose records
+        /// Member that owns the records
         owner: String,
-        /// Who would have them; your own member if not given
+        /// Member that would receive the records; default: your own member
         receiver: Option<String>,
     },
 }
@@ -68,52 +68,53 @@ pub enum AgreementCommand {
 /// Terms of an agreement. They never change; a new agreement can replace an old one.
 #[derive(Debug, Args)]
 pub struct Propose {
-    /// A new id: lower-case letters, digits and hyphens
+    /// Id for the new agreement: lower-case letters, digits and hyphens
     id: String,
-    /// A party, by its member's id; two or more, your own among them
+    /// Member id of a party; repeat for each of the two or more parties, including your own member
     #[arg(long = "party", required = true, value_name = "MEMBER")]
     parties: Vec<String>,
-    /// Records that each party gives to the others; may be repeated
+    /// Record type that each party shares with the others; may be repeated
     #[arg(long = "share", required = true, value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
     shared: Vec<RecordType>,
-    /// A field that is not shown, with all that is within it, as a JSON pointer such as /author or /lines/*/value; may be
+    /// Field to withhold, including all nested fields, as a JSON pointer such as /author or /lines/*/value; may be
     /// repeated
     #[arg(long, value_name = "POINTER")]
     withhold: Vec<String>,
-    /// Only control results of goods of this HS chapter; may be repeated
+    /// Share only control results for goods in this HS chapter; may be repeated
     #[arg(long = "chapter", value_name = "NUMBER")]
     chapters: Vec<u8>,
-    /// Only results and images with an irregularity of this category; may be repeated
+    /// Share only results and images with an irregularity of this category; may be repeated
     #[arg(long = "category", value_parser = Named(Category::ALL, Category::name))]
     categories: Vec<Category>,
-    /// Only details of operators with an authorization of one of these types, separated by +
+    /// Share only the details of operators with an authorization of one of these types, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
     types: Vec<AeoType>,
-    /// Only details of operators with an authorization for one of these roles, separated by +
+    /// Share only the details of operators with an authorization for one of these roles, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
-    /// What the records may be used for; may be repeated
+    /// Purpose for which the records may be used; may be repeated
     #[arg(long = "purpose", required = true, value_parser = Named(Purpose::ALL, Purpose::name))]
     purposes: Vec<Purpose>,
-    /// First day, YYYY-MM-DD
+    /// First day in force, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day, YYYY-MM-DD, if it ends by itself
+    /// Last day in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// For how many days after it was recorded a receiver keeps a record; then it destroys it
+    /// Retention period in days, counted from when a record was recorded; the receiver then erases the record
     #[arg(long, value_name = "DAYS")]
     keep: Option<u32>,
     /// SHA-256 of the legal text: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     text: Option<String>,
-    /// Id of an agreement that this one replaces
+    /// Id of the agreement that the new agreement replaces
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// To whom a receiver may pass records on; to nobody if not given
+    /// Rule for onward transfer of records by a receiver; default: no onward transfer
     #[arg(long, value_name = "RULE", value_parser = Named(Onward::ALL, Onward::name))]
     onward: Option<Onward>,
-    /// Each party needs two supervisors: the first initials it, another one signs within seven days
+    /// Require four-eyes approval from each party: one supervisor initials the agreement, and another signs it within
+    /// seven days
     #[arg(long)]
     two_persons: bool,
 }

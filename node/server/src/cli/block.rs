@@ -12,17 +12,17 @@ use super::{
 /// What to do with blocks.
 #[derive(Debug, Subcommand)]
 pub enum BlockCommand {
-    /// A block and what became of its transactions
+    /// Show a block and the outcome of its transactions
     Show {
-        /// Its height, from 1
+        /// Height of the block, starting at 1
         height: u64,
     },
-    /// Blocks by height
+    /// List blocks by height
     List {
-        /// First height; the newest blocks if not given
+        /// First height to list; default: list the newest blocks
         #[arg(long)]
         from: Option<u64>,
-        /// How many, at most 100
+        /// Number of blocks to list, at most 100
         #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
         limit: u32,
     },

@@ -22,41 +22,43 @@ use crate::{
 /// What to do with channels.
 #[derive(Debug, Subcommand)]
 pub enum ChannelCommand {
-    /// The channels at the asked node
+    /// List the channels of the target node
     List,
-    /// Draft a channel of some members, as a file that goes to each of them. It holds a secret
+    /// Create the draft of a channel for some members, as a file to pass to each of them. The file contains a secret
     Draft {
         /// Name of the channel: at most 16 lower-case letters, digits and hyphens
         name: String,
-        /// Directory of a node of the network, with node.toml
+        /// Directory of a node of the network (contains node.toml)
         node_dir: PathBuf,
-        /// A member of the channel; repeat it for each
+        /// Member of the channel; repeat for each member
         #[arg(long = "member", required = true, value_name = "MEMBER")]
         members: Vec<MemberId>,
-        /// Nodes that each member runs, all of which vote
+        /// Number of nodes that each member runs; all of them are voters
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         nodes: u32,
-        /// The new file (mode 0600, not encrypted)
+        /// Draft file to create (mode 0600, not encrypted)
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
     },
-    /// Add a node to a draft; once all are in it, make the channel there, which the running node opens
+    /// Add a node to a channel draft. Once the draft has all its nodes, create the channel in the node's directory; the
+    /// running node then opens the channel
     Join {
-        /// The draft's file, which goes on to the other members afterwards
+        /// Draft file; pass it on to the other members afterwards
         draft: PathBuf,
-        /// Directory with node.toml
+        /// Node directory (contains node.toml)
         node_dir: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         joining: Joining,
     },
-    /// Take part in a channel no more; a running node lets go of it at once, and serves the others on
+    /// Leave a channel; a running node closes the channel immediately and continues to serve its other channels
     Leave {
         /// Name of the channel
         name: String,
-        /// Directory with node.toml
+        /// Node directory (contains node.toml)
         node_dir: PathBuf,
-        /// Delete all that the node has of the channel: ledger, keys and private records. Otherwise it is moved aside
+        /// Delete all of the node's data for the channel: ledger, keys and private records. By default the data is
+        /// moved aside
         #[arg(long)]
         delete: bool,
     },

@@ -8,11 +8,11 @@ use super::{Cli, output};
 /// A shell that completes what one types.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Shell {
-    /// In ~/.bashrc: source <(precinto completions bash)
+    /// Add to ~/.bashrc: source <(precinto completions bash)
     Bash,
-    /// As a file _precinto in a directory of $fpath
+    /// Save as the file _precinto in a directory of $fpath
     Zsh,
-    /// As ~/.config/fish/completions/precinto.fish
+    /// Save as ~/.config/fish/completions/precinto.fish
     Fish,
 }
 

@@ -16,16 +16,17 @@ use super::{
 pub enum EventsCommand {
     /// Print events as they are committed, until Ctrl-C
     Follow {
-        /// First event: a height or HEIGHT-INDEX; 0 for everything. From now on if not given
+        /// First event to print: a height or HEIGHT-INDEX, or 0 for all events; default: only new events
         #[arg(long)]
         from: Option<String>,
         /// Only events of this contract
         #[arg(long)]
         contract: Option<String>,
-        /// Only events of this topic, such as aeo.suspended; "aeo." stands for all that begin so
+        /// Only events of this topic, such as aeo.suspended; a prefix such as "aeo." matches all topics that start with
+        /// it
         #[arg(long)]
         topic: Option<String>,
-        /// Instead: private records of other members, as they come to the node
+        /// Instead of ledger events, report other members' private records as the node receives them
         #[arg(long)]
         received: bool,
     },

@@ -13,9 +13,9 @@ use super::{
 /// All of it, or one file.
 #[derive(Debug, Args)]
 pub struct EvidenceArgs {
-    /// Write the evidence with this number to a file, which `precinto verify` explains anywhere
+    /// Write the evidence with this number to a file, which `precinto verify` can check and explain offline
     number: Option<u64>,
-    /// The file; evidence-NUMBER.precinto if not given
+    /// Output file; default: evidence-NUMBER.precinto
     #[arg(long, value_name = "FILE", requires = "number")]
     out: Option<PathBuf>,
 }

@@ -11,9 +11,9 @@ use super::{
 /// What to ask about the exchange.
 #[derive(Debug, Subcommand)]
 pub enum ExchangeCommand {
-    /// What is given, owed, held and lacking, by partner and agreement
+    /// Show the delivered, pending, received and missing records, by partner and agreement
     Status,
-    /// How far each partner has told who reads your member's records there
+    /// Show how far each partner has reported who reads your member's records at that partner (access reports)
     Reading,
 }
 

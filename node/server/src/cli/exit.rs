@@ -10,12 +10,12 @@ use super::output;
 /// What the exit codes mean, as `--help` and docs/CLI.md tell it.
 pub const HELP: &str = "\
 Exit codes:
-  0  done
-  1  refused or failed, and would be again
-  2  the command line cannot be right
-  3  not possible at the moment, or the outcome is not known yet: try again
-  4  not logged in, or not allowed
-  5  the answer is no, where --check asked for one";
+  0  success
+  1  refused or failed; trying again will not help
+  2  invalid command line
+  3  temporarily not possible, or the outcome is not known yet: try again
+  4  not logged in, or permission denied
+  5  the condition that --check tests is not met";
 
 /// How a command ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]

@@ -22,15 +22,16 @@ use crate::fsck::{Report, Stopped, Timed};
 /// How to check.
 #[derive(Debug, Args)]
 pub struct FsckArgs {
-    /// Directory with node.toml; the node must not run
+    /// Node directory (contains node.toml); the node must be stopped
     node_dir: PathBuf,
-    /// Execute every block again as well, and compare all that it gives
+    /// Also re-execute every block, and compare all results with the stored data
     #[arg(long)]
     replay: bool,
-    /// Rebuild a damaged ledger from its blocks, or accept the loss in a vault whose write-ahead log is damaged; asks first
+    /// Rebuild a damaged ledger from its blocks, or accept the data loss in a vault whose write-ahead log is damaged;
+    /// asks for confirmation first
     #[arg(long)]
     repair: bool,
-    /// Repair without asking
+    /// Repair without asking for confirmation
     #[arg(long, requires = "repair")]
     yes: bool,
 }

@@ -39,56 +39,58 @@ const MIN_PREFIX: usize = 8;
 /// What to do with the keys of a member.
 #[derive(Debug, Subcommand)]
 pub enum IdentityCommand {
-    /// Keys of a member, with their roles and validity
+    /// List a member's keys, with their roles and validity
     List {
-        /// The member; that of the asked node if not given
+        /// Member whose keys to list; default: the target node's member
         #[arg(long)]
         member: Option<String>,
     },
-    /// One key
+    /// Show a key
     Show {
-        /// Its id, or its first 8 characters or more
+        /// Id of the key, or at least its first 8 characters
         key: String,
-        /// The member; that of the asked node if not given
+        /// Member that owns the key; default: the target node's member
         #[arg(long)]
         member: Option<String>,
     },
-    /// Let a new key sign for the member
+    /// Enrol a new key that may sign for your member
     Enrol {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         key: NewKey,
-        /// What it may do; may be repeated
+        /// Role of the key; may be repeated
         #[arg(long = "role", required = true, value_parser = Named(&ENROLLED, Role::name))]
         roles: Vec<Role>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         admin: Admin,
     },
-    /// Show that a key made elsewhere is at hand: its public key and a proof, for `enrol` and `rotate`
+    /// Prove possession of a key that was created elsewhere; prints the public key and the proof for `enrol` and
+    /// `rotate`
     Prove {
-        /// File with the key
+        /// Key file
         key: PathBuf,
     },
-    /// Let a new key take over the roles of an old one; both are valid for a while
+    /// Replace a key with a new key that has the same roles; both keys are valid during an overlap period
     Rotate {
-        /// The old key: its id, or its first 8 characters or more
+        /// Id of the old key, or at least its first 8 characters
         old: String,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         key: NewKey,
-        /// Days for which the old key stays valid
+        /// Number of days for which the old key stays valid
         #[arg(long, default_value_t = 7)]
         overlap_days: u32,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         admin: Admin,
     },
-    /// Let a key sign no more, from now on and for ever, in all channels of the node (--channel: in one that is not `main`)
+    /// Revoke a key immediately and permanently, in all channels of the node. If --channel names a channel other than
+    /// `main`, revoke the key only in that channel
     Revoke {
-        /// Its id, or its first 8 characters or more
+        /// Id of the key, or at least its first 8 characters
         key: String,
-        /// Why: a short code of lower-case letters, digits and hyphens
+        /// Reason for the revocation: a short code of lower-case letters, digits and hyphens
         #[arg(long)]
         reason: String,
         #[command(flatten)]
@@ -111,13 +113,14 @@ const ENROLLED: [Role; 7] = [
 /// A key that is to sign.
 #[derive(Debug, Args)]
 pub struct NewKey {
-    /// File in which to make the new key
+    /// Generate the new key and write it to this file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
     new_key: Option<PathBuf>,
-    /// The new public key, made elsewhere: 64 hexadecimal characters
+    /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
     #[arg(long, value_name = "HEX", required_unless_present = "new_key", requires = "proof")]
     public_key: Option<String>,
-    /// What `precinto identity prove` printed where the key is: 128 hexadecimal characters
+    /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128 hexadecimal
+    /// characters
     #[arg(long, value_name = "HEX", requires = "public_key")]
     proof: Option<String>,
 }
@@ -125,10 +128,10 @@ pub struct NewKey {
 /// Who signs the change, and how long it lasts.
 #[derive(Debug, Args)]
 pub struct Admin {
-    /// File with the key of an admin of the member; the one that `network init` made if not given
+    /// Key file of an admin of the member; default: the admin key that `network init` created
     #[arg(long, value_name = "FILE")]
     admin_key: Option<PathBuf>,
-    /// Days for which a new key is valid
+    /// Number of days for which a new key is valid
     #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u32).range(1..))]
     valid_days: u32,
 }

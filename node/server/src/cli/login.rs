@@ -24,7 +24,7 @@ const MAX_LINE_BYTES: u64 = 64 * 1024;
 pub struct LoginArgs {
     /// Name of the account
     name: String,
-    /// Read the password from standard input instead of asking for it
+    /// Read the password from standard input instead of prompting for it
     #[arg(long)]
     password_stdin: bool,
 }

@@ -53,17 +53,17 @@ use target::{Target, TargetArgs};
 /// How long a command waits for its transaction to be final.
 const WAIT: Duration = Duration::from_secs(20);
 
-/// Precinto: a permissioned ledger with which customs administrations share data they can prove
+/// Precinto: a permissioned ledger with which customs administrations share verifiable data
 #[derive(Debug, Parser)]
 #[command(name = "precinto", version, propagate_version = true, after_long_help = exit::HELP)]
 pub struct Cli {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print one JSON document (streams: one per line); errors too, on standard error. `network run`, `node run` and `completions`
-    /// print text
+    /// Print one JSON document (one per line for streams), and print errors as JSON on standard error. `network run`,
+    /// `node run` and `completions` always print text
     #[arg(long, global = true)]
     json: bool,
-    /// Form of the log lines of `node run`; node.toml says otherwise which
+    /// Log format of `node run`; default: the setting in node.toml
     #[arg(long, global = true, value_name = "FORMAT")]
     log_format: Option<LogFormat>,
     #[command(subcommand)]
@@ -72,97 +72,97 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// The network: make it, run it on this machine, show it
+    /// Create a network, run it on this machine, or show its details
     #[command(subcommand)]
     Network(NetworkCommand),
-    /// Channels of some members alone: make one, see those at a node; --channel asks about one of them
+    /// Create, list and leave channels that only some members share; other commands select a channel with --channel
     #[command(subcommand)]
     Channel(channel::ChannelCommand),
-    /// One node: run it, show it, back it up, replace it
+    /// Run, inspect, back up or replace a node
     #[command(subcommand)]
     Node(node::NodeCommand),
-    /// Say what a proof proves, without any network
+    /// Verify a proof offline and show what it proves
     Verify(verify::Verify),
-    /// Nodes that signed what no honest node signs: what the asked node has of it
+    /// List the evidence of node misconduct that the target node holds
     Evidence(evidence::EvidenceArgs),
-    /// Check, and repair, what a stopped node has on disk
+    /// Check and repair the data of a stopped node
     Fsck(fsck::FsckArgs),
-    /// Keys of the members
+    /// Manage the members' keys
     #[command(subcommand)]
     Identity(identity::IdentityCommand),
-    /// Authorized Economic Operators
+    /// Look up and manage Authorized Economic Operators (AEOs)
     #[command(subcommand)]
     Aeo(aeo::AeoCommand),
-    /// Control results, reference data, operators' details: what stays with the own administration, and is proven on the
-    /// ledger
+    /// Manage private records, such as control results, reference data and operator details. Records are stored at your
+    /// administration and notarized on the ledger
     #[command(subcommand)]
     Record(record::RecordCommand),
-    /// Agreements: which members give which records to whom
+    /// Manage the agreements that define which members share which records
     #[command(subcommand)]
     Agreement(agreement::AgreementCommand),
-    /// How records travel between your member and the others
+    /// Monitor the exchange of records between your member and its partners
     #[command(subcommand)]
     Exchange(exchange::ExchangeCommand),
     /// Train, inspect, approve and trace risk models
     #[command(subcommand)]
     Model(model::ModelCommand),
-    /// Score declarations with a risk model, and give the reasons
+    /// Score declarations with a risk model, and show the reasons for each score
     Score(score::ScoreArgs),
-    /// Certificates, carnets and bills of lading: whether they are genuine, in force, and whose
+    /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and holder
     #[command(subcommand)]
     Document(document::DocumentCommand),
-    /// Reference tables: which version is in force on a day, and what changed
+    /// Publish reference tables, show the version in force on a date, and compare versions
     #[command(subcommand)]
     Table(table::TableCommand),
-    /// Make up control results and X-ray images of an administration, to try things with
+    /// Generate synthetic control results and X-ray images of an administration, for testing
     Sample(sample::SampleArgs),
-    /// Transactions
+    /// Submit and inspect transactions
     #[command(subcommand)]
     Tx(tx::TxCommand),
-    /// Blocks
+    /// Inspect blocks
     #[command(subcommand)]
     Block(block::BlockCommand),
-    /// All nodes, as the asked node sees them
+    /// Show the status of all nodes, as seen by the target node
     Status,
-    /// Events of committed transactions
+    /// Follow the events of committed transactions
     #[command(subcommand)]
     Events(events::EventsCommand),
-    /// Log in at a node with name and password; later commands act as that account
+    /// Log in to a node with a name and password; later commands use that account
     Login(login::LoginArgs),
-    /// End the session at a node
+    /// Log out of a node
     Logout,
-    /// Accounts of a node
+    /// Manage the accounts of a node
     #[command(subcommand)]
     User(user::UserCommand),
-    /// Execute a whole ledger again, and compare it with what its members signed; or see who read what
-    /// at a node
+    /// Re-execute a whole ledger and compare the result with what its members signed, or inspect a node's audit trail
+    /// of reads
     Audit(audit::AuditArgs),
-    /// Whom the node tells by itself what happens
+    /// Manage the webhooks to which the node posts events
     #[command(subcommand)]
     Webhook(webhook::WebhookCommand),
-    /// Print a script that completes commands in a shell
+    /// Print a shell completion script
     Completions {
-        /// Which shell
+        /// Shell for which to print the script
         shell: completions::Shell,
     },
 }
 
 #[derive(Debug, Subcommand)]
 enum NetworkCommand {
-    /// Make a network: genesis, keys, accounts and a directory per node
+    /// Create a network: genesis, keys, accounts and a directory for each node
     Init {
-        /// Network file
+        /// Network configuration file
         #[arg(long, default_value = "network-configs/dev.toml")]
         config: PathBuf,
         /// Directory with the built contract modules
         #[arg(long)]
         contracts: PathBuf,
     },
-    /// Run every node of the network until Ctrl-C; make it first if it does not exist
+    /// Run every node of the network until Ctrl-C; create the network first if it does not exist
     Run(run::RunArgs),
-    /// Members and contracts
+    /// Show the network's members and contracts
     Show,
-    /// Keys of the nodes as others' verifiers, monitors and witnesses take them (C2SP tlog-policy)
+    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
     Policy,
 }
 

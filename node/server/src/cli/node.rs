@@ -39,64 +39,64 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// What to do with a node.
 #[derive(Debug, Subcommand)]
 pub enum NodeCommand {
-    /// Run the node whose directory this is, until Ctrl-C
+    /// Run a node from its directory, until Ctrl-C
     Run {
-        /// Directory with node.toml
+        /// Node directory (contains node.toml)
         node_dir: PathBuf,
     },
-    /// Print the configuration in force: every setting, its meaning, and where its value comes from
+    /// Print the effective configuration: every setting, its meaning and the source of its value
     Config {
-        /// Directory with node.toml
+        /// Node directory (contains node.toml)
         node_dir: PathBuf,
     },
-    /// The asked node: place in the network, log, health
+    /// Show the target node's role in the network, its log and its health
     Show,
-    /// Seal the private records of the asked node under another key, while it runs
+    /// Rotate the key that encrypts the target node's private records, while the node runs
     RotateKey,
-    /// Save what peers cannot give back: configuration, accounts, lookup key. Holds secrets
+    /// Back up the data that peers cannot restore: configuration, accounts and lookup key. The backup contains secrets
     Backup {
-        /// Directory with node.toml; the node may run
+        /// Node directory (contains node.toml); the node may be running
         node_dir: PathBuf,
-        /// The new file (mode 0600, not encrypted)
+        /// Backup file to create (mode 0600, not encrypted)
         #[arg(long)]
         to: PathBuf,
     },
-    /// Make a new node from a backup, in place of the node it is of
+    /// Create a new node from a backup, to replace the node that was backed up
     Restore {
-        /// File made by `node backup`
+        /// Backup file created by `node backup`
         file: PathBuf,
-        /// The new node's directory
+        /// Directory for the new node
         #[arg(long)]
         to: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         new: NewNode,
     },
-    /// Make a new node from the directory of the one it replaces
+    /// Create a new node from the directory of the node that it replaces
     Prepare {
-        /// The new node's directory
+        /// Directory for the new node
         new_dir: PathBuf,
-        /// The old node's directory; its data may be lost
+        /// Directory of the old node; the node's data may be missing
         #[arg(long)]
         from: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         new: NewNode,
     },
-    /// Register a new node in place of the old one, as the member's admin, through any node
+    /// Register a new node as the replacement of the old node. The member's admin can do this through any node
     Replace {
-        /// replace-node.cbor in the new node's directory
+        /// The file replace-node.cbor in the new node's directory
         #[arg(long)]
         request: PathBuf,
-        /// The member's admin key
+        /// Key file of the member's admin
         #[arg(long)]
         admin_key: PathBuf,
     },
-    /// Make a node that replaced a voter a voter, as the member's admin, through any node
+    /// Promote the replacement of a voter to voter. The member's admin can do this through any node
     Promote {
-        /// The node's number
+        /// Number of the node
         node: NodeId,
-        /// The member's admin key
+        /// Key file of the member's admin
         #[arg(long)]
         admin_key: PathBuf,
     },

@@ -22,10 +22,10 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// Where a proof of the answer goes.
 #[derive(Debug, Args)]
 pub struct ProofArgs {
-    /// Write a proof of it, which `precinto verify` checks anywhere, without a network
+    /// Write a proof of the result to this file, which `precinto verify` checks offline
     #[arg(long, value_name = "FILE")]
     pub proof: Option<PathBuf>,
-    /// Write the proof as a QR code, too: an SVG image. `precinto verify` reads the scanned text
+    /// Also write the proof as a QR code (an SVG image); `precinto verify` reads the scanned text
     #[arg(long, value_name = "FILE", requires = "proof")]
     pub qr: Option<PathBuf>,
 }

@@ -9,13 +9,13 @@ use super::{Cli, exit, import};
 const HEAD: &str = "\
 # Command line
 
-This page is written by the program (`UPDATE_CLI=1 cargo test -p precinto-server --test cli`): change the
-comments in `node/server/src/cli/`, not the page.
+This page is generated from the help text (`UPDATE_CLI=1 cargo test -p precinto-server --test cli`). To change it, edit
+the doc comments in `node/server/src/cli/`.
 
-Results go to standard output, everything else to standard error. Times in tables are UTC. With `--json` a
-command prints one JSON document (streams: one per line), whose fields are those of the HTTP interface
-(`schemas/openapi.json`), and an error is one line `{\"error\": {\"detail\", \"code\", \"hint\", \"exit\"}}` on standard
-error. Progress is shown on terminals only.
+Commands print results to standard output, and everything else to standard error. Times in tables are UTC. With `--json`,
+a command prints one JSON document (one per line for streams) with the same fields as the HTTP API
+(`schemas/openapi.json`), and prints an error as one line `{\"error\": {\"detail\", \"code\", \"hint\", \"exit\"}}` on standard
+error. Progress is shown only on a terminal. The target node is the node that a command connects to (`--at`, `--url`).
 ";
 
 /// The page.

@@ -31,27 +31,27 @@ const POOL: &str = "pool";
 /// same files; nothing in them is of a real operator, container or person
 #[derive(Debug, Args)]
 pub struct SampleArgs {
-    /// Folder for the files, new or empty: lists as JSON Lines, and images
+    /// Output directory for the JSON Lines files and the images; must be new or empty
     folder: PathBuf,
-    /// The administration whose border they are from
+    /// Administration whose border the sample data simulates
     #[arg(long, default_value = "uy-dna")]
     member: String,
-    /// Another number is another world
+    /// Random seed; a different seed generates different data
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// How many control results, each of one of the declarations
+    /// Number of control results; each belongs to one of the declarations
     #[arg(long, default_value_t = 1000)]
     control_results: u64,
-    /// How many declarations; ten for each control result if not given
+    /// Number of declarations; default: ten for each control result
     #[arg(long)]
     declarations: Option<u64>,
-    /// How many X-ray images, each with its record
+    /// Number of X-ray images, each with its record
     #[arg(long, default_value_t = 20)]
     images: u64,
-    /// First day, YYYY-MM-DD; a year before the last one if not given
+    /// First day, YYYY-MM-DD; default: one year before the last day
     #[arg(long, value_parser = day)]
     from: Option<Date>,
-    /// The day after the last one; today if not given
+    /// Day after the last day; default: today
     #[arg(long, value_parser = day)]
     until: Option<Date>,
 }

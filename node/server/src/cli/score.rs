@@ -34,22 +34,22 @@ const IN_FLIGHT: usize = 3;
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
 pub struct ScoreArgs {
-    /// A file with one declaration (schemas/declaration/1.json), or with one on each line; - for standard input
+    /// File with one declaration (schemas/declaration/1.json), or with one declaration per line; - for standard input
     file: PathBuf,
     /// Name of a registered model; default: the active model
     #[arg(long, value_name = "NAME")]
     model: Option<String>,
-    /// Score in this process with a model file, for a network without a model registry. No declaration is
-    /// drawn for a random control
+    /// Score locally with this model file, for a network without a model registry. No declaration is selected for a
+    /// random control
     #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
     model_file: Option<PathBuf>,
     /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
     #[arg(long, default_value_t = 3, value_parser = RangedU64ValueParser::<usize>::new().range(..=20))]
     reasons: usize,
-    /// Share of the declarations to draw for a random control, from 0 to 1; default: 0.05
+    /// Fraction of the declarations to select for a random control, from 0 to 1; default: 0.05
     #[arg(long, value_name = "SHARE")]
     random_share: Option<f64>,
-    /// Print only this many declarations: those with the highest scores, the highest first
+    /// Print only this number of declarations with the highest scores, highest first
     #[arg(long, value_name = "NUMBER")]
     top: Option<usize>,
     /// Print the features of every line as CSV instead of scores

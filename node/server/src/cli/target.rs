@@ -18,21 +18,22 @@ use crate::{
 
 /// Options common to all commands that talk to a node.
 #[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Which node, and as whom")]
+#[command(next_help_heading = "Target node, channel and account")]
 pub struct TargetArgs {
     /// Directory of the network
     #[arg(long, global = true, env = "PRECINTO_DIR", default_value = "network")]
     pub dir: PathBuf,
-    /// Whose node to ask: a member's id or a node's number in the network's directory
+    /// Target node: a member id, or the number of a node in the network directory
     #[arg(long, global = true, env = "PRECINTO_AT", value_name = "MEMBER|NODE")]
     pub at: Option<String>,
-    /// Which channel: one of the asked node's (see `precinto channel list`)
+    /// Channel of the target node to use (see `precinto channel list`)
     #[arg(long, global = true, env = "PRECINTO_CHANNEL", value_name = "NAME", default_value = MAIN_CHANNEL, value_parser = channel_name)]
     pub channel: String,
-    /// Account whose token file is used; else the session of `precinto login`, else officer
+    /// Account whose token file to use; default: the session of `precinto login`, or the account officer if there is no
+    /// session
     #[arg(long, global = true)]
     pub account: Option<String>,
-    /// Address of a node elsewhere (http://host:port); log in first, or give --token-file
+    /// Address of a remote node (http://host:port); log in first, or specify --token-file
     #[arg(long, global = true, env = "PRECINTO_URL", conflicts_with = "at")]
     pub url: Option<String>,
     /// File with a bearer token for --url

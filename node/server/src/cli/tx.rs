@@ -28,38 +28,39 @@ use super::{
 /// What to do with transactions.
 #[derive(Debug, Subcommand)]
 pub enum TxCommand {
-    /// What the node knows of a transaction
+    /// Show what the target node knows about a transaction
     Show {
-        /// Its id: 64 hexadecimal characters
+        /// Id of the transaction: 64 hexadecimal characters
         id: TransactionId,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         proof: ProofArgs,
     },
-    /// Submit a signed transaction; submitting it again is safe
+    /// Submit a signed transaction; submitting it again is safe (idempotent)
     Submit {
         /// File with the encoded transaction; - for standard input
         file: PathBuf,
-        /// Do not wait until its status is final
+        /// Do not wait until the transaction's status is final
         #[arg(long)]
         no_wait: bool,
     },
     /// Wait until a transaction's status is final
     Wait {
-        /// Its id: 64 hexadecimal characters
+        /// Id of the transaction: 64 hexadecimal characters
         id: TransactionId,
-        /// Seconds to wait at most
+        /// Maximum time to wait, in seconds
         #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=30))]
         timeout: u64,
-        /// Wait until members have signed a history with it, too
+        /// Also wait until members have attested (signed) a history that contains the transaction
         #[arg(long)]
         attested: bool,
     },
-    /// Collect receipts of all nodes at hand: proof in the log for anybody's tools (COSE, RFC 9942)
+    /// Collect receipts from all available nodes: proofs that a transaction is in the log, for use with standard tools
+    /// (COSE, RFC 9942)
     Receipt {
-        /// Its id: 64 hexadecimal characters
+        /// Id of the transaction: 64 hexadecimal characters
         id: TransactionId,
-        /// File to write; <id>.cose if not given
+        /// Output file; default: <id>.cose
         #[arg(long)]
         out: Option<PathBuf>,
     },

@@ -16,45 +16,46 @@ pub enum UserCommand {
     List,
     /// Add an account
     Add {
-        /// Name: letters, digits, dots, hyphens and underscores
+        /// Name of the account: letters, digits, dots, hyphens and underscores
         name: String,
-        /// What it may do: admin, officer, supervisor, inspector, annotator, analyst, auditor
+        /// Roles of the account, separated by commas: admin, officer, supervisor, inspector, annotator, analyst,
+        /// auditor
         #[arg(long, value_delimiter = ',', required = true)]
         roles: Vec<String>,
-        /// Without a password: it is used with tokens alone
+        /// Create the account without a password, for use with tokens only
         #[arg(long, conflicts_with = "password_stdin")]
         no_password: bool,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordFrom,
     },
-    /// Give an account other roles
+    /// Replace the roles of an account
     SetRoles {
-        /// The account
+        /// Name of the account
         name: String,
-        /// All its roles; the others are taken away
+        /// Complete list of roles, separated by commas; all other roles are removed
         #[arg(value_delimiter = ',', required = true)]
         roles: Vec<String>,
     },
-    /// Disable an account, which ends its sessions
+    /// Disable an account and end its sessions
     Disable {
-        /// The account
+        /// Name of the account
         name: String,
     },
-    /// Enable an account again
+    /// Enable a disabled account
     Enable {
-        /// The account
+        /// Name of the account
         name: String,
     },
-    /// Set a password: one's own, or as an admin another's
+    /// Set your own password or, as an admin, the password of another account
     Passwd {
-        /// The account; one's own if not given
+        /// Name of the account; default: your own account
         name: Option<String>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordFrom,
     },
-    /// Tokens for programs
+    /// Manage API tokens for applications
     #[command(subcommand)]
     Token(TokenCommand),
 }
@@ -62,24 +63,24 @@ pub enum UserCommand {
 /// What to do with tokens.
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
-    /// Make a token and print it, this once
+    /// Create a token and print it; the token is shown only once
     Add {
-        /// The account
+        /// Name of the account
         user: String,
-        /// The token's name
+        /// Name of the token
         name: String,
-        /// Of the account's roles
+        /// Roles of the token, separated by commas; must be among the account's roles
         #[arg(long, value_delimiter = ',', required = true)]
         roles: Vec<String>,
-        /// How long it is good; for ever if not given
+        /// Number of days for which the token is valid; default: no expiry
         #[arg(long)]
         days: Option<u32>,
     },
     /// Revoke a token
     Revoke {
-        /// The account
+        /// Name of the account
         user: String,
-        /// The token's name
+        /// Name of the token
         name: String,
     },
 }
@@ -87,7 +88,7 @@ pub enum TokenCommand {
 /// Where a password comes from.
 #[derive(Debug, Args)]
 pub struct PasswordFrom {
-    /// Read passwords from standard input, one per line, instead of asking for them
+    /// Read passwords from standard input, one per line, instead of prompting for them
     #[arg(long)]
     password_stdin: bool,
 }

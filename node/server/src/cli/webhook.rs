@@ -11,26 +11,26 @@ use super::{
 /// Whom the node tells by itself what happens. Needs an account with the role `admin`.
 #[derive(Debug, Subcommand)]
 pub enum WebhookCommand {
-    /// Let the node post events to an address; shows the secret that deliveries are signed with
+    /// Add a webhook to which the node posts events, and print the secret with which deliveries are signed
     Add {
-        /// Where events are posted (https://host/path)
+        /// URL to which events are posted (https://host/path)
         address: String,
-        /// A topic such as aeo.suspended, or a beginning that ends with a full stop such as aeo.;
-        /// may be repeated; all topics if absent
+        /// Topic to deliver, such as aeo.suspended, or a prefix that ends with a dot, such as "aeo."; may be repeated;
+        /// default: all topics
         #[arg(long = "topic")]
         topics: Vec<String>,
-        /// Instead of the ledger's events: private records of other members, as they come to the node
+        /// Instead of ledger events, report other members' private records as the node receives them
         #[arg(long)]
         received: bool,
-        /// First event: a height or HEIGHT-INDEX; from the next block if absent
+        /// First event to deliver: a height or HEIGHT-INDEX; default: start at the next block
         #[arg(long)]
         from: Option<String>,
     },
-    /// All webhooks, and how their deliveries fare
+    /// List all webhooks and their delivery status
     List,
     /// Remove a webhook
     Remove {
-        /// Its id
+        /// Id of the webhook
         id: String,
     },
 }

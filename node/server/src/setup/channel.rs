@@ -67,13 +67,13 @@ pub struct Draft {
 /// What a node brings to a draft when it is added.
 #[derive(Debug, clap::Args)]
 pub struct Joining {
-    /// Where the node listens for the channel's peers: another port than that of `main`
+    /// Address on which the node listens for the channel's peers; the port must differ from that of `main`
     #[arg(long)]
     pub p2p: Option<SocketAddr>,
-    /// Where peers reach it, if not where it listens (host:port); may be repeated
+    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
-    /// The member's admin key: it enrols the member's keys in this channel, too
+    /// Key file of the member's admin; this key also enrols the member's keys in the new channel
     #[arg(long, value_name = "FILE")]
     pub admin_key: Option<PathBuf>,
 }

@@ -42,14 +42,14 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub struct RunArgs {
-    /// Network file, used when the directory does not exist yet
+    /// Network configuration file, used if the network directory does not exist yet
     #[arg(long, default_value = "network-configs/dev.toml")]
     config: PathBuf,
     /// Directory with the built contract modules
     #[arg(long)]
     contracts: PathBuf,
-    /// When the network is made, give each member synthetic AEOs, control results and X-ray images, and
-    /// conclude an agreement to pool the control results
+    /// When creating the network, add synthetic AEOs, control results and X-ray images for each member, and conclude an
+    /// agreement to pool the control results
     #[arg(long)]
     samples: bool,
 }

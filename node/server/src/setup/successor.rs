@@ -39,16 +39,16 @@ pub const REQUEST_FILE: &str = "replace-node.cbor";
 /// A node to be made.
 #[derive(Debug, clap::Args)]
 pub struct NewNode {
-    /// Its number: above every number that the channel ever had
+    /// Number of the new node; must be higher than every node number that the channel has ever had
     #[arg(long)]
     pub node: NodeId,
-    /// Where it listens for peers; as the old one's if left out
+    /// Address on which the new node listens for peers; default: the same as the old node
     #[arg(long)]
     pub p2p: Option<SocketAddr>,
-    /// Where it listens for clients; as the old one's if left out
+    /// Address on which the new node listens for clients; default: the same as the old node
     #[arg(long)]
     pub api: Option<SocketAddr>,
-    /// Where peers reach it, if not where it listens (host:port); may be repeated
+    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
 }

@@ -21,31 +21,32 @@ use crate::cli::{
 /// What to do about other identifiers.
 #[derive(Debug, Subcommand)]
 pub enum AliasCommand {
-    /// Declare that another identifier means an operator
+    /// Declare another identifier as an alias of an operator
     Declare {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         pair: Pair,
-        /// receiver: you translate a partner's identifier, for yourself alone; sender: you translate yours into
-        /// a partner's; adopted: a partner gave it; common: both use it
+        /// Kind of alias. receiver: you translate a partner's identifier, for your own use only; sender: you translate
+        /// your identifier into a partner's; adopted: you adopted an identifier from a partner; common: both members
+        /// use the identifier
         #[arg(long, value_parser = Named(AliasMode::ALL, AliasMode::name))]
         mode: AliasMode,
-        /// Put the other identifier on the ledger in clear, where your law publishes it
+        /// Write the alias to the ledger in plaintext; use this if your law makes the identifier public
         #[arg(long)]
         publish: bool,
     },
-    /// Retire a declaration
+    /// Retire an alias
     Retire {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         pair: Pair,
     },
-    /// Declarations about an operator, also retired ones
+    /// List the aliases of an operator, including retired aliases
     List {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         operator: Operator,
-        /// Ask a quorum first, so that the answer is not older than the question
+        /// Check with a quorum first, so that the result includes everything committed before the query
         #[arg(long)]
         linearizable: bool,
     },
@@ -56,10 +57,10 @@ pub enum AliasCommand {
 pub struct Pair {
     #[command(flatten)]
     operator: Operator,
-    /// Register of the other identifier
+    /// Identifier scheme (register) of the alias
     #[arg(value_parser = Named(Scheme::ALL, Scheme::name))]
     alias_scheme: Scheme,
-    /// The other identifier
+    /// Alias: the operator's other identifier
     alias: String,
 }
 

@@ -12,10 +12,10 @@ use crate::cli::named::Named;
 /// An operator.
 #[derive(Debug, Args)]
 pub struct Operator {
-    /// Register of the identifier
+    /// Identifier scheme (the register that issued the identifier)
     #[arg(value_parser = Named(Scheme::ALL, Scheme::name))]
     pub scheme: Scheme,
-    /// The identifier; spaces, hyphens, dots and slashes do not matter
+    /// Identifier of the operator; spaces, hyphens, dots and slashes are ignored
     pub identifier: String,
 }
 
@@ -39,13 +39,14 @@ pub struct Authorization {
 /// As of when, and how fresh.
 #[derive(Debug, Args)]
 pub struct Times {
-    /// What was the case then: a date (its end), a time such as 2026-11-22T10:00:00Z; now if not given
+    /// Show the status at this effective time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z;
+    /// default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
-    /// As it was known then: a date (its end) or a time; now if not given
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Ask a quorum first, so that the answer is not older than the question
+    /// Check with a quorum first, so that the result includes everything committed before the query
     #[arg(long)]
     linearizable: bool,
 }
@@ -65,7 +66,7 @@ pub fn consistency(linearizable: bool) -> Consistency {
 /// What is granted, or recognized.
 #[derive(Debug, Args)]
 pub struct Kinds {
-    /// What it is for
+    /// Authorization types, separated by +
     #[arg(long, value_delimiter = '+', required = true, value_parser = Named(AeoType::ALL, AeoType::name))]
     pub types: Vec<AeoType>,
     /// Roles in the supply chain, separated by +

@@ -35,13 +35,13 @@ pub struct Certify {
     /// First day of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day of validity, YYYY-MM-DD; valid until it is ended if not given
+    /// Last day of validity, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// The holder consents to benefits abroad
+    /// Record that the holder consents to benefits abroad
     #[arg(long)]
     consent: bool,
-    /// Put the identifier on the ledger in clear, where your law publishes it
+    /// Write the identifier to the ledger in plaintext; use this if your law makes the identifier public
     #[arg(long)]
     publish: bool,
     /// Commitment of the private record: 64 hexadecimal characters
@@ -75,7 +75,7 @@ impl Certify {
 pub struct Amend {
     #[command(flatten)]
     authorization: Authorization,
-    /// What it is for
+    /// Authorization types, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
     types: Vec<AeoType>,
     /// Roles in the supply chain, separated by +
@@ -84,19 +84,19 @@ pub struct Amend {
     /// Last day of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// Valid until it is ended
+    /// Remove the end date
     #[arg(long, conflicts_with = "until")]
     no_until: bool,
     /// Whether the holder consents to benefits abroad
     #[arg(long, action = ArgAction::Set, value_name = "BOOL")]
     consent: Option<bool>,
-    /// Whether the identifier is on the ledger in clear
+    /// Whether the identifier is on the ledger in plaintext
     #[arg(long, action = ArgAction::Set, value_name = "BOOL")]
     publish: Option<bool>,
     /// Commitment of the private record: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     record: Option<String>,
-    /// When it takes effect: a date (its beginning) or a time such as 2026-11-22T10:00:00Z; now if not given
+    /// Effective time of the change: a date (start of that day) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -168,13 +168,13 @@ impl Amend {
 pub struct Change {
     #[command(flatten)]
     authorization: Authorization,
-    /// Why
+    /// Reason for the change
     #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
-    /// Your own reference of the decision; no personal data
+    /// Your own reference for the decision; must not contain personal data
     #[arg(long, default_value = "", hide_default_value = true)]
     reference: String,
-    /// When it takes effect: a date (its beginning) or a time such as 2026-11-22T10:00:00Z; now if not given
+    /// Effective time of the change: a date (start of that day) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -235,7 +235,7 @@ fn explain_proposal(request: &ChangeRequest, proposal: &TransactionAnswer) {
 pub struct Decide {
     /// Authorization number
     number: String,
-    /// The proposing transaction, so that what is decided about is what was seen
+    /// Id of the transaction that made the proposal; ensures that you decide on the proposal that you reviewed
     #[arg(long, value_name = "TRANSACTION")]
     proposal: TransactionId,
 }

@@ -28,16 +28,16 @@ const PAGE: u32 = 100;
 /// `aeo export`.
 #[derive(Debug, Args)]
 pub struct Export {
-    /// The member; that of the asked node if not given
+    /// Member whose authorizations to export; default: the target node's member
     #[arg(long)]
     member: Option<String>,
-    /// Also what is expired, revoked, withdrawn or annulled
+    /// Include expired, revoked, withdrawn and annulled authorizations
     #[arg(long)]
     all: bool,
-    /// Format of the list; if not given csv, or jsonl on standard output with --json
+    /// Output format; default: csv, or jsonl when writing to standard output with --json
     #[arg(long, value_enum)]
     format: Option<Format>,
-    /// Where to write it; standard output if not given
+    /// Output file; default: standard output
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -45,7 +45,7 @@ pub struct Export {
 /// How a list is written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 enum Format {
-    /// RFC 4180
+    /// CSV (RFC 4180)
     Csv,
     /// One JSON object per line
     Jsonl,

@@ -19,33 +19,33 @@ const PAGE: u32 = 100;
 /// `aeo list`.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Granted by this member
+    /// Only authorizations granted by this member
     #[arg(long)]
     member: Option<String>,
-    /// Stands so
+    /// Only authorizations with this status
     #[arg(long, value_parser = Named(Standing::ALL, Standing::name))]
     standing: Option<Standing>,
-    /// Has this type
+    /// Only authorizations of this type
     #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
-    /// Has this role in the supply chain
+    /// Only authorizations for this role in the supply chain
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
-    /// Of a kind that this arrangement recognizes
+    /// Only authorizations of a kind that this mutual recognition arrangement recognizes
     #[arg(long, value_name = "ID")]
     mra: Option<String>,
-    /// The last day comes by this day, YYYY-MM-DD
+    /// Only authorizations whose last day of validity is on or before this date, YYYY-MM-DD
     #[arg(long, value_name = "DATE", conflicts_with = "ends_within_days")]
     ends_by: Option<String>,
-    /// The last day is today or comes within this many days
+    /// Only authorizations whose last day of validity is today or within this number of days
     #[arg(long, value_name = "DAYS")]
     ends_within_days: Option<u32>,
     #[command(flatten)]
     times: Times,
-    /// How many at most
+    /// Maximum number of authorizations to list
     #[arg(long, default_value_t = 100, conflicts_with = "all")]
     limit: usize,
-    /// All of them
+    /// List all matching authorizations, without a limit
     #[arg(long)]
     all: bool,
 }

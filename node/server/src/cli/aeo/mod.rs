@@ -17,50 +17,50 @@ use super::{import, target::Target, tx::report};
 /// What to do about operators.
 #[derive(Debug, Subcommand)]
 pub enum AeoCommand {
-    /// Is this operator an AEO? All its authorizations, by any member
+    /// Show whether an operator is an AEO, with its authorizations from all members
     Show(show::Show),
-    /// Who asserted what about this operator, and when
+    /// Show the history of an operator: which member recorded each change, and when
     History(show::History),
-    /// Is a benefit due to this operator under an arrangement, and why
+    /// Check whether an operator is eligible for benefits under a mutual recognition arrangement, and show the reason
     Benefit(show::Benefit),
-    /// Authorizations that meet all conditions
+    /// List the authorizations that match all filters
     List(list::List),
     /// Grant an authorization
     Certify(change::Certify),
-    /// Change what is granted; what is not named stays as it is
+    /// Change the terms of an authorization; terms that you do not specify stay unchanged
     Amend(change::Amend),
     /// Suspend an authorization
     Suspend(change::Change),
     /// Reinstate a suspended authorization
     Reinstate(change::Change),
-    /// End an authorization that its holder gave up, for ever
+    /// Permanently end an authorization that its holder has given up
     Withdraw(change::Change),
-    /// Propose to revoke an authorization for ever; another person must approve
+    /// Propose to revoke an authorization permanently; another person must approve (four-eyes approval)
     Revoke(change::Change),
-    /// Propose to declare an authorization void from the beginning; another person must approve
+    /// Propose to declare an authorization void from the start; another person must approve (four-eyes approval)
     Annul(change::Change),
-    /// Proposals of this member that wait for another person
+    /// List your member's proposals that are waiting for approval by another person
     Pending,
-    /// Approve what another person proposed
+    /// Approve another person's proposal
     Approve(change::Decide),
-    /// Decline what was proposed
+    /// Decline a proposal
     Decline(change::Decide),
-    /// Other identifiers of an operator
+    /// Manage aliases: other identifiers of an operator
     #[command(subcommand)]
     Alias(alias::AliasCommand),
-    /// Mutual recognition arrangements
+    /// Manage mutual recognition arrangements (MRAs)
     #[command(subcommand)]
     Mra(mra::MraCommand),
-    /// Import a list of authorizations
+    /// Import authorizations from a file
     #[command(after_long_help = import::HELP)]
     Import {
-        /// The file: CSV or JSON Lines
+        /// Import file: CSV or JSON Lines
         file: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         options: import::Options,
     },
-    /// Write the authorizations of a member as a list
+    /// Export a member's authorizations as CSV or JSON Lines
     Export(export::Export),
 }
 

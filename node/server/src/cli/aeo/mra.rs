@@ -22,50 +22,50 @@ use crate::cli::{
 /// What to do about arrangements.
 #[derive(Debug, Subcommand)]
 pub enum MraCommand {
-    /// Propose an arrangement, and accept it by that
+    /// Propose an arrangement; proposing also accepts it for your member
     Propose(Propose),
     /// Accept an arrangement
     Accept {
-        /// Its id
+        /// Id of the arrangement
         id: String,
     },
-    /// Leave an arrangement, for ever
+    /// Leave an arrangement permanently
     Leave {
-        /// Its id
+        /// Id of the arrangement
         id: String,
-        /// When it takes effect: a date (its beginning) or a time; now if not given
+        /// Effective time of leaving: a date (start of that day) or a time; default: now
         #[arg(long, value_name = "TIME")]
         effective: Option<String>,
     },
-    /// One arrangement
+    /// Show an arrangement
     Show {
-        /// Its id
+        /// Id of the arrangement
         id: String,
     },
-    /// All arrangements
+    /// List all arrangements
     List,
 }
 
 /// Terms of an arrangement.
 #[derive(Debug, Args)]
 pub struct Propose {
-    /// A new id: lower-case letters, digits and hyphens
+    /// Id for the new arrangement: lower-case letters, digits and hyphens
     id: String,
-    /// A party, by its member's id; two or more, your own among them
+    /// Member id of a party; repeat for each of the two or more parties, including your own member
     #[arg(long = "party", required = true, value_name = "MEMBER")]
     parties: Vec<String>,
     #[command(flatten)]
     kinds: Kinds,
-    /// Benefits need the holder's consent
+    /// Require the holder's consent for benefits
     #[arg(long)]
     needs_consent: bool,
-    /// First day, YYYY-MM-DD
+    /// First day in force, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day, YYYY-MM-DD, if it ends by itself
+    /// Last day in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// Two parties between whom it starts later; may be repeated
+    /// Later start date between two of the parties; may be repeated
     #[arg(long, value_name = "MEMBER:MEMBER:DATE")]
     activate: Vec<Pair>,
     /// SHA-256 of the legal text: 64 hexadecimal characters

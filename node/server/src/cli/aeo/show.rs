@@ -26,7 +26,7 @@ pub struct Show {
     times: Times,
     #[command(flatten)]
     proof: ProofArgs,
-    /// End with exit code 5 unless an authorization is in force
+    /// Exit with code 5 unless an authorization is in force
     #[arg(long)]
     check: bool,
 }
@@ -114,13 +114,13 @@ pub fn print_as_known(as_of: &AsKnown) {
 pub struct History {
     #[command(flatten)]
     operator: Operator,
-    /// Only what this member asserted
+    /// Only changes that this member recorded
     #[arg(long)]
     member: Option<String>,
-    /// Only the authorization of this number
+    /// Only the authorization with this number
     #[arg(long)]
     number: Option<String>,
-    /// Only what was recorded until then: a date (its end) or a time
+    /// Only changes recorded up to this time: a date (end of that day) or a time
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
 }
@@ -201,33 +201,34 @@ fn print_history(entries: &[HistoryEntry]) {
 /// `aeo benefit`.
 #[derive(Debug, Args)]
 pub struct Benefit {
-    /// The arrangement
+    /// Id of the mutual recognition arrangement
     mra: String,
-    /// The member that authorized the operator
+    /// Member that authorized the operator
     partner: String,
     #[command(flatten)]
     operator: Operator,
-    /// What the operator does in this consignment
+    /// Role of the operator in this consignment
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: SupplyChainRole,
-    /// The type that the benefit asks for
+    /// Authorization type that the benefit requires
     #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: AeoType,
-    /// The member that would grant the benefit; that of the asked node if not given
+    /// Member that would grant the benefit; default: the target node's member
     #[arg(long)]
     member: Option<String>,
-    /// As of when: a date (its end) or a time such as 2026-11-22T10:00:00Z; now if not given
+    /// Check eligibility at this effective time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z;
+    /// default: now
     #[arg(long, visible_alias = "effective", value_name = "TIME")]
     date: Option<String>,
-    /// As it was known then: a date (its end) or a time; now if not given
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Ask a quorum first, so that the answer is not older than the question
+    /// Check with a quorum first, so that the result includes everything committed before the query
     #[arg(long)]
     linearizable: bool,
     #[command(flatten)]
     proof: ProofArgs,
-    /// End with exit code 5 if it is not due
+    /// Exit with code 5 if the operator is not eligible
     #[arg(long)]
     check: bool,
 }

@@ -31,22 +31,22 @@ const SUMMARY_FILE: &str = "summary.note";
 /// Which ledger, and where to.
 #[derive(Debug, Args)]
 pub struct LedgerArgs {
-    /// Who hands out the ledger: a node's address (http://host:port; log in there as an auditor first, or
-    /// give --token-file), or the directory of a stopped node
+    /// Source of the ledger: the address of a node (http://host:port; first log in there as an auditor, or specify
+    /// --token-file), or the directory of a stopped node
     #[arg(long, value_name = "URL|DIR", required_unless_present = "check")]
     from: Option<String>,
-    /// The network's genesis.cbor, from somebody you trust: everything else follows from it
+    /// The network's genesis.cbor, from a source that you trust; the audit verifies everything else against this file
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     genesis: Option<PathBuf>,
-    /// Directory of the audit; one that was interrupted, or that is to go on with new blocks, goes on
-    /// where it is
+    /// Working directory of the audit; use the same directory to resume an interrupted audit or to continue with new
+    /// blocks
     #[arg(long, value_name = "DIR", required_unless_present = "check")]
     to: Option<PathBuf>,
-    /// Key file of the auditor, to sign the summary with; it is then in summary.note in the audit's
+    /// Auditor's key file for signing the summary; the signed summary is written to summary.note in the audit's
     /// directory
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Check the signature of such a summary, and show it; nothing is audited
+    /// Verify the signature of an audit summary and show the summary, without running an audit
     #[arg(long, value_name = "SUMMARY", conflicts_with_all = ["from", "genesis", "to", "key"])]
     check: Option<PathBuf>,
 }

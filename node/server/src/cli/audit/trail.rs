@@ -21,13 +21,13 @@ const PAGE: u32 = 100;
 /// What to do with the audit trail.
 #[derive(Debug, Subcommand)]
 pub enum TrailCommand {
-    /// Reads of records
+    /// List the reads of records in the node's audit trail
     Reads(Filter),
-    /// Logins and changes of accounts
+    /// List the logins and account changes in the node's audit trail
     Accounts(Filter),
-    /// Check that files of the trail were not changed, without a node
+    /// Verify that audit trail files are unchanged; needs no node
     Verify {
-        /// Files of one trail (audit/trail-*.jsonl), oldest first
+        /// Files of one audit trail (audit/trail-*.jsonl), oldest first
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
@@ -36,13 +36,13 @@ pub enum TrailCommand {
 /// Which lines.
 #[derive(Debug, Args)]
 pub struct Filter {
-    /// Only of this account
+    /// Only entries of this account
     #[arg(long)]
     of: Option<String>,
-    /// Not before this time, milliseconds since 1970
+    /// Only entries at or after this time (Unix time in milliseconds)
     #[arg(long)]
     from_ms: Option<u64>,
-    /// Before this time, milliseconds since 1970
+    /// Only entries before this time (Unix time in milliseconds)
     #[arg(long)]
     to_ms: Option<u64>,
 }

@@ -13,7 +13,7 @@ const MAX_FILE_BYTES: usize = 1024 * 1024 * 1024;
 /// A document.
 #[derive(Debug, Args)]
 pub struct FileArg {
-    /// The document's file, or the SHA-256 of it: 64 hexadecimal characters
+    /// Document file, or its SHA-256 (64 hexadecimal characters)
     #[arg(value_name = "FILE|SHA256")]
     document: PathBuf,
 }

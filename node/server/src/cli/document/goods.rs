@@ -15,13 +15,13 @@ use crate::cli::{WAIT, input::day, named::Named};
 pub struct Move {
     #[command(flatten)]
     carnet: FileArg,
-    /// How they crossed it
+    /// Type of border crossing
     #[arg(value_parser = Named(Movement::ALL, Movement::name))]
     movement: Movement,
-    /// The day on the voucher, YYYY-MM-DD
+    /// Date on the voucher, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]
     day: Date,
-    /// Which pieces, as ITEM:PIECES: 1:3,2:1 are three pieces of item 1 and one of item 2
+    /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of item 2
     #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = goods)]
     goods: Vec<Goods>,
 }

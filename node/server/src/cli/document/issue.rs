@@ -23,23 +23,23 @@ use crate::{
 pub struct Issue {
     #[command(flatten)]
     document: FileArg,
-    /// What it is
+    /// Kind of document
     #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
     kind: DocumentKind,
     /// First day of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]
     from: Date,
-    /// Last day of validity, YYYY-MM-DD; valid until it is ended if not given
+    /// Last day of validity, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE", value_parser = day)]
     until: Option<Date>,
-    /// Of an ATA carnet: how many pieces of item 1, of item 2 and so on, as in 3,1,20
+    /// For an ATA carnet: number of pieces of item 1, item 2 and so on, such as 3,1,20
     #[arg(long, value_name = "PIECES", value_delimiter = ',')]
     items: Vec<u32>,
-    /// Of a title, such as a bill of lading: file with the first holder's key. If that is elsewhere, take a key of
-    /// your own, and `offer` him the title then
+    /// For a title, such as a bill of lading: key file of the first holder. If you do not have that key, use a key of
+    /// your own, then `offer` the title to the holder
     #[arg(long, value_name = "FILE")]
     holder_key: Option<PathBuf>,
-    /// The document of the own member whose place it takes
+    /// Earlier document of your member that the new document replaces
     #[arg(long, value_name = "FILE|SHA256")]
     replaces: Option<PathBuf>,
 }

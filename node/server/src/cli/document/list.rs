@@ -16,27 +16,27 @@ use crate::cli::{
 /// `document list`. All that is given must fit.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Their number, or words of what they say, as far as your node has records of that (`record file document`)
+    /// Document number or words to search for; finds only documents whose record (`record file document`) your node has
     text: Vec<String>,
-    /// The member that issued them; your own if neither this, nor holder or text is given
+    /// Only documents issued by this member; default: your own member, unless you specify --holder or a search text
     #[arg(long)]
     issuer: Option<String>,
-    /// Public key of who holds the title
+    /// Only titles held by this public key
     #[arg(long, value_name = "KEY")]
     holder: Option<String>,
-    /// What they are
+    /// Only documents of this kind
     #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
     kind: Option<DocumentKind>,
-    /// How they stand now
+    /// Only documents with this current status
     #[arg(long, value_parser = Named(DocumentStanding::ALL, DocumentStanding::name))]
     standing: Option<DocumentStanding>,
-    /// Issued from this day or time on
+    /// Only documents issued from this date or time onwards
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// Issued until this day or time
+    /// Only documents issued up to this date or time
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// How many at most, or a few more
+    /// Approximate maximum number of documents to list; a few more may be listed
     #[arg(long, default_value_t = 50)]
     limit: usize,
 }

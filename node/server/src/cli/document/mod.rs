@@ -22,33 +22,33 @@ use super::{
 /// here: the file never leaves this machine.
 #[derive(Debug, Subcommand)]
 pub enum DocumentCommand {
-    /// Issue a document in the name of the own member
+    /// Issue a document in the name of your member
     Issue(issue::Issue),
-    /// Is this document genuine and unchanged, who issued it, is it in force, and whose is it
+    /// Verify that a document is genuine, unchanged and in force, and show its issuer and holder
     Verify(verify::Verify),
-    /// Find documents: of an issuer, of a holder, or by what they say
+    /// Find documents by issuer, holder or content
     List(list::List),
-    /// End a document of the own member, for ever
+    /// Permanently revoke a document of your member
     Revoke {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         document: FileArg,
-        /// Why
+        /// Reason for the revocation
         #[arg(long, value_parser = Named(RevokeReason::ALL, RevokeReason::name))]
         reason: RevokeReason,
     },
-    /// Hand a title over, where the keys of both holders are at hand
+    /// Transfer a title when you have the key files of both holders
     Transfer(title::Transfer),
-    /// Offer a title to a holder whose key is elsewhere: prints what `accept` takes
+    /// Offer a title to a new holder whose key file you do not have; prints the offer for `document accept`
     Offer(title::Offer),
-    /// Take a title that was offered
+    /// Accept a title that was offered
     Accept(title::Accept),
-    /// Give a title up to its issuer, as when goods are delivered
+    /// Surrender a title to its issuer, for example when the goods are delivered
     Surrender(title::Surrender),
-    /// Keys of holders of titles
+    /// Manage the keys of title holders
     #[command(subcommand)]
     Key(title::KeyCommand),
-    /// Record that goods under an ATA carnet crossed the border of the own member
+    /// Record that goods under an ATA carnet crossed your member's border
     Move(goods::Move),
 }
 

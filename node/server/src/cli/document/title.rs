@@ -27,14 +27,14 @@ const MAX_OFFER_BYTES: usize = 4096;
 /// Keys of holders of titles. A trader needs no account: whoever has the key holds the title.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
-    /// Make a key, and print its public key
+    /// Create a key and print its public key
     New {
-        /// File to make: it stays with the holder
+        /// Key file to create; the holder keeps this file
         file: PathBuf,
     },
-    /// Print the public key, to which others offer titles
+    /// Print the public key of a key file; others offer titles to this public key
     Show {
-        /// File with the key
+        /// Key file
         file: PathBuf,
     },
 }
@@ -116,10 +116,10 @@ async fn next(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<H
 pub struct Transfer {
     #[command(flatten)]
     document: FileArg,
-    /// File with the present holder's key
+    /// Key file of the current holder
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
-    /// File with the next holder's key
+    /// Key file of the new holder
     #[arg(long, value_name = "FILE")]
     to_key: PathBuf,
 }
@@ -139,10 +139,10 @@ impl Transfer {
 pub struct Offer {
     #[command(flatten)]
     document: FileArg,
-    /// File with the present holder's key
+    /// Key file of the current holder
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
-    /// The next holder's public key, which `document key` printed for him
+    /// Public key of the new holder, as printed by `document key`
     #[arg(long, value_name = "HEX", value_parser = public_key)]
     to: [u8; 32],
 }
@@ -168,10 +168,10 @@ impl Offer {
 pub struct Accept {
     #[command(flatten)]
     document: FileArg,
-    /// What `document offer` printed; - for standard input
+    /// File with the output of `document offer`; - for standard input
     #[arg(long, value_name = "FILE")]
     offer: PathBuf,
-    /// File with the key to which it was offered
+    /// Key file of the holder to whom the title was offered
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
 }
@@ -201,7 +201,7 @@ fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffe
 pub struct Surrender {
     #[command(flatten)]
     document: FileArg,
-    /// File with the holder's key
+    /// Key file of the current holder
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
 }

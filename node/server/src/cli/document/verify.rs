@@ -17,15 +17,15 @@ use crate::cli::{
 pub struct Verify {
     #[command(flatten)]
     document: FileArg,
-    /// How it stood then: a date (its end) or a time such as 2026-11-22T10:00:00Z; now if not given
+    /// Show the status at this time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     date: Option<String>,
-    /// Ask a quorum first, so that the answer is not older than the question
+    /// Check with a quorum first, so that the result includes everything committed before the query
     #[arg(long)]
     linearizable: bool,
     #[command(flatten)]
     proof: ProofArgs,
-    /// End with exit code 5 unless the document is in force
+    /// Exit with code 5 unless the document is in force
     #[arg(long)]
     check: bool,
 }

@@ -29,54 +29,55 @@ use report::Report;
 
 /// What a list looks like, as `--help` and docs/CLI.md tell it.
 pub const HELP: &str = "\
-A list is a text file: CSV (RFC 4180; semicolons or tabs are seen by themselves) with the columns below in any
-order, or JSON Lines with the same names. `aeo export` writes what `aeo import` reads. Other columns of a CSV file
-are named and not read.
+An import file is a text file: CSV (RFC 4180) with the columns below in any order, or JSON Lines with the same field
+names. Semicolons and tabs are detected automatically as CSV delimiters. Other CSV columns are reported and ignored.
+`aeo export` writes the format that `aeo import` reads.
 
-  scheme       register of the identifier, such as uy-rut, pe-ruc, br-cnpj, eori
-  identifier   the operator's identifier; spaces, hyphens, dots and slashes do not matter
-  number       authorization number: 1 to 24 capital letters, digits and hyphens; used once
+  scheme       identifier scheme (register), such as uy-rut, pe-ruc, br-cnpj, eori
+  identifier   identifier of the operator; spaces, hyphens, dots and slashes are ignored
+  number       authorization number: 1 to 24 capital letters, digits and hyphens; must be unique
   types        AEOC, AEOS or AEOC+AEOS
   roles        roles in the supply chain, separated by +, such as importer+exporter
-  valid_from   first day, YYYY-MM-DD
-  valid_until  last day, YYYY-MM-DD; empty if it is valid until it is ended
-  consent      yes or no: the holder consents to benefits abroad
-  publish      yes or no: the identifier is on the ledger in clear
-  operator     (optional) lookup tag of an operator whose identifier the list does not have
+  valid_from   first day of validity, YYYY-MM-DD
+  valid_until  last day of validity, YYYY-MM-DD; empty if there is no end date
+  consent      yes or no: whether the holder consents to benefits abroad
+  publish      yes or no: whether the identifier is on the ledger in plaintext
+  operator     (optional) lookup tag of an operator whose identifier is not in the file
   status       (optional) valid, suspended, expired, revoked, withdrawn or annulled
-  status_since (optional) written by `aeo export`; not read
+  status_since (optional) written by `aeo export`; ignored on import
 
-An import never changes a status. A row whose status differs from the ledger's, or a new row that is suspended or ended,
-is a bad row. Status columns and their values are also recognized in Spanish, Portuguese and French. Any other column that
-looks like a status (\"Revoked on\") stops the import until --ignore-column names it.
+An import never changes a status. A row is invalid if its status differs from the status on the ledger, or if the row
+is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
+Any other column that looks like a status (\"Revoked on\") stops the import, unless you name it with --ignore-column.
 
-Every row is checked before anything is written. Then the list is compared with the ledger, and only the
-difference is written: new authorizations are granted, other terms amended. Nothing is ever suspended or ended
-because it is missing from a list. A second import does nothing, and one that was interrupted is started again.
+The import validates every row before writing anything. It then compares the file with the ledger and writes only the
+differences: new authorizations are granted, and changed terms are amended. An authorization is never suspended or ended
+because it is missing from the file. The import is idempotent: importing the same file again changes nothing, and you
+can run an interrupted import again.
 ";
 
 /// How to import.
 #[derive(Debug, Default, clap::Args)]
 pub struct Options {
-    /// Compare with the ledger and print the difference; change nothing
+    /// Compare the file with the ledger and print the differences, without changing anything
     #[arg(long, visible_alias = "diff")]
     dry_run: bool,
-    /// Import the good rows although others are bad
+    /// Import the valid rows even if other rows are invalid
     #[arg(long)]
     skip_bad: bool,
-    /// Leave authorizations as they are whose terms differ from the list
+    /// Do not amend authorizations whose terms differ from the file
     #[arg(long)]
     no_amend: bool,
-    /// Also list what is on the ledger and not in the list
+    /// Also list the authorizations that are on the ledger but not in the file
     #[arg(long)]
     report_missing: bool,
-    /// How the list has its days, if not as 2026-12-31
+    /// Order of day, month and year in the file's dates, if they are not written as 2026-12-31
     #[arg(long, value_name = "ORDER", value_enum, default_value_t)]
     days: DayOrder,
-    /// Do not read this column although it looks like a status; may be repeated
+    /// Ignore this column even though it looks like a status; may be repeated
     #[arg(long, value_name = "NAME")]
     ignore_column: Vec<String>,
-    /// Write all errors of the list to this file: CSV, or JSON Lines by its name
+    /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, otherwise CSV
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
 }

@@ -32,7 +32,7 @@ pub struct Import {
     /// Directory that `precinto model table` wrote
     #[arg(long, value_name = "DIR")]
     table: PathBuf,
-    /// A model with the same settings, trained on the rows with holdout 0. The card's evaluation needs it
+    /// Model with the same settings, trained on the rows with holdout 0; needed for the evaluation in the model card
     #[arg(long, value_name = "FILE")]
     holdout_model: Option<PathBuf>,
     /// SHA-256 that the model file must have
@@ -41,7 +41,7 @@ pub struct Import {
     /// Name of the model; the registry appends a number, as in risk/1
     #[arg(long, default_value = "risk", value_parser = registry::family)]
     name: String,
-    /// Software that trained the model, for the card
+    /// Software that trained the model, for the model card
     #[arg(long, default_value = "XGBoost", value_name = "TEXT")]
     engine: String,
 }

@@ -35,14 +35,14 @@ pub enum ModelCommand {
     Table {
         /// New directory for features.csv, table.json and manifest.cbor
         directory: PathBuf,
-        /// Continue although some partners' results have not arrived yet
+        /// Continue even if some partners' results have not arrived yet
         #[arg(long)]
         incomplete: bool,
     },
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
-    /// Approve a model for scoring, and retire the previous one. Needs the role `supervisor` and another
-    /// person than the model's author
+    /// Approve a model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
+    /// be the model's author
     Activate {
         /// Name of the model, such as risk/1
         model: String,
@@ -54,9 +54,9 @@ pub enum ModelCommand {
     },
     /// Write a proof that a control result is, or is not, in a model's training set
     Trace(trace::Trace),
-    /// Compare, by month, the hit rates of controls that models selected with those of random controls
+    /// Compare the monthly hit rates of model-selected controls and random controls
     Monitor {
-        /// Show only this model beside the random controls
+        /// Show only this model and the random controls
         model: Option<String>,
     },
 }

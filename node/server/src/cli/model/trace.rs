@@ -31,7 +31,7 @@ pub struct Trace {
     /// Owner of the control result; default: your own member
     #[arg(long)]
     member: Option<String>,
-    /// File for the proof, which `precinto verify` checks offline
+    /// Output file for the proof, which `precinto verify` checks offline
     #[arg(long, value_name = "FILE")]
     proof: PathBuf,
 }

@@ -44,8 +44,8 @@ pub struct Train {
     /// Learning rate, from 0.0001 to 1
     #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = learning_rate)]
     learning_rate: f32,
-    /// Evaluate on all declarations of this `precinto sample` directory, whose truth is known, instead of
-    /// on control results
+    /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are known, instead of on
+    /// control results
     #[arg(long, value_name = "DIR")]
     truth: Option<PathBuf>,
     /// Write the model to this file instead of registering it
@@ -54,7 +54,7 @@ pub struct Train {
     /// Also write the model card as a self-contained HTML page
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Continue although some partners' results have not arrived yet
+    /// Continue even if some partners' results have not arrived yet
     #[arg(long)]
     incomplete: bool,
 }

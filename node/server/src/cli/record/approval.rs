@@ -19,10 +19,10 @@ const BATCH: usize = 100;
 /// What is decided about, as `record pending` shows it.
 #[derive(Debug, Args)]
 pub struct Decision {
-    /// What the records are
+    /// Type of the records
     #[arg(value_parser = Named(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// The proposals; the first letters are enough
+    /// Proposals to decide on; a unique prefix of each is enough
     #[arg(required = true)]
     proposals: Vec<String>,
 }

@@ -47,10 +47,10 @@ pub struct Export {
     record_type: RecordType,
     /// Id of the record
     id: String,
-    /// Number of the version; the newest if not given
+    /// Version number; default: the newest version
     #[arg(long, value_name = "NUMBER")]
     version: Option<u32>,
-    /// The new file (mode 0600). It contains the private document, unencrypted
+    /// File to create (mode 0600); it contains the private document, unencrypted
     #[arg(long, value_name = "FILE")]
     to: PathBuf,
 }

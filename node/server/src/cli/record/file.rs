@@ -41,12 +41,12 @@ const MAX_SHOWN: usize = 20;
 /// `record file`.
 #[derive(Debug, Args)]
 pub struct File {
-    /// What they are
+    /// Type of the records
     #[arg(value_parser = Named(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// A file with one JSON document, or with one on each line; - for standard input
+    /// File with one JSON document, or with one document per line; - for standard input
     file: PathBuf,
-    /// File the good documents although others are bad
+    /// File the valid documents even if others are invalid
     #[arg(long)]
     skip_bad: bool,
 }

@@ -27,36 +27,37 @@ pub(super) const PAGE: u32 = 100;
 /// Which records are looked for. All that is given must fit.
 #[derive(Debug, Args)]
 pub(super) struct Filter {
-    /// What they are
+    /// Type of the records
     #[arg(value_parser = Named(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// Words of descriptions and remarks
+    /// Words to search for in descriptions and remarks
     text: Vec<String>,
-    /// Whose: a member's id; all that your node has if not given, also what others gave
+    /// Only records of the member with this id; default: all records at your node, including those received from
+    /// partners
     #[arg(long)]
     member: Option<String>,
-    /// The administration's own reference
+    /// Only records with this reference (the administration's own reference)
     #[arg(long)]
     reference: Option<String>,
-    /// A number of the consignment after its kind, such as "container CSQU3054383"; also mrn, ucr, parcel
+    /// Consignment identifier as a kind and a number, such as "container CSQU3054383"; other kinds: mrn, ucr, parcel
     #[arg(long, value_name = "KIND NUMBER")]
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits
     #[arg(long, value_name = "CODE")]
     hs: Option<String>,
-    /// What was found
+    /// Finding of the control
     #[arg(long, value_parser = Named(Finding::ALL, Finding::name))]
     finding: Option<Finding>,
     /// Type of irregularity, such as drugs
     #[arg(long, value_name = "CODE")]
     irregularity: Option<String>,
-    /// Category of irregularities
+    /// Category of irregularity
     #[arg(long, value_parser = Named(Category::ALL, Category::name))]
     category: Option<Category>,
-    /// Earliest day (UTC) or time of the control or image, not of its recording
+    /// Earliest date (UTC) or time of the control or image (not the time at which it was recorded)
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// Latest day (UTC) or time of the control or image
+    /// Latest date (UTC) or time of the control or image
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
 }
@@ -66,23 +67,24 @@ pub(super) struct Filter {
 pub struct Find {
     #[command(flatten)]
     filter: Filter,
-    /// How many at most
+    /// Maximum number of records to list
     #[arg(long, default_value_t = 50)]
     limit: usize,
-    /// Write all of them as JSON Lines: each document with its record's id, version and transaction
+    /// Write all matching records as JSON Lines: each document with its record id, version and transaction
     #[arg(long, conflicts_with = "limit")]
     export: bool,
-    /// With each the node's receipt that its transaction is in the log, a COSE statement in hexadecimal
+    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE statement in
+    /// hexadecimal)
     #[arg(long, requires = "export")]
     receipts: bool,
-    /// Only own records, and partners' records that an agreement in force shares for this purpose
+    /// Only your own records, and partners' records that an agreement in force shares for this purpose
     #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
-    /// Only records filed, corrected, withdrawn or received since a day, a time, or the resume point that an
-    /// earlier export printed
+    /// Only records filed, corrected, withdrawn or received since this point: a date, a time, or the resume point that
+    /// an earlier export printed
     #[arg(long, value_name = "POINT")]
     changed_since: Option<String>,
-    /// Export although some partners' records have not arrived yet; by default the export waits for them
+    /// Export even if some partners' records have not arrived yet; by default the export waits for those records
     #[arg(long, requires = "export")]
     incomplete: bool,
 }

@@ -36,140 +36,141 @@ use super::{
 /// own administration's node; the ledger has their commitments. docs/RECORDS.md says what is in them.
 #[derive(Debug, Subcommand)]
 pub enum RecordCommand {
-    /// Print a record to start from, or the schema that says which fields there are; needs no node
+    /// Print an example record to use as a template, or the schema that defines its fields; needs no node
     Example {
-        /// What it is
+        /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Print the JSON Schema instead
         #[arg(long)]
         schema: bool,
     },
-    /// Say what codes mean, of the lists that are part of this program; needs no node
+    /// Show the meaning of the codes in the built-in code lists; needs no node
     Codes {
-        /// The list; the lists that there are if not given
+        /// Code list to show; default: show the available lists
         #[arg(value_parser = Named(CodeList::NAMES, |name| name))]
         list: Option<&'static str>,
     },
-    /// Say what is wrong with documents, but for codes of published tables; needs no node
+    /// Validate documents, except for codes from published tables; needs no node
     Check {
-        /// What they are
+        /// Type of the records
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// A file with one JSON document, or with one on each line; - for standard input
+        /// File with one JSON document, or with one document per line; - for standard input
         file: PathBuf,
     },
-    /// Put documents on record. One whose reference is known becomes a new version; the same again changes
-    /// nothing, so that what was interrupted is started again
+    /// Store and notarize documents as records. A document with a known reference becomes a new version. Filing the
+    /// same document again changes nothing (idempotent), so you can repeat an interrupted run
     File(File),
     /// Find records
     Find(find::Find),
-    /// One record
+    /// Show a record
     #[command(disable_version_flag = true)]
     Show {
-        /// What it is
+        /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// Its id
+        /// Id of the record
         id: String,
-        /// Whose: a member's id; your own member's if not given
+        /// Id of the member that owns the record; default: your own member
         #[arg(long)]
         member: Option<String>,
-        /// Number of the version; the newest if not given
+        /// Version number; default: the newest version
         #[arg(long, value_name = "NUMBER")]
         version: Option<u32>,
-        /// Write the document alone
+        /// Print only the document
         #[arg(long)]
         document: bool,
-        /// Fields that the proof shows, as JSON pointers such as /result or /lines/0/hs; of all others it shows
-        /// nothing. May be repeated
+        /// Field to disclose in the proof, as a JSON pointer such as /result or /lines/0/hs; all other fields stay
+        /// hidden (selective disclosure). May be repeated
         #[arg(long = "field", value_name = "POINTER", requires = "proof")]
         fields: Vec<String>,
         /// Where a proof goes
         #[command(flatten)]
         proof: ProofArgs,
     },
-    /// Write a whole record of your member with its proof to one JSON file, which `precinto verify` checks offline
+    /// Write a complete record of your member and its proof to one JSON file, which `precinto verify` checks offline
     #[command(disable_version_flag = true)]
     Export(export::Export),
-    /// All versions of a record: who judged and how, and what changed, field by field
+    /// Show all versions of a record, with the author, the method and the changed fields of each version
     History {
-        /// What it is
+        /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// Its id
+        /// Id of the record
         id: String,
-        /// Whose: a member's id; your own member's if not given
+        /// Id of the member that owns the record; default: your own member
         #[arg(long)]
         member: Option<String>,
     },
-    /// How late records are when others can know of them: from the control until it was entered, and until it was on
-    /// the ledger
+    /// Show reporting delays: the time from a control until its record was entered, and until the record was on the
+    /// ledger, where other members can see it
     Delays(delays::Delays),
-    /// What waits for a second person of your member, where your node asks for one (`records.approval`)
+    /// List your member's proposed records that are waiting for four-eyes approval, if your node requires it
+    /// (`records.approval`)
     Pending {
-        /// What the records are
+        /// Type of the records
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// Write the document of this proposal; its first letters are enough
+        /// Print the document of this proposal; a unique prefix is enough
         proposal: Option<String>,
     },
-    /// Approve what others have proposed. Needs the role `supervisor`
+    /// Approve records that other people proposed. Needs the role `supervisor`
     Approve(approval::Decision),
-    /// Drop what you or others have proposed, with its document
+    /// Decline records that you or other people proposed, and discard their documents
     Decline(approval::Decision),
-    /// Store files that your records list, such as X-ray images or tables; partners fetch them from your node. What was interrupted
-    /// goes on
+    /// Upload files that your records list, such as X-ray images or tables; partners fetch the files from your node.
+    /// Run the command again to resume an interrupted upload
     Attach {
-        /// The files
+        /// Files to upload
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
-    /// Write the files that a record lists to a directory, from your node or from its owner's
+    /// Download the files that a record lists to a directory, from your node or from the owner's node
     Fetch {
-        /// What the record is
+        /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// Its id
+        /// Id of the record
         id: String,
-        /// Whose: a member's id; your own member's if not given
+        /// Id of the member that owns the record; default: your own member
         #[arg(long)]
         member: Option<String>,
-        /// The directory
+        /// Output directory
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
     },
-    /// Agree with the annotations of another member's images, as they stand now. Needs the role `annotator`
+    /// Declare that you agree with the current annotations of another member's images. Needs the role `annotator`
     Agree {
         /// Id of the record
         id: String,
-        /// Whose it is
+        /// Member that owns the record
         #[arg(long)]
         member: String,
     },
-    /// To which members a record was given, who read it there, and which of them have destroyed it
+    /// Show which members received a record, who read it at those members, and which members have erased it
     Holders {
-        /// What it is
+        /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
         record_type: RecordType,
-        /// Its id
+        /// Id of the record
         id: String,
     },
-    /// All that a partner's node has told of its reading in one period, as notarized in a transaction that `record holders`
-    /// names. With --json also the proof, for others
+    /// Show a partner node's complete access report for one period, as notarized in a transaction that `record holders`
+    /// lists. With --json, also print the proof for third parties
     Reading {
         /// Id of the transaction
         transaction: String,
     },
-    /// Declare that a record no longer counts, for ever; it stays visible. For the reason `rights` all who have the
-    /// document destroy it, too. Needs the role `supervisor`
+    /// Withdraw a record permanently: the record is no longer valid, but stays visible. With the reason `rights`, every
+    /// holder also erases the document. Needs the role `supervisor`
     Withdraw {
-        /// What it is
+        /// Type of the record
         #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
         record_type: RecordType,
-        /// Its id
+        /// Id of the record
         id: String,
-        /// Why
+        /// Reason for the withdrawal
         #[arg(long, value_parser = Named(WithdrawalReason::ALL, WithdrawalReason::name))]
         reason: WithdrawalReason,
     },

@@ -25,17 +25,17 @@ const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
 /// `table correlate`.
 #[derive(Debug, Args)]
 pub struct Correlate {
-    /// Codes, with or without points; - reads them from standard input, one on each line
+    /// HS codes, with or without dots; - reads the codes from standard input, one per line
     #[arg(required = true)]
     codes: Vec<String>,
-    /// The edition that the codes are of, such as 2017
+    /// HS edition to convert from, such as 2017
     #[arg(long, value_name = "YEAR")]
     from: u16,
-    /// The edition whose codes are wanted, such as 2022; it may be the older one
+    /// HS edition to convert to, such as 2022; may be the older edition
     #[arg(long, value_name = "YEAR")]
     to: u16,
-    /// The table that tells: it has the columns `from` and `to`, and lists every code that changed. If not given,
-    /// common/hs-2017-2022 for these two editions
+    /// Correlation table, which has the columns `from` and `to` and lists every code that changed; default for these
+    /// two editions: common/hs-2017-2022
     #[arg(long, value_name = "OWNER/NAME", value_parser = named)]
     table: Option<(String, String)>,
 }

@@ -16,17 +16,18 @@ use crate::cli::{output, proof::ProofArgs};
 /// `table diff`.
 #[derive(Debug, Args)]
 pub struct Diff {
-    /// The table
+    /// Owner and name of the table
     #[arg(value_name = "OWNER/NAME", value_parser = named)]
     table: (String, String),
-    /// The one day, YYYY-MM-DD
+    /// Date of the old version, YYYY-MM-DD
     old: String,
-    /// The other day, YYYY-MM-DD; today if not given
+    /// Date of the new version, YYYY-MM-DD; default: today
     new: Option<String>,
-    /// As it was known then: a date (its end) or a time; now if not given
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Column that tells rows apart, or several with commas between them; the first that does if not given
+    /// Column that identifies a row, or several columns separated by commas; default: the first column with unique
+    /// values
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     key: Vec<String>,
     #[command(flatten)]

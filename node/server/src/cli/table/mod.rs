@@ -31,83 +31,83 @@ use super::{
 /// nodes of those who have them.
 #[derive(Debug, Subcommand)]
 pub enum TableCommand {
-    /// Publish a version
+    /// Publish a version of a table
     Publish(Publish),
-    /// The tables of all members
+    /// List the tables of all members
     List,
-    /// The version that is in force on a day
+    /// Show the version of a table that is in force on a date
     Show {
-        /// The table
+        /// Owner and name of the table
         #[arg(value_name = "OWNER/NAME", value_parser = named)]
         table: (String, String),
-        /// The day, YYYY-MM-DD; today if not given
+        /// Date on which the version is in force, YYYY-MM-DD; default: today
         #[arg(long, value_name = "DATE")]
         day: Option<String>,
-        /// As it was known then: a date (its end) or a time; now if not given
+        /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
         #[arg(long, value_name = "TIME")]
         known: Option<String>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         proof: ProofArgs,
     },
-    /// All versions of a table, the latest first day first
+    /// List all versions of a table by start date, latest first
     Versions {
-        /// The table
+        /// Owner and name of the table
         #[arg(value_name = "OWNER/NAME", value_parser = named)]
         table: (String, String),
     },
-    /// Withdraw a version that was published by mistake: the one before it counts again
+    /// Withdraw a version that was published by mistake; the previous version applies again
     Withdraw {
         /// Name of the table
         name: String,
-        /// The version's number, as `versions` shows it
+        /// Version number, as shown by `table versions`
         number: u64,
-        /// Why, for people
+        /// Reason for the withdrawal, as free text
         #[arg(long)]
         reason: String,
-        /// It is a table of all members: needs the role `supervisor`, and that another member agrees
+        /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
         #[arg(long)]
         common: bool,
     },
-    /// What changed between two days
+    /// Compare the versions of a table that are in force on two dates
     Diff(diff::Diff),
-    /// Write the file of the version that is in force on a day
+    /// Download the file of the version that is in force on a date
     Fetch {
-        /// The table
+        /// Owner and name of the table
         #[arg(value_name = "OWNER/NAME", value_parser = named)]
         table: (String, String),
-        /// The day, YYYY-MM-DD; today if not given
+        /// Date on which the version is in force, YYYY-MM-DD; default: today
         #[arg(long, value_name = "DATE")]
         day: Option<String>,
-        /// Where it goes
+        /// Output file
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
     },
-    /// What codes of one edition of the Harmonized System are in another
+    /// Convert codes from one edition of the Harmonized System (HS) to another
     Correlate(correlate::Correlate),
 }
 
 /// `table publish`.
 #[derive(Debug, Args)]
 pub struct Publish {
-    /// The file: CSV, or JSON. Where records are checked by it, its column `code` has the codes
+    /// Table file: CSV or JSON. A table that is used to validate records must have its codes in the column `code`
     file: PathBuf,
     /// Name of the table: lower-case letters, digits and hyphens
     #[arg(long)]
     name: String,
-    /// What it is for; the same for all versions
+    /// Kind of table; must be the same for all versions
     #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
     kind: TableKind,
-    /// What you call this version, such as 2022
+    /// Your label for this version, such as 2022
     #[arg(long)]
     label: String,
-    /// First day on which it is in force, YYYY-MM-DD; it ends when a later one begins
+    /// First day in force, YYYY-MM-DD; the version stays in force until a later version starts
     #[arg(long, value_name = "DATE", value_parser = day)]
     from: Date,
-    /// It is a table of all members: needs the role `supervisor`, and that another member agrees
+    /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
     #[arg(long)]
     common: bool,
-    /// Where it comes from and under which licence
+    /// Source and licence of the table
     #[arg(long, default_value = "", hide_default_value = true)]
     source: String,
 }

@@ -38,40 +38,42 @@ use crate::keyfile;
 /// What is to be verified, and what is believed.
 #[derive(Debug, Args)]
 pub struct Verify {
-    /// A proof or evidence (a `.precinto` file, or the text of a QR code), a file of `record export`, or the receipts of
-    /// `tx receipt`; - for standard input
+    /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file from `record export`,
+    /// or the receipts from `tx receipt`; - for standard input
     file: PathBuf,
-    /// Genesis file of the channel; that of the network's directory if not given
+    /// Genesis file of the channel; default: the genesis in the network directory
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Trust file in the place of a genesis: see --remember
+    /// Trust file to use instead of a genesis; see --remember
     #[arg(long, value_name = "FILE", conflicts_with = "genesis")]
     trust: Option<PathBuf>,
-    /// How many members must have signed the proof, and every change of the signers before it; more than half of
-    /// them if not given
+    /// Number of members that must have signed the proof and every earlier change of signers; default: more than half
+    /// of the members
     #[arg(long, value_name = "NUMBER")]
     members: Option<usize>,
-    /// The operator that the proof must be about; needs the channel's lookup key
+    /// Operator that the proof must be about; needs the channel's lookup key
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
-    /// File with the channel's lookup key; that of the network's directory if not given
+    /// File with the channel's lookup key; default: the lookup key in the network directory
     #[arg(long, value_name = "FILE", requires = "operator")]
     lookup_key: Option<PathBuf>,
-    /// The document that the proof must be about: its file, or the SHA-256 of it
+    /// Document that the proof must be about: the document's file or its SHA-256
     #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
     document: Option<PathBuf>,
-    /// How authorizations or documents stood then: a date (its end) or a time; at the proof's time if not given
+    /// Show the status of authorizations or documents at this effective time: a date (end of that day) or a time;
+    /// default: the time of the proof
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
-    /// As it was known then: a date (its end) or a time; all that is proven if not given
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: all data in the proof
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Write a trust file that refuses, from now on, what contradicts this proof or is older
+    /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
-    /// End with exit code 5 unless an authorization, or the document, is in force; where an operator is named, one
-    /// of its own: others to whom an alias leads do not count. For a proof of `model trace`: unless the record is
-    /// in the training set. For an exported record: unless it is the newest version and not withdrawn
+    /// Exit with code 5 unless an authorization, or the document, is in force. If you name an operator, only that
+    /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
+    /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
+    /// unless the record is the newest version and is not withdrawn
     #[arg(long)]
     check: bool,
 }
