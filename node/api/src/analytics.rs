@@ -93,7 +93,7 @@ pub struct Scored {
     pub reasons: Vec<ScoreReason>,
 }
 
-/// One feature's part in a score.
+/// Contribution of one feature to a score.
 #[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
 pub struct ScoreReason {
     /// Name of the feature (docs/ANALYTICS.md).
@@ -104,9 +104,9 @@ pub struct ScoreReason {
     /// Value of the feature; absent if the declaration lacks the fields for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<f64>,
-    /// Controls behind a rate; 0 for other features.
+    /// Number of controls on which a rate is based; 0 for features that are not rates.
     pub controls: u64,
-    /// Controls among these with a finding.
+    /// Number of these controls that had a finding.
     pub findings: u64,
     /// Number of administrations that made these findings.
     pub members: u64,

@@ -178,23 +178,23 @@ impl IntoResponse for ApiError {
 /// A problem document (RFC 9457).
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub(crate) struct Problem {
-    /// `urn:precinto:error:<code>`.
+    /// Problem type: `urn:precinto:error:<code>`.
     #[serde(rename = "type")]
     pub(crate) kind: String,
-    /// The kind of problem.
+    /// Short summary of the problem type.
     pub(crate) title: String,
-    /// HTTP status.
+    /// HTTP status code.
     pub(crate) status: u16,
-    /// What went wrong here.
+    /// Explanation of this occurrence of the problem.
     pub(crate) detail: String,
-    /// Stable kebab-case code.
+    /// Stable error code in kebab-case.
     #[schema(example = "number-taken")]
     pub(crate) code: String,
-    /// What to do about it.
+    /// Suggested action to resolve the problem.
     pub(crate) hint: String,
     /// Whether the same request may succeed later unchanged.
     pub(crate) retryable: bool,
-    /// Id of the transaction that was executed and refused, or expired.
+    /// Id of the transaction, if the transaction was executed and refused, or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transaction: Option<String>,
 }

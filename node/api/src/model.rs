@@ -19,37 +19,37 @@ use crate::{
     port::{Consistency, NodePort, QueryAnswer, TransactionView, Wait},
 };
 
-/// What a node knows of a transaction.
+/// Status and details of a transaction, as known to a node.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct TransactionAnswer {
-    /// The transaction.
+    /// Id of the transaction.
     id: String,
-    /// `unknown`, `pending`, `committed`, `rejected` or `expired`.
+    /// Status of the transaction: `unknown`, `pending`, `committed`, `rejected` or `expired`.
     #[schema(example = "committed")]
     status: String,
-    /// Whether as many members signed a history with it as the channel asks for; present once it
-    /// was executed.
+    /// Whether the number of members that the channel requires have signed a history that includes the
+    /// transaction. Present after execution.
     #[serde(skip_serializing_if = "Option::is_none")]
     attested: Option<bool>,
-    /// Why it was rejected.
+    /// Error code, if the transaction was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
-    /// What the contract said about it.
+    /// The contract's message about the rejection.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
-    /// Height of its block.
+    /// Height of the transaction's block.
     #[serde(skip_serializing_if = "Option::is_none")]
     height: Option<u64>,
-    /// Index in its block.
+    /// Index of the transaction in its block.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u32>,
-    /// Ledger time of its block.
+    /// Ledger time of the transaction's block, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     time_ms: Option<u64>,
-    /// Index of its outcome leaf in the log.
+    /// Index of the transaction's outcome leaf in the log.
     #[serde(skip_serializing_if = "Option::is_none")]
     leaf: Option<u64>,
-    /// Fuel used.
+    /// Fuel that the execution used (a deterministic measure of work).
     #[serde(skip_serializing_if = "Option::is_none")]
     fuel: Option<u64>,
     /// The contract's result (CBOR).
@@ -61,12 +61,12 @@ pub(crate) struct TransactionAnswer {
     /// The author's member.
     #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
-    /// What was called.
+    /// The contract call.
     #[serde(skip_serializing_if = "Option::is_none")]
     call: Option<CallAnswer>,
 }
 
-/// A transaction's call.
+/// The contract call of a transaction.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct CallAnswer {
     /// Name of the contract.
@@ -77,7 +77,7 @@ pub(crate) struct CallAnswer {
     method: String,
     /// Arguments (CBOR).
     args: String,
-    /// Ledger time after which it must not be executed.
+    /// Ledger time after which the transaction must not be executed, Unix time in milliseconds.
     expires_ms: u64,
     /// The officer for whom the member's node signed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -167,7 +167,7 @@ pub(crate) struct WaitParams {
     pub(crate) timeout_ms: Option<u64>,
 }
 
-/// What to wait for.
+/// Transaction status to wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum WaitFor {
@@ -195,7 +195,7 @@ impl WaitParams {
     }
 }
 
-/// How fresh an answer must be.
+/// Read consistency level.
 #[derive(Debug, Default, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ConsistencyParam {
@@ -215,15 +215,15 @@ impl From<ConsistencyParam> for Consistency {
     }
 }
 
-/// When an answer about the ledger was true.
+/// The ledger state on which a response is based.
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
 pub(crate) struct AsOf {
     /// Height of the state that was read.
     pub(crate) height: u64,
-    /// Ledger time of that height.
+    /// Ledger time of that height, Unix time in milliseconds.
     pub(crate) time_ms: u64,
-    /// How long ago that was by this node's clock, milliseconds; an idle ledger writes a block at
-    /// least every minute.
+    /// Age of that state by this node's clock, in milliseconds. An idle ledger writes a block at least
+    /// every minute.
     pub(crate) age_ms: u64,
 }
 

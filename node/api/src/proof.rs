@@ -25,7 +25,7 @@ use crate::{
 /// Media type of a `.precinto` file (docs/FORMATS.md).
 pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
 
-/// In which form the answer comes.
+/// Format of the requested proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ProofParam {

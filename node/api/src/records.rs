@@ -163,45 +163,47 @@ pub struct FileState {
     pub complete: bool,
 }
 
-/// Records that travel between the node's member and a partner. Times are when the ledger recorded the oldest of the records in
-/// question, milliseconds since 1970.
+/// Counts of the records exchanged between this node's member and a partner. Each time is the ledger
+/// time at which the oldest of the counted records was recorded, Unix time in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Deliveries {
-    /// Records that the partner was given and has verified.
+    /// Number of records delivered to the partner and verified by the partner.
     pub given: u64,
-    /// Records that it may have, and has not said that it has.
+    /// Number of records pending delivery: the partner may receive them, but has not acknowledged them.
     pub owed: u64,
-    /// Since when something is owed.
+    /// Recorded time of the oldest record that is pending delivery.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owed_since_ms: Option<u64>,
-    /// Of those that are owed, records that this node has sent, and of which it has heard nothing since.
+    /// Number of `owed` records that this node has sent, with no reply since.
     pub sent: u64,
-    /// Of those that are owed, records that it did not take for the notarized ones.
+    /// Number of `owed` records that the partner refused as not matching the notarized records.
     pub refused: u64,
-    /// Its records that are here.
+    /// Number of the partner's records that this node holds.
     pub held: u64,
-    /// Its records that this node may have and does not.
+    /// Number of missing records: the partner's records that this node may receive but does not hold.
     pub lacking: u64,
-    /// Since when something is lacking.
+    /// Recorded time of the oldest missing record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
 }
 
-/// How the exchange of records with a member stands, by the agreements that are in force now.
+/// Status of the record exchange with one member, under the agreements now in force.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Partner {
-    /// The member.
+    /// Id of the partner member.
     #[schema(value_type = String)]
     pub member: MemberId,
-    /// Under all agreements together.
+    /// Totals for all agreements.
     pub total: Deliveries,
-    /// By the id of each agreement under which there are records. One that several cover counts under the one that withholds least.
+    /// Counts by agreement id, for each agreement that covers records. A record that several agreements
+    /// cover is counted under the agreement that withholds the least.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Up to when all of its nodes have told who reads records of this member there, milliseconds since 1970; absent if one has
-    /// told nothing yet.
+    /// Time up to which all of the partner's nodes have delivered their access reports (who read this
+    /// member's records), Unix time in milliseconds. Absent if one of these nodes has not reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
-    /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
+    /// Number of periods for which a node of the partner notarized an access report, but did not
+    /// deliver the report or delivered a different one.
     pub untold: u64,
 }
 
@@ -347,21 +349,22 @@ pub struct ChangedSince {
 pub struct Coverage {
     /// Usable records by owner and agreement. Withdrawn records are not counted.
     pub sources: Vec<CoveredRecords>,
-    /// Partners' records at this node that no agreement in force covers, or covers for the purpose.
+    /// Number of partners' records at this node that no agreement in force covers, or none covers for
+    /// the specified purpose.
     pub not_covered: u64,
 }
 
 /// The usable records of one owner under one agreement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct CoveredRecords {
-    /// The owner.
+    /// Id of the member that owns the records.
     pub member: String,
-    /// The agreement; absent for the records of the node's own member.
+    /// Id of the agreement; absent for the records of the node's own member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agreement: Option<String>,
-    /// Records that this node has.
+    /// Number of records that this node holds.
     pub held: u64,
-    /// Records that are on the ledger and have not reached this node yet.
+    /// Number of records that are on the ledger and have not reached this node yet.
     pub missing: u64,
 }
 

@@ -23,7 +23,7 @@ const HASH_MEMBER: &str = ",\"hash\":\"";
 /// Bytes of that member with a hash and what ends the line.
 const HASH_MEMBER_BYTES: usize = HASH_MEMBER.len() + 64 + "\"}".len();
 
-/// What kind of act a line tells of.
+/// Kind of action that an audit trail entry records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -33,46 +33,46 @@ pub enum Kind {
     Account,
 }
 
-/// Who did what: what a handler knows of a line.
+/// An audited action and the account that performed it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Act {
-    /// When, by the node's clock, milliseconds since 1970.
+    /// Time of the action by the node's clock, Unix time in milliseconds.
     pub time_ms: u64,
-    /// Id of the request, as in its answer's header `x-request-id`.
+    /// Id of the request, as in the `x-request-id` response header.
     pub request: String,
-    /// What kind of act.
+    /// Kind of action.
     pub kind: Kind,
-    /// The account.
+    /// Name of the account.
     pub account: String,
-    /// The roles it was used with.
+    /// Roles with which the account was used.
     #[serde(with = "role_names")]
     #[schema(value_type = Vec<String>)]
     pub roles: BTreeSet<Role>,
-    /// Method and path template.
+    /// HTTP method and path template.
     #[schema(example = "GET /v1/aeo/operators/{scheme}/{identifier}")]
     pub route: String,
-    /// What was asked; operators by lookup tag, never by identifier.
+    /// Parameters of the request. Operators appear by lookup tag, never by identifier.
     #[schema(value_type = Object)]
     pub asked: Value,
     /// Height of the state that was read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub height: Option<u64>,
-    /// How many records the answer has; absent where they are not counted.
+    /// Number of records in the response; absent if the records are not counted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub results: Option<u64>,
 }
 
-/// A line of the trail.
+/// An entry (one line) of the audit trail.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Entry {
-    /// Number of the line, from 1, over all files.
+    /// Sequence number of the entry, starting at 1 and continuing across all files.
     pub seq: u64,
-    /// Who did what.
+    /// The action and the account that performed it.
     #[serde(flatten)]
     pub act: Act,
-    /// `hash` of the line before; zeros on the first.
+    /// `hash` of the previous entry; all zeros in the first entry.
     pub previous: String,
-    /// SHA-256(tag "precinto/audit-line", the line's bytes before `,"hash"`).
+    /// Hash of this entry: SHA-256(tag "precinto/audit-line", the line's bytes before `,"hash"`).
     pub hash: String,
 }
 

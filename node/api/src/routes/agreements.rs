@@ -38,63 +38,67 @@ const ROLE: Role = Role::Supervisor;
 /// Agreements of one page of the contract.
 const PAGE: u32 = 100;
 
-/// What was agreed. Never changes: other terms are another agreement.
+/// The terms of an agreement. The terms are immutable: different terms require a new agreement.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TermsForm {
-    /// The records that each party gives to the others.
+    /// The records that each party shares with the other parties.
     shares: Vec<ShareForm>,
-    /// What they may be used for: `mutual-recognition`, `risk-model-training`, `operator-training`,
+    /// Permitted purposes of use: `mutual-recognition`, `risk-model-training`, `operator-training`,
     /// `joint-operation`.
     #[schema(example = json!(["risk-model-training"]))]
     purposes: Vec<String>,
-    /// First day.
+    /// First day of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day, if it ends by itself.
+    /// Last day of validity; absent if the agreement has no end date.
     #[schema(format = Date)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// SHA-256 of the legal text, 64 hexadecimal characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     text: Option<String>,
-    /// For how many days after it was recorded a receiver keeps a record; as long as its owner lets it if absent.
+    /// Retention period at a receiver, in days after the record was recorded. If absent, a receiver
+    /// retains the record for as long as the owner allows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keep_days: Option<u32>,
-    /// Id of an agreement whose place this one takes between those who sign it.
+    /// Id of an agreement that this agreement replaces between the parties that sign the new one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     replaces: Option<String>,
-    /// To whom a receiver may pass records on: `with-consent` of the owner, or to `national-authorities`; to nobody if absent.
+    /// Rule for onward transfer of records by a receiver: `with-consent` (of the owner) or
+    /// `national-authorities` (to these authorities). If absent, onward transfer is not allowed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     onward: Option<String>,
-    /// Whether each party needs two supervisors: the first initials the agreement, another one signs it within seven days.
+    /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and another
+    /// supervisor signs within seven days.
     #[serde(default)]
     two_persons: bool,
 }
 
-/// Records of one type that are shared.
+/// The rule for sharing records of one type.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShareForm {
-    /// `aeo`, `control-result` or `reference-data`.
+    /// Record type: `aeo`, `control-result` or `reference-data`.
     #[serde(rename = "type")]
     #[schema(example = "control-result")]
     record_type: String,
-    /// Fields that are not shown, as JSON pointers, each with all that is within; `*` stands for every entry of a list.
+    /// Fields that are not shared, as JSON pointers. A pointer includes all nested fields, and `*`
+    /// matches every entry of an array.
     #[serde(default)]
     #[schema(example = json!(["/author", "/lines/*/value"]))]
     withheld: Vec<String>,
-    /// Only control results of goods of these HS chapters; of all if empty.
+    /// Only control results for goods in these HS chapters. If empty, all chapters.
     #[serde(default)]
     chapters: Vec<u8>,
-    /// Only records with an irregularity of one of these categories; all if empty.
+    /// Only records with an irregularity in one of these categories. If empty, all records.
     #[serde(default)]
     categories: Vec<String>,
-    /// Only details of operators with an authorization of one of these types; all if empty.
+    /// Only details of operators with an authorization of one of these types. If empty, all types.
     #[serde(default)]
     #[schema(example = json!(["AEOS"]))]
     aeo_types: Vec<String>,
-    /// Only details of operators with an authorization for one of these roles; all if empty.
+    /// Only details of operators with an authorization for one of these roles. If empty, all roles.
     #[serde(default)]
     aeo_roles: Vec<String>,
 }
@@ -106,7 +110,7 @@ pub(crate) struct AgreementForm {
     /// A new id: 1 to 32 lower-case letters, digits and hyphens.
     #[schema(example = "seizures-2026")]
     id: String,
-    /// Two or more members' ids, this node's member among them.
+    /// Member ids of two or more parties, including this node's member.
     #[schema(example = json!(["br-rfb", "uy-dna"]))]
     parties: Vec<String>,
     terms: TermsForm,
@@ -259,31 +263,32 @@ fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
     OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(args) }
 }
 
-/// An agreement, and how its parties stand to it.
+/// An agreement and the status of each party.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AgreementAnswer {
-    /// Its id.
+    /// Id of the agreement.
     id: String,
     terms: TermsForm,
-    /// By member.
+    /// The status of each party, sorted by member.
     parties: Vec<PartyAnswer>,
 }
 
-/// How a member stands to an agreement. Times are ledger time, milliseconds since 1970.
+/// The status of one party to an agreement. Times are ledger time, Unix time in milliseconds.
 #[derive(Serialize, ToSchema)]
 struct PartyAnswer {
-    /// The member.
+    /// Member id of the party.
     member: String,
-    /// When the first of two persons initialled it, until the second one signs.
+    /// Time at which the first of two supervisors initialled the agreement; present until the second
+    /// supervisor signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     initialled_ms: Option<u64>,
-    /// Since when it is bound; absent before it signs.
+    /// Time since which the party is bound; absent until the party signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     signed_ms: Option<u64>,
-    /// Since when it suspends the agreement, if it does.
+    /// Time at which the party suspended the agreement; present only during the suspension.
     #[serde(skip_serializing_if = "Option::is_none")]
     suspended_ms: Option<u64>,
-    /// When it left, for ever.
+    /// Time at which the party left the agreement permanently.
     #[serde(skip_serializing_if = "Option::is_none")]
     left_ms: Option<u64>,
 }
@@ -305,7 +310,7 @@ impl From<Agreement> for AgreementAnswer {
 /// All agreements of the network.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AgreementsAnswer {
-    /// By id.
+    /// The agreements, sorted by id.
     agreements: Vec<AgreementAnswer>,
 }
 
@@ -372,26 +377,26 @@ pub(crate) struct GrantsParams {
     receiver: Option<String>,
 }
 
-/// What a member may have of another's records now.
+/// The records of an owner that a member may receive now.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct GrantsAnswer {
-    /// One for each type of record.
+    /// One entry for each record type.
     grants: Vec<GrantAnswer>,
 }
 
-/// Whether records of one type are given, and why.
+/// The sharing decision for one record type, with the reason.
 #[derive(Serialize, ToSchema)]
 struct GrantAnswer {
-    /// The type of record.
+    /// Record type.
     #[serde(rename = "type")]
     record_type: &'static str,
-    /// `granted`, or why not: `no-agreement`, `not-shared`, `not-signed`, `agreement-ended`, `not-yet-valid`,
-    /// `agreement-suspended`.
+    /// `granted`, or the reason why the records are not shared: `no-agreement`, `not-shared`,
+    /// `not-signed`, `agreement-ended`, `not-yet-valid` or `agreement-suspended`.
     reason: &'static str,
-    /// The agreement under which they are given.
+    /// Id of the agreement under which the records are shared.
     #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
-    /// What it says of them.
+    /// The agreement's sharing rule for this record type.
     #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareForm>,
 }

@@ -37,14 +37,16 @@ pub(crate) struct AuditParams {
 /// A page of the audit trail.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AuditAnswer {
-    /// Oldest first. A page may be short, or empty, before the end: go on while there is a `next`.
+    /// The entries, oldest first. A page may be short or empty before the end: continue while `next` is
+    /// present.
     entries: Vec<Entry>,
-    /// `after` of the next page; absent at the end of the trail.
+    /// Value of `after` for the next page; absent at the end of the audit trail.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// Number of the newest line; 0 if there is none.
+    /// Sequence number of the newest entry; 0 if there is none.
     head_seq: u64,
-    /// Its hash. Kept elsewhere, it proves later that nothing before it was changed.
+    /// Hash of the newest entry. Store the hash elsewhere to prove later that no earlier entry was
+    /// changed.
     head_hash: String,
 }
 

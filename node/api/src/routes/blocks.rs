@@ -30,7 +30,7 @@ pub(crate) struct BlocksParams {
 /// A page of blocks.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct BlocksAnswer {
-    /// By height, ascending.
+    /// The blocks, in ascending order of height.
     blocks: Vec<BlockAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
@@ -39,31 +39,31 @@ pub(crate) struct BlocksAnswer {
 /// A block.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct BlockAnswer {
-    /// Height, from 1.
+    /// Block height, starting at 1.
     height: u64,
-    /// Ledger time.
+    /// Ledger time of the block, Unix time in milliseconds.
     time_ms: u64,
-    /// Committed transactions.
+    /// Number of committed transactions.
     committed: u32,
-    /// Rejected transactions.
+    /// Number of rejected transactions.
     rejected: u32,
     /// Content hash.
     content: String,
-    /// Content hash of the block before.
+    /// Content hash of the previous block.
     previous: String,
-    /// Root of the state tree after it.
+    /// Root hash of the state tree after this block.
     state_root: String,
-    /// Quorum-loss recoveries so far.
+    /// Number of recoveries from quorum loss so far.
     epoch: u32,
-    /// Raft term in which it was proposed.
+    /// Raft term in which the block was proposed.
     term: u64,
-    /// Index of its Raft entry.
+    /// Index of the block's Raft entry.
     raft_index: u64,
-    /// Identity key of the leader that signed it.
+    /// Identity key of the leader that signed the block.
     leader: String,
     /// Version of the signer set in force.
     signer_set_version: u64,
-    /// Protocol version that executed it.
+    /// Protocol version with which the block was executed.
     protocol_version: u32,
 }
 
@@ -112,7 +112,7 @@ pub(crate) async fn list(
 pub(crate) struct BlockDetailAnswer {
     #[serde(flatten)]
     block: BlockAnswer,
-    /// In order; void and repeated items are left out.
+    /// The transactions in block order. Void (invalid, not executed) and duplicate items are omitted.
     transactions: Vec<BlockItemAnswer>,
 }
 
@@ -121,11 +121,11 @@ pub(crate) struct BlockDetailAnswer {
 pub(crate) struct BlockItemAnswer {
     /// Index of the item in the block.
     index: u32,
-    /// The transaction.
+    /// Id of the transaction.
     id: String,
-    /// `committed` or `rejected`.
+    /// Status of the transaction: `committed` or `rejected`.
     status: String,
-    /// Why it was rejected.
+    /// Error code, if the transaction was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
 }

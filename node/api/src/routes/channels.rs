@@ -6,22 +6,22 @@ use utoipa::ToSchema;
 
 use crate::{error::Problem, state::AppState};
 
-/// The channels at this node besides `main`.
+/// This node's channels other than `main`.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ChannelsAnswer {
-    /// By name.
+    /// The channels, sorted by name.
     channels: Vec<ChannelAnswer>,
 }
 
-/// A channel besides `main`. Its interface is this one again, below `/channels/{name}`.
+/// A channel other than `main`. The channel has the same API under `/channels/{name}`.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ChannelAnswer {
-    /// Its name.
+    /// Name of the channel.
     name: String,
-    /// Its genesis hash; absent if it did not start.
+    /// Genesis hash of the channel; absent if the channel failed to start.
     #[serde(skip_serializing_if = "Option::is_none")]
     channel: Option<String>,
-    /// Why it did not start.
+    /// Reason why the channel failed to start.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
 }

@@ -21,24 +21,24 @@ use crate::{
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct CheckpointsAnswer {
-    /// By node.
+    /// The checkpoints, sorted by node.
     checkpoints: Vec<CheckpointAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
-/// A node's signature over the log.
+/// A checkpoint: the size and root hash of the log, signed by a node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct CheckpointAnswer {
-    /// The node that signed it.
+    /// Id of the node that signed the checkpoint.
     node: u64,
-    /// Its member.
+    /// Id of the node's member.
     member: String,
-    /// Leaves covered.
+    /// Number of log leaves that the checkpoint covers.
     size: u64,
-    /// Root over them.
+    /// Merkle root hash of these leaves.
     root: String,
-    /// When it was signed by the signer's clock, seconds since 1970.
+    /// Time of signing by the signer's clock, Unix time in seconds.
     time_s: u64,
     /// The signed note (C2SP tlog-checkpoint, cosignature/v1).
     note: String,

@@ -63,43 +63,44 @@ pub(crate) struct EventsParams {
     received: bool,
 }
 
-/// Data of an event message; its id is `<height>-<index>`.
+/// Data of an event message. The message id is `<height>-<index>`.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct EventData {
     /// Height of the block.
     height: u64,
     /// Index among the events of the block.
     index: u32,
-    /// Ledger time of the block.
+    /// Ledger time of the block, Unix time in milliseconds.
     time_ms: u64,
-    /// The transaction that emitted it.
+    /// Id of the transaction that emitted the event.
     transaction: String,
     /// The author's member.
     member: String,
     /// Name of the contract.
     contract: String,
-    /// What kind of event.
+    /// Topic: the kind of event.
     #[schema(example = "aeo.suspended")]
     topic: String,
     /// Payload (CBOR), defined by contract and topic.
     payload: String,
-    /// The private record that the event is about, if it is about one.
+    /// The private record that the event refers to, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<EventRecord>,
     #[serde(flatten)]
     aeo: AeoPayload,
 }
 
-/// A private record that an event is about: `GET /v1/records/{type}/{id}` shows it, with the parameter `member`.
+/// A reference to the private record of an event. To read the record, call
+/// `GET /v1/records/{type}/{id}` with the `member` parameter.
 #[derive(Serialize, ToSchema)]
 struct EventRecord {
-    /// Its type.
+    /// Record type.
     #[serde(rename = "type")]
     #[schema(example = "control-result")]
     record_type: &'static str,
-    /// Its id.
+    /// Id of the record.
     id: String,
-    /// The member that owns it.
+    /// Id of the member that owns the record.
     member: String,
     /// Number of the version.
     version: u32,
@@ -134,14 +135,14 @@ impl From<EventView> for EventData {
     }
 }
 
-/// Data of the message `closed`, the last of a stream that the node ends.
+/// Data of the `closed` message, which is the last message when the node ends a stream.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ClosedData {
-    /// Why.
+    /// Error code that says why the stream ended.
     code: String,
-    /// What to do about it.
+    /// Suggested action to resolve the problem.
     hint: String,
-    /// Where to go on: value for `from`.
+    /// Value of `from` with which to resume the stream.
     resume: String,
 }
 

@@ -17,10 +17,10 @@ use crate::{
     reading::Reading,
 };
 
-/// The evidence that this node keeps.
+/// The evidence of node misconduct that this node holds.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct EvidenceAnswer {
-    /// In the order in which it came.
+    /// The evidence entries, in order of arrival.
     evidence: Vec<EvidenceItem>,
     #[serde(flatten)]
     as_of: AsOf,
@@ -29,22 +29,23 @@ pub(crate) struct EvidenceAnswer {
 /// Evidence against a node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct EvidenceItem {
-    /// Its number at this node.
+    /// Number of the evidence entry at this node.
     number: u64,
-    /// The node that it speaks against.
+    /// Id of the accused node.
     node: u64,
-    /// That node's member.
+    /// Id of the accused node's member.
     member: String,
-    /// Of what it convicts the node: `two-histories`, `outvoted`, `two-blocks` or `bad-item`. Absent if only this
-    /// node's ledger speaks against the other one.
+    /// The misconduct that the evidence proves: `two-histories` (equivocation), `outvoted`,
+    /// `two-blocks` or `bad-item`. Absent if only this node's ledger contradicts the accused node.
     #[serde(skip_serializing_if = "Option::is_none")]
     misconduct: Option<&'static str>,
-    /// Ledger time when this node noticed.
+    /// Ledger time at which this node detected the misconduct, Unix time in milliseconds.
     noticed_ms: u64,
-    /// Height of the block in which such misconduct of the node was put on the ledger; absent if it is not there.
+    /// Height of the block that recorded this kind of misconduct by the accused node; absent if the
+    /// ledger has no such entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     notarized_height: Option<u64>,
-    /// Length of the file.
+    /// Size of the evidence file in bytes.
     bytes: usize,
 }
 

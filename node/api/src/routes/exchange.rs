@@ -18,10 +18,10 @@ use crate::{
     records::{Holder, Partner, ReadBy, RecordsPort, Told},
 };
 
-/// How the exchange with all members stands.
+/// Status of the record exchange with all members.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ExchangeAnswer {
-    /// By member.
+    /// One entry for each partner, sorted by member.
     partners: Vec<Partner>,
 }
 
@@ -62,30 +62,32 @@ pub(crate) async fn rotate_key(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Who has, or had, a record.
+/// The current and former holders of a record.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct HoldersAnswer {
-    /// By member and node.
+    /// The holders, sorted by member and node.
     holders: Vec<HolderAnswer>,
 }
 
-/// A node of a member that a record was given to. Times are milliseconds since 1970.
+/// A node of a member to which a record was delivered. Times are Unix time in milliseconds.
 #[derive(Serialize, ToSchema)]
 struct HolderAnswer {
-    /// The member.
+    /// Id of the receiving member.
     member: String,
-    /// Its node: each has a copy of its own.
+    /// Id of the receiving node. Each node has its own copy.
     node: u64,
-    /// The agreement.
+    /// Id of the agreement.
     agreement: String,
-    /// When it was given.
+    /// Time of delivery.
     given_ms: u64,
-    /// Whether the member has said that it is the notarized one.
+    /// Whether the member has confirmed that its copy matches the notarized record.
     verified: bool,
-    /// When its member declared on the ledger that the node has destroyed the record; absent before.
+    /// Time at which the member declared on the ledger that the node has erased the record; absent
+    /// until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     destroyed_ms: Option<u64>,
-    /// Who read it there, as the node has notarized and told, the newest first.
+    /// Reads of the record at that node, from the access reports that the node notarized and delivered,
+    /// newest first.
     readers: Vec<ReadByAnswer>,
 }
 
@@ -94,27 +96,29 @@ struct HolderAnswer {
 struct ReadByAnswer {
     #[serde(flatten)]
     reads: ReadsAnswer,
-    /// End of the period after which the node told so, ledger time.
+    /// End of the period that the access report covers, in ledger time.
     until_ms: u64,
-    /// The transaction that notarized it.
+    /// Id of the transaction that notarized the access report.
     transaction: String,
 }
 
-/// Who read a record, for what and how often.
+/// Reads of a record: the readers' roles, the purposes and the count.
 #[derive(Serialize, ToSchema)]
 struct ReadsAnswer {
-    /// `document`, or `file` for a file that belongs to the record.
+    /// The content that was read: `document`, or `file` for a file that belongs to the record.
     #[schema(example = "document")]
     content: String,
-    /// What the readers may do for their member.
+    /// The readers' roles at their member.
     #[schema(example = json!(["analyst"]))]
     roles: Vec<String>,
-    /// For what the record could be used then, by the agreement that covered it; nothing, if none did any more.
+    /// Purposes that the covering agreement allowed at the time of the reads; empty if no agreement
+    /// covered the record any more.
     #[schema(example = json!(["risk-model-training"]))]
     purposes: Vec<String>,
-    /// How often.
+    /// Number of reads.
     count: u32,
-    /// Present and true if a program read the record to train a risk model. Such reads have no roles.
+    /// Present and true if an application read the record to train a risk model. Such reads have no
+    /// roles.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     training: bool,
 }
@@ -171,33 +175,35 @@ pub(crate) async fn holders(
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
-/// What a node of another member has told of its reading in one period, and what shows that it has notarized just that.
+/// A partner node's access report for one period, with the proof that the node notarized exactly this
+/// report.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ToldAnswer {
-    /// The member.
+    /// Id of the reporting member.
     member: String,
-    /// Its node.
+    /// Id of the reporting node.
     node: u64,
-    /// End of the period, ledger time in milliseconds since 1970.
+    /// End of the period in ledger time, Unix time in milliseconds.
     until_ms: u64,
-    /// What was read of the records of the caller's member, and was not told before.
+    /// Reads of the records of the caller's member that were not reported before.
     reads: Vec<ToldReadsAnswer>,
-    /// The root that the transaction notarized.
+    /// The root hash that the transaction notarized.
     root: String,
-    /// The list as it was told, in hexadecimal digits: docs/FORMATS.md says how root and proof belong to it.
+    /// The list of reads as the node delivered it, in hexadecimal. docs/FORMATS.md explains how `root`
+    /// and `proof` relate to the list.
     list: String,
-    /// What leads from the list to the root.
+    /// The proof that links `list` to `root`.
     proof: String,
 }
 
 /// Reads of one record.
 #[derive(Serialize, ToSchema)]
 struct ToldReadsAnswer {
-    /// What the record is about.
+    /// Record type.
     #[serde(rename = "type")]
     #[schema(example = "control-result")]
     record_type: String,
-    /// Its id.
+    /// Id of the record.
     id: String,
     #[serde(flatten)]
     reads: ReadsAnswer,

@@ -28,14 +28,15 @@ use crate::{
     state::AppState,
 };
 
-/// What the node has of a file.
+/// The upload status of a file.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FileAnswer {
-    /// Size of the whole file.
+    /// Size of the whole file in bytes.
     bytes: u64,
-    /// Chunks that are there, from the first on: the number of the next one to send.
+    /// Number of consecutive chunks stored from the start. This is also the number of the next chunk to
+    /// send.
     chunks: u32,
-    /// Whether all of it is there, and has its digest.
+    /// Whether the file is complete and matches its digest.
     complete: bool,
 }
 

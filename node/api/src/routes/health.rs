@@ -32,29 +32,29 @@ pub(crate) async fn live() -> &'static str {
     "ok\n"
 }
 
-/// Whether the node can serve.
+/// Readiness of the node to serve requests.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Readiness {
-    /// A settled leader is known, execution keeps up, the node is not halted, disputed or convicted, and disk and clock
-    /// are in order.
+    /// Whether the node is ready: `leader_settled` is true, execution keeps up, the node is not
+    /// `halted`, `disputed` or `convicted`, and disk and clock are healthy.
     ready: bool,
     /// Whether a leader is known.
     leader_known: bool,
-    /// Whether the leader has committed in its term; until then, for a moment after an election,
+    /// Whether the leader has committed an entry in its term. Until then, briefly after an election,
     /// linearizable reads wait.
     leader_settled: bool,
-    /// Committed Raft entries not executed yet.
+    /// Number of committed Raft entries that are not executed yet.
     lag: u64,
-    /// Why the node no longer executes.
+    /// Reason why the node stopped executing blocks, if the node is halted.
     #[serde(skip_serializing_if = "Option::is_none")]
     halted: Option<String>,
-    /// Half of the members, or the leader, have another history than this node.
+    /// Whether half of the members, or the leader, have a history that differs from this node's.
     disputed: bool,
-    /// Misconduct of this node is proven. Its member must replace the node.
+    /// Whether misconduct by this node is proven. If so, its member must replace the node.
     convicted: bool,
-    /// The disk is full: the node answers, and takes no writes.
+    /// Whether the disk is full. If so, the node serves reads but accepts no writes.
     disk_full: bool,
-    /// The node's clock is wrong, by the clocks of a majority of the voters.
+    /// Whether the node's clock is wrong, compared with the clocks of a majority of the voters.
     clock_off: bool,
 }
 

@@ -33,7 +33,7 @@ pub(crate) struct QueryForm {
     consistency: ConsistencyParam,
 }
 
-/// What a query gave.
+/// The result of a query.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct QueryResult {
     /// The result (CBOR), defined by the query.
@@ -69,7 +69,7 @@ pub(crate) async fn query(
 /// The active contracts.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ContractsAnswer {
-    /// By name.
+    /// The contracts, sorted by name.
     contracts: Vec<ContractAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
@@ -80,7 +80,7 @@ pub(crate) struct ContractsAnswer {
 pub(crate) struct ContractAnswer {
     /// Name used in calls.
     name: String,
-    /// Version that a call must expect.
+    /// Contract version that a call must specify.
     version: u32,
     /// SHA-256 of the WASM module.
     code_hash: String,
@@ -88,12 +88,12 @@ pub(crate) struct ContractAnswer {
     methods: Vec<MethodAnswer>,
 }
 
-/// A method and who may call it.
+/// A contract method and its endorsement policy.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MethodAnswer {
-    /// Its name.
+    /// Name of the method.
     name: String,
-    /// Its endorsement policy.
+    /// Endorsement policy, which defines who may call the method.
     #[schema(example = "owner.officer")]
     policy: String,
 }

@@ -15,16 +15,16 @@ use crate::{
 /// The channel's members.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MembersAnswer {
-    /// By id.
+    /// The members, sorted by id.
     members: Vec<MemberAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
-/// An administration.
+/// A member: an administration that takes part in the channel.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MemberAnswer {
-    /// Id within the channel.
+    /// Id of the member within the channel.
     id: String,
     /// Official name.
     name: String,
@@ -55,41 +55,41 @@ pub(crate) async fn members(
 /// The channel's nodes.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NodesAnswer {
-    /// By id.
+    /// The nodes, sorted by id.
     nodes: Vec<NodeAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
-/// A node as this one sees it.
+/// A node, as seen by the responding node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NodeAnswer {
-    /// Id within the channel.
+    /// Id of the node within the channel.
     id: u64,
-    /// The member that runs it.
+    /// Id of the member that runs the node.
     member: String,
-    /// `voter`, `learner`, or `joining`: a learner that holds a voter's seat.
+    /// Role of the node: `voter`, `learner`, or `joining` (a learner that holds a voter slot).
     role: String,
-    /// When its member retired it, ledger time in milliseconds since 1970; absent while it is
-    /// active.
+    /// Ledger time at which the member retired the node, Unix time in milliseconds; absent while the
+    /// node is active.
     #[serde(skip_serializing_if = "Option::is_none")]
     retired_ms: Option<u64>,
-    /// Where peers reach it.
+    /// Addresses at which peers reach the node.
     addresses: Vec<String>,
-    /// Ed25519 key that signs its checkpoints.
+    /// Ed25519 key that signs the node's checkpoints.
     attestation_key: String,
-    /// Whether it is the node that answers.
+    /// Whether this entry is the responding node.
     this: bool,
-    /// Whether a connection to it is open.
+    /// Whether a connection to the node is open.
     connected: bool,
-    /// Whether it leads, as far as the answering node knows.
+    /// Whether the node is the leader, as far as the responding node knows.
     leader: bool,
-    /// Whether it is one of the quorum by now: a promoted node first catches up.
+    /// Whether the node already counts toward the quorum. A promoted node catches up first.
     votes: bool,
-    /// Raft entries it is behind; absent where unknown.
+    /// Number of Raft entries by which the node is behind; absent if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     lag: Option<u64>,
-    /// Why its last connection was refused.
+    /// Reason why the node's last connection was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     refused: Option<String>,
 }
@@ -123,44 +123,44 @@ pub(crate) async fn nodes(
     Ok(Json(NodesAnswer { nodes: nodes.collect(), as_of }))
 }
 
-/// A node now.
+/// The current status of a node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct StatusAnswer {
     /// Name of network and channel.
     network: String,
-    /// Genesis hash of the channel: what transactions are signed for.
+    /// Genesis hash of the channel. Transactions are signed for this value.
     channel: String,
-    /// Quorum-loss recoveries so far.
+    /// Number of recoveries from quorum loss so far.
     epoch: u32,
     /// This node's id.
     node: u64,
-    /// Its member.
+    /// Id of the node's member.
     member: String,
-    /// `voter`, `learner` or `joining`.
+    /// Role of the node: `voter`, `learner` or `joining`.
     role: String,
-    /// `leader`, `follower` or `candidate`.
+    /// Raft role: `leader`, `follower` or `candidate`.
     raft_role: String,
     /// Raft term.
     term: u64,
-    /// Id of the leader, where known.
+    /// Id of the leader, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<u64>,
     /// Raft commit index.
     commit: u64,
     /// Raft index of the last executed entry.
     applied: u64,
-    /// Leaves in the log.
+    /// Number of leaves in the log.
     log_size: u64,
-    /// Root of the log.
+    /// Root hash of the log.
     log_root: String,
-    /// Root of the state tree.
+    /// Root hash of the state tree.
     state_root: String,
     /// Protocol version in force.
     protocol_version: u32,
-    /// Why the node no longer executes.
+    /// Reason why the node stopped executing blocks, if the node is halted.
     #[serde(skip_serializing_if = "Option::is_none")]
     halted: Option<String>,
-    /// Whether half of the members, or the leader, have another history than this node.
+    /// Whether half of the members, or the leader, have a history that differs from this node's.
     disputed: bool,
     /// Ids of the active nodes whose misconduct is proven.
     convicted: Vec<u64>,

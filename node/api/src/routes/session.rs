@@ -23,40 +23,40 @@ use crate::{
     state::AppState,
 };
 
-/// A name and a password.
+/// Login credentials.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LoginForm {
     /// Name of an account of this node.
     #[schema(example = "ana.perez")]
     name: String,
-    /// Its password.
+    /// Password of the account.
     #[schema(format = Password)]
     password: String,
 }
 
-/// A session that has begun.
+/// A new session.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct SessionAnswer {
-    /// Bearer token of the session, told this once.
+    /// Bearer token of the session. The token is returned only once.
     token: String,
     #[serde(flatten)]
     who: WhoAnswer,
 }
 
-/// Whose credentials these are.
+/// The account that the caller's credentials belong to.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WhoAnswer {
     /// Name of the account.
     name: String,
-    /// What may be done with these credentials.
+    /// Roles that these credentials have.
     roles: Vec<String>,
-    /// `session`, or `token` for one that a program keeps.
+    /// Kind of credentials: `session`, or `token` for an application's API token.
     by: String,
-    /// When a session ends at the latest, milliseconds since 1970.
+    /// Latest time at which the session expires, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_ms: Option<u64>,
-    /// After how many milliseconds without a request a session ends.
+    /// Idle timeout: the session expires after this number of milliseconds without a request.
     #[serde(skip_serializing_if = "Option::is_none")]
     idle_ms: Option<u64>,
 }
@@ -155,14 +155,14 @@ pub(crate) async fn log_out(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The old password and the new.
+/// A request to change a password.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PasswordForm {
-    /// The password in force.
+    /// The current password.
     #[schema(format = Password)]
     current: String,
-    /// At least 12 characters, at most 128 bytes.
+    /// The new password: at least 12 characters, at most 128 bytes.
     #[schema(format = Password)]
     new: String,
 }

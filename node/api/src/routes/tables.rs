@@ -39,31 +39,33 @@ use crate::{
 /// How paths name the owner of a common table.
 const COMMON_NAME: &str = "common";
 
-/// A version to publish.
+/// A table version to publish.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishForm {
     /// The table's name: 1 to 32 lower-case letters, digits and hyphens.
     #[schema(example = "hs")]
     name: String,
-    /// `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`, `schema` or `correlation`.
+    /// Kind of table: `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`,
+    /// `schema` or `correlation`.
     #[schema(example = "nomenclature")]
     kind: String,
-    /// What its keeper calls the version.
+    /// Name that the table's maintainer uses for this version.
     #[schema(example = "2022")]
     label: String,
-    /// First day on which it is in force.
+    /// First day on which the version is in force.
     #[schema(format = Date, example = "2022-01-01")]
     effective: String,
     /// SHA-256 of the file, 64 hexadecimal characters. The file itself is not sent.
     digest: String,
-    /// Rows of the table; 0 where it has none.
+    /// Number of rows in the table; 0 if the table has no rows.
     #[serde(default)]
     rows: u32,
-    /// Where it comes from and under which licence.
+    /// Source of the data, and its licence.
     #[serde(default)]
     source: String,
-    /// Whether it is a table of all members: then the node of another member must agree.
+    /// Whether the table is common to all members. If so, another member's node must agree to the
+    /// publication.
     #[serde(default)]
     common: bool,
 }
@@ -109,9 +111,9 @@ pub(crate) struct WithdrawTableForm {
     name: String,
     /// The version's number.
     number: u64,
-    /// Why, for people.
+    /// Human-readable reason for the withdrawal.
     reason: String,
-    /// Whether it is a table of all members.
+    /// Whether the table is common to all members.
     #[serde(default)]
     common: bool,
 }
@@ -151,21 +153,21 @@ fn call(method: &str, common: bool, args: &impl minicbor::Encode<()>) -> Officer
 /// A version of a table.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TableVersionView {
-    /// Its number in the table.
+    /// Version number within the table.
     number: u64,
-    /// What its keeper calls it.
+    /// Name that the table's maintainer uses for this version.
     label: String,
-    /// First day on which it is in force.
+    /// First day on which the version is in force.
     effective: String,
     /// SHA-256 of the file.
     digest: String,
-    /// Rows of the table.
+    /// Number of rows in the table.
     rows: u32,
-    /// Where it comes from.
+    /// Source of the data.
     source: String,
-    /// When it was published, milliseconds since 1970.
+    /// Time of publication, Unix time in milliseconds.
     published_ms: u64,
-    /// Why it was withdrawn.
+    /// Reason for the withdrawal, if the version was withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<String>,
 }
@@ -315,9 +317,9 @@ impl PageParams {
 /// Versions of a table.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TableVersionsAnswer {
-    /// The latest first day first, also withdrawn ones.
+    /// The versions, including withdrawn ones, sorted by `effective` date, latest first.
     versions: Vec<TableVersionView>,
-    /// `cursor` of the next page; absent on the last.
+    /// Value of `cursor` for the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -353,26 +355,27 @@ fn next(cursor: &[u8]) -> Option<String> {
     (!cursor.is_empty()).then(|| hex::encode(cursor))
 }
 
-/// Tables.
+/// A page of reference tables.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TablesAnswer {
-    /// By owner and name, the common ones first.
+    /// The tables, sorted by owner and name, with the common tables first.
     tables: Vec<TableView>,
-    /// `cursor` of the next page; absent on the last.
+    /// Value of `cursor` for the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
 
-/// A table.
+/// A reference table.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TableView {
-    /// The member that publishes it, or `common`.
+    /// Id of the member that publishes the table, or `common`.
     owner: String,
-    /// Its name.
+    /// Name of the table.
     name: String,
-    /// What it is for.
+    /// Kind of table: `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`,
+    /// `schema` or `correlation`.
     kind: &'static str,
-    /// When it was published last, milliseconds since 1970.
+    /// Time of the last publication, Unix time in milliseconds.
     changed_ms: u64,
 }
 

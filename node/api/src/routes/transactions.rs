@@ -47,7 +47,7 @@ pub(crate) struct SubmitParams {
     endorse: Option<Endorse>,
 }
 
-/// Who sees to the endorsements.
+/// Endorsement mode. With `collect`, the node collects the endorsements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Endorse {
@@ -69,13 +69,13 @@ pub(crate) struct SubmitMany {
     transactions: Vec<String>,
 }
 
-/// What became of what was sent.
+/// The result of a submission.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 pub(crate) enum SubmitAnswer {
-    /// Of one transaction.
+    /// The result for a single transaction.
     One(Box<TransactionAnswer>),
-    /// Of each of many.
+    /// The results for several transactions.
     Many(SubmitManyAnswer),
 }
 
@@ -88,22 +88,22 @@ impl IntoResponse for SubmitAnswer {
     }
 }
 
-/// What became of each transaction.
+/// The results of submitting several transactions.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct SubmitManyAnswer {
-    /// In the order of the request.
+    /// One result for each transaction, in the order of the request.
     results: Vec<ItemAnswer>,
 }
 
-/// What became of one item of a request: its transaction, or why there is none.
+/// The result for one item of a request: the transaction, or the error that prevented the transaction.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 pub(crate) enum ItemAnswer {
     /// The transaction.
     Transaction(Box<TransactionAnswer>),
-    /// Why it was refused.
+    /// A refused item.
     Refused {
-        /// The problem of this item.
+        /// The error for this item.
         error: Problem,
     },
 }

@@ -25,35 +25,35 @@ const MAX_TOKEN_DAYS: u32 = 3_650;
 /// All accounts.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct UsersAnswer {
-    /// By name.
+    /// The accounts, sorted by name.
     users: Vec<UserAnswer>,
 }
 
 /// An account of this node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct UserAnswer {
-    /// Unique at this node.
+    /// Name of the account, unique at this node.
     name: String,
-    /// What it may do.
+    /// Roles of the account.
     roles: Vec<String>,
-    /// Whether it can be used.
+    /// Whether the account is disabled. A disabled account cannot be used.
     disabled: bool,
-    /// Whether it can log in with a password.
+    /// Whether the account can log in with a password.
     has_password: bool,
-    /// Tokens that programs keep.
+    /// The account's API tokens.
     tokens: Vec<TokenAnswer>,
 }
 
-/// A token that a program keeps.
+/// An API token: a bearer token for an application.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TokenAnswer {
-    /// Unique within the account.
+    /// Name of the token, unique within the account.
     name: String,
-    /// What it may do, as long as the account may.
+    /// Roles of the token. A role applies only while the account also has that role.
     roles: Vec<String>,
-    /// When it was made, milliseconds since 1970.
+    /// Creation time, Unix time in milliseconds.
     created_ms: u64,
-    /// When it ends, milliseconds since 1970; absent if it does not.
+    /// Expiry time, Unix time in milliseconds; absent if the token does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_ms: Option<u64>,
 }
@@ -136,17 +136,19 @@ pub(crate) async fn list(
     Ok(Json(UsersAnswer { users }))
 }
 
-/// An account to add.
+/// An account to create.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NewUserForm {
-    /// 1 to 64 letters, digits, dots, hyphens and underscores.
+    /// Name of the account: 1 to 64 letters, digits, dots, hyphens and underscores.
     #[schema(example = "ana.perez")]
     name: String,
-    /// `admin`, `officer`, `supervisor`, `inspector`, `annotator`, `analyst`, `auditor`.
+    /// Roles of the account: any of `admin`, `officer`, `supervisor`, `inspector`, `annotator`,
+    /// `analyst` and `auditor`.
     #[schema(example = json!(["officer"]))]
     roles: Vec<String>,
-    /// At least 12 characters, at most 128 bytes; without one it cannot log in.
+    /// Password: at least 12 characters, at most 128 bytes. Without a password, the account cannot log
+    /// in.
     #[schema(format = Password)]
     password: Option<String>,
 }
@@ -179,7 +181,7 @@ pub(crate) async fn add(
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RolesForm {
-    /// All of them; the others are taken away.
+    /// The complete list of roles. Roles that are not listed are removed.
     #[schema(example = json!(["officer", "auditor"]))]
     roles: Vec<String>,
 }
@@ -263,11 +265,11 @@ async fn set_disabled(
     answer(state, name)
 }
 
-/// A password for somebody else.
+/// A new password for another person's account.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ResetForm {
-    /// At least 12 characters, at most 128 bytes.
+    /// The new password: at least 12 characters, at most 128 bytes.
     #[schema(format = Password)]
     password: String,
 }
@@ -296,17 +298,17 @@ pub(crate) async fn reset_password(
     answer(&state, &name)
 }
 
-/// A token to make.
+/// An API token to create.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NewTokenForm {
-    /// 1 to 64 letters, digits, dots, hyphens and underscores.
+    /// Name of the token: 1 to 64 letters, digits, dots, hyphens and underscores.
     #[schema(example = "risk-engine")]
     name: String,
-    /// Of the account's roles.
+    /// Roles of the token: a subset of the account's roles.
     #[schema(example = json!(["officer"]))]
     roles: Vec<String>,
-    /// How long it is good, 1 to 3650; for ever if absent.
+    /// Lifetime in days, 1 to 3650. If absent, the token does not expire.
     #[schema(minimum = 1, maximum = 3650)]
     days: Option<u32>,
 }
@@ -314,7 +316,7 @@ pub(crate) struct NewTokenForm {
 /// A new token.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NewTokenAnswer {
-    /// The bearer token, told this once.
+    /// The bearer token. The token is returned only once.
     token: String,
     #[serde(flatten)]
     kept: TokenAnswer,

@@ -24,65 +24,68 @@ const MAX_TOPICS: usize = 32;
 /// A topic, in bytes.
 const MAX_TOPIC_BYTES: usize = 64;
 
-/// A webhook to add.
+/// A webhook to create.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WebhookForm {
-    /// Where events are posted; `https`, or `http` in a network of your own. Redirects are not
+    /// URL to which events are posted: `https`, or `http` within your own network. Redirects are not
     /// followed.
     #[schema(example = "https://risk.example/precinto")]
     url: String,
-    /// Topics such as `aeo.suspended`, or beginnings that end with a full stop such as `aeo.`; all
-    /// if absent.
+    /// Topics such as `aeo.suspended`, or topic prefixes that end with a dot, such as `aeo.`. Default:
+    /// all topics.
     #[serde(default)]
     topics: Vec<String>,
-    /// Instead of the ledger's events: records of other members that have come to this node and are the notarized ones, each an
-    /// event such as `control-results.received`.
+    /// Whether to deliver, instead of ledger events, an event for each record of another member that
+    /// this node has received and verified against the ledger. An example topic is
+    /// `control-results.received`.
     #[serde(default)]
     received: bool,
-    /// First event to deliver: a height or `<height>-<index>`; from the next block if absent.
+    /// First event to deliver: a block height or an event id, `<height>-<index>`. Default: the next
+    /// block.
     from: Option<String>,
 }
 
-/// A webhook that was added.
+/// A new webhook.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NewWebhookAnswer {
-    /// Its id.
+    /// Id of the webhook.
     id: String,
-    /// What deliveries are signed with (Standard Webhooks, `v1`); shown this once.
+    /// Secret with which deliveries are signed (Standard Webhooks, `v1`). The secret is returned only
+    /// once.
     secret: String,
-    /// The first event that is delivered.
+    /// Position of the first event to be delivered.
     cursor: String,
 }
 
 /// All webhooks of this node.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WebhooksAnswer {
-    /// By id.
+    /// The webhooks, sorted by id.
     webhooks: Vec<WebhookAnswer>,
 }
 
-/// A webhook and how its deliveries fare.
+/// A webhook and its delivery status.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WebhookAnswer {
-    /// Its id.
+    /// Id of the webhook.
     id: String,
-    /// Where events are posted.
+    /// URL to which events are posted.
     url: String,
-    /// Topics; all if empty.
+    /// Subscribed topics; empty means all topics.
     topics: Vec<String>,
-    /// Whether it is told of records that have come, instead of the ledger's events.
+    /// Whether the webhook gets events for received records instead of ledger events.
     received: bool,
-    /// When it was added, milliseconds since 1970.
+    /// Creation time, Unix time in milliseconds.
     created_ms: u64,
-    /// Everything before this was delivered, or not wanted.
+    /// Delivery position: every earlier event was delivered or filtered out.
     cursor: String,
-    /// When the last delivery arrived since the node started, milliseconds since 1970.
+    /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     delivered_ms: Option<u64>,
-    /// Failed deliveries since the last one that arrived.
+    /// Number of failed deliveries since the last successful delivery.
     failures: u32,
-    /// Why the last one failed.
+    /// Reason why the last delivery failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
 }

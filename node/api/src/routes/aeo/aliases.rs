@@ -25,14 +25,14 @@ use crate::{
     reading::Reading,
 };
 
-/// An identifier as a person writes it.
+/// An operator identifier in its usual written form.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct IdentifierForm {
-    /// Its scheme.
+    /// Identifier scheme.
     #[schema(example = "duns")]
     scheme: String,
-    /// The identifier; spaces, hyphens, dots and slashes do not matter.
+    /// The identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "15-048-3782")]
     identifier: String,
 }
@@ -43,29 +43,31 @@ impl IdentifierForm {
     }
 }
 
-/// A declaration that an identifier means an operator.
+/// An alias declaration: a statement that another identifier refers to an operator.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AliasForm {
-    /// The other identifier.
+    /// The alias: the operator's other identifier.
     alias: IdentifierForm,
     /// The identifier under which the operator was authorized.
     operator: IdentifierForm,
-    /// `receiver`: this member translates a partner's identifier for itself alone. By the member
-    /// that granted the authorization: `sender` (it translates into a partner's identifier),
-    /// `adopted` (an identifier that a partner gave) or `common` (both use it).
+    /// Alias mode. `receiver`: this member translates a partner's identifier for its own use only. The
+    /// other modes are for the member that granted the authorization: `sender` (the member translates
+    /// into a partner's identifier), `adopted` (a partner assigned the identifier) or `common` (both
+    /// members use the identifier).
     #[schema(example = "common")]
     mode: String,
-    /// Whether the member's law publishes the alias; otherwise it never enters the ledger.
+    /// Whether the member's law makes the alias public. If false, the alias is never written to the
+    /// ledger.
     #[serde(default)]
     publish: bool,
 }
 
-/// A declaration to retire.
+/// An alias declaration to retire.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RetireForm {
-    /// The other identifier.
+    /// The alias: the operator's other identifier.
     alias: IdentifierForm,
     /// The identifier under which the operator was authorized.
     operator: IdentifierForm,
@@ -133,12 +135,12 @@ pub(crate) struct AliasesParams {
     consistency: ConsistencyParam,
 }
 
-/// The declarations about an operator.
+/// The alias declarations for an operator.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AliasesAnswer {
     /// Lookup tag of the operator.
     operator: String,
-    /// By member and alias, also retired ones.
+    /// The declarations, including retired ones, sorted by member and alias.
     aliases: Vec<AliasAnswer>,
     #[serde(flatten)]
     as_of: AsOf,

@@ -10,14 +10,15 @@ use utoipa::ToSchema;
 
 use crate::model::AsOf;
 
-/// When an answer was true, and for which times.
+/// The ledger state and the bitemporal times on which a response is based.
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
 pub(crate) struct AsKnown {
     #[serde(flatten)]
     as_of: AsOf,
-    /// The time that is told about.
+    /// Effective time that the response describes, Unix time in milliseconds.
     effective_ms: u64,
-    /// Only what the ledger had recorded by then counts.
+    /// Recorded time: only data that the ledger had recorded by this time is used. Unix time in
+    /// milliseconds.
     known_ms: u64,
 }
 
@@ -34,7 +35,7 @@ impl AsKnown {
 pub(crate) struct AuthorizationAnswer {
     /// The operator's lookup tag.
     operator: String,
-    /// The member that granted it.
+    /// Id of the member that granted the authorization.
     member: String,
     /// The member's authorization number.
     number: String,
@@ -43,9 +44,9 @@ pub(crate) struct AuthorizationAnswer {
     valid_from: String,
     #[serde(flatten)]
     terms: TermsAnswer,
-    /// `valid`, `suspended`, `revoked`, `withdrawn` or `annulled`, as last recorded.
+    /// Last recorded status: `valid`, `suspended`, `revoked`, `withdrawn` or `annulled`.
     status: String,
-    /// Ledger time of the last transition.
+    /// Ledger time of the last transition, Unix time in milliseconds.
     recorded_ms: u64,
 }
 
@@ -63,20 +64,20 @@ impl From<Authorization> for AuthorizationAnswer {
     }
 }
 
-/// What is granted.
+/// The terms of an authorization.
 #[derive(Debug, Serialize, ToSchema)]
 struct TermsAnswer {
-    /// `AEOC` and `AEOS`.
+    /// AEO types: `AEOC`, `AEOS`, or both.
     types: Vec<String>,
-    /// What the operator does in the supply chain.
+    /// The operator's roles in the supply chain.
     roles: Vec<String>,
-    /// Last day of validity; absent if it is valid until it is ended.
+    /// Last day of validity; absent if the authorization has no end date.
     #[schema(format = Date)]
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     consent: bool,
-    /// Present where the member's law publishes it.
+    /// The operator's identifier; present only if the member's law makes the identifier public.
     #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
     /// Commitment of the private record, if there is one.
@@ -100,7 +101,7 @@ impl From<Terms> for TermsAnswer {
 /// A published identifier.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct IdentifierAnswer {
-    /// Its scheme.
+    /// Identifier scheme.
     scheme: String,
     /// Normalized identifier.
     value: String,
@@ -112,19 +113,19 @@ impl From<aeo::PublicIdentifier> for IdentifierAnswer {
     }
 }
 
-/// An authorization as it stood.
+/// An authorization with its status at the effective time.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct StandingAnswer {
     #[serde(flatten)]
     authorization: AuthorizationAnswer,
-    /// How it stood: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
-    /// `annulled`.
+    /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
+    /// `withdrawn` or `annulled`.
     standing: String,
-    /// Whether it was in force: standing `valid`.
+    /// Whether the authorization was in force, that is, `standing` is `valid`.
     in_force: bool,
-    /// Since when it stood so.
+    /// Time since which the authorization had this status, Unix time in milliseconds.
     since_ms: u64,
-    /// Since when its terms were what they were.
+    /// Time since which the authorization had these terms, Unix time in milliseconds.
     terms_since_ms: u64,
 }
 
@@ -140,12 +141,12 @@ impl From<aeo::StandingAuthorization> for StandingAnswer {
     }
 }
 
-/// Who acted, as the ledger sees it.
+/// The person who acted, as identified on the ledger.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct PersonAnswer {
     /// Id of the signing key.
     key_id: String,
-    /// Pseudonym of the officer for whom a node signed, which only the member can resolve.
+    /// Pseudonym of the officer for whom a node signed. Only the member can resolve the pseudonym.
     #[serde(skip_serializing_if = "Option::is_none")]
     pseudonym: Option<String>,
 }
@@ -159,24 +160,24 @@ impl From<Person> for PersonAnswer {
     }
 }
 
-/// What happened to an authorization.
+/// A change to an authorization.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct TransitionAnswer {
-    /// `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
+    /// Kind of change: `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
     action: String,
-    /// When it takes effect, as the member states.
+    /// Effective time as stated by the member, Unix time in milliseconds.
     effective_ms: u64,
-    /// Why; absent for `certify` and `amend`.
+    /// Reason class; absent for `certify` and `amend`.
     #[serde(skip_serializing_if = "Option::is_none")]
     class: Option<String>,
-    /// The member's reference of its decision; may be empty.
+    /// The member's reference for its decision; may be empty.
     reference: String,
-    /// Who proposed what a second person approved.
+    /// The proposer, if the change had four-eyes approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     proposed_by: Option<PersonAnswer>,
-    /// Who did it, or approved it.
+    /// The person who made or approved the change.
     by: PersonAnswer,
-    /// The authorization as recorded with it.
+    /// The authorization as recorded with this change.
     authorization: AuthorizationAnswer,
 }
 
@@ -194,33 +195,34 @@ impl From<Transition> for TransitionAnswer {
     }
 }
 
-/// A revocation or annulment that waits for a second person of the member.
+/// A revocation or annulment that awaits four-eyes approval by a second person of the member.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct PendingAnswer {
     /// The operator's lookup tag.
     operator: String,
-    /// The member.
+    /// Id of the member that granted the authorization.
     member: String,
     /// The authorization's number.
     number: String,
-    /// `revoke` or `annul`.
+    /// Proposed action: `revoke` or `annul`.
     action: String,
-    /// When it is to take effect; absent: when it is approved.
+    /// Proposed effective time, Unix time in milliseconds. If absent, the change takes effect on
+    /// approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     effective_ms: Option<u64>,
-    /// Why.
+    /// Reason class.
     class: String,
-    /// The member's reference of its decision; may be empty.
+    /// The member's reference for its decision; may be empty.
     reference: String,
-    /// Who proposed it: may decline it, but not approve it.
+    /// The proposer, who may decline the proposal but may not approve it.
     proposed_by: PersonAnswer,
-    /// The proposing transaction, by which it is approved or declined.
+    /// Id of the proposing transaction. Use this id to approve or decline the proposal.
     proposal: String,
-    /// Ledger time of the proposal.
+    /// Ledger time of the proposal, Unix time in milliseconds.
     proposed_ms: u64,
-    /// Last ledger time at which it can be approved.
+    /// Last ledger time at which the proposal can be approved, Unix time in milliseconds.
     expires_ms: u64,
-    /// Whether that time has passed.
+    /// Whether `expires_ms` has passed.
     expired: bool,
 }
 
@@ -244,35 +246,36 @@ impl PendingAnswer {
     }
 }
 
-/// A declaration that an identifier means an operator.
+/// An alias declaration: a statement that another identifier refers to an operator.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct AliasAnswer {
     /// Lookup tag of the alias.
     alias: String,
-    /// Lookup tag of the operator it means.
+    /// Lookup tag of the operator that the alias refers to.
     operator: String,
-    /// Who declared it.
+    /// Id of the member that declared the alias.
     member: String,
-    /// `receiver`, `sender`, `adopted` or `common`, as last declared.
+    /// Alias mode, as last declared: `receiver`, `sender`, `adopted` or `common`.
     mode: String,
-    /// The alias in clear where the member's law publishes it.
+    /// The alias in plaintext; present only if the member's law makes the alias public.
     #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
-    /// When it was in force, in ledger time, oldest first.
+    /// Periods in which the declaration was in force, in ledger time, oldest first.
     periods: Vec<PeriodAnswer>,
-    /// Whether it was in force.
+    /// Whether the declaration was in force.
     in_force: bool,
 }
 
-/// From when to when a declaration was in force.
+/// A period in which an alias declaration was in force.
 #[derive(Debug, Serialize, ToSchema)]
 struct PeriodAnswer {
-    /// First.
+    /// Start of the period, Unix time in milliseconds.
     from_ms: u64,
-    /// When it was retired; absent while it is in force.
+    /// Time at which the declaration was retired, Unix time in milliseconds; absent while the
+    /// declaration is in force.
     #[serde(skip_serializing_if = "Option::is_none")]
     until_ms: Option<u64>,
-    /// `receiver`, `sender`, `adopted` or `common`.
+    /// Alias mode: `receiver`, `sender`, `adopted` or `common`.
     mode: String,
 }
 
@@ -301,68 +304,68 @@ impl AliasAnswer {
     }
 }
 
-/// A mutual recognition arrangement with all that happened to it.
+/// A mutual recognition arrangement (MRA) with its history.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct MraAnswer {
-    /// Its id.
+    /// Id of the arrangement.
     id: String,
-    /// Its parties: members' ids.
+    /// Member ids of the parties.
     parties: Vec<String>,
-    /// Types that are recognized.
+    /// AEO types that the arrangement recognizes.
     types: Vec<String>,
-    /// Roles that get benefits.
+    /// Supply chain roles that are eligible for benefits.
     roles: Vec<String>,
-    /// Whether the holder's consent is needed.
+    /// Whether benefits require the consent of the authorization's holder.
     needs_consent: bool,
-    /// First day.
+    /// First day of validity.
     #[schema(format = Date)]
     valid_from: String,
-    /// Last day; absent if it does not end by itself.
+    /// Last day of validity; absent if the arrangement has no end date.
     #[schema(format = Date)]
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
-    /// Pairs that start later than the whole.
+    /// Pairs of parties for which the arrangement starts later than `valid_from`.
     activations: Vec<ActivationAnswer>,
     /// SHA-256 of the legal text.
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<String>,
-    /// Who proposed it, and by that accepted it.
+    /// Id of the member that proposed the arrangement, and thereby accepted it.
     proposed_by: String,
-    /// Who accepted it, in order of time.
+    /// Acceptances by the parties, in chronological order.
     acceptances: Vec<AcceptanceAnswer>,
-    /// Who left it, in order of time.
+    /// Departures of parties, in chronological order.
     departures: Vec<DepartureAnswer>,
 }
 
-/// From when an arrangement of many is applied between two of them.
+/// The start date of a multilateral arrangement between two of its parties.
 #[derive(Debug, Serialize, ToSchema)]
 struct ActivationAnswer {
-    /// One party.
+    /// Member id of one party.
     a: String,
-    /// The other.
+    /// Member id of the other party.
     b: String,
-    /// First day.
+    /// First day on which the arrangement applies between the two parties.
     #[schema(format = Date)]
     from: String,
 }
 
-/// A party's acceptance.
+/// A party's acceptance of an arrangement.
 #[derive(Debug, Serialize, ToSchema)]
 struct AcceptanceAnswer {
-    /// The party.
+    /// Member id of the party.
     member: String,
-    /// Ledger time.
+    /// Ledger time of the acceptance, Unix time in milliseconds.
     accepted_ms: u64,
 }
 
-/// A party's leaving.
+/// A party's departure from an arrangement.
 #[derive(Debug, Serialize, ToSchema)]
 struct DepartureAnswer {
-    /// The party.
+    /// Member id of the party.
     member: String,
-    /// When it takes effect.
+    /// Effective time of the departure, Unix time in milliseconds.
     effective_ms: u64,
-    /// Ledger time at which it was recorded.
+    /// Ledger time at which the departure was recorded, Unix time in milliseconds.
     recorded_ms: u64,
 }
 
@@ -400,20 +403,21 @@ impl From<Mra> for MraAnswer {
     }
 }
 
-/// The decoded payload of an event of the contract `aeo`: one of these, by the event's topic.
+/// The decoded payload of an event of the `aeo` contract. The event's topic determines which one of the
+/// fields is present.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct AeoPayload {
-    /// Of `aeo.certified`, `aeo.amended`, `aeo.suspended`, `aeo.reinstated`, `aeo.revoked`,
+    /// Payload of `aeo.certified`, `aeo.amended`, `aeo.suspended`, `aeo.reinstated`, `aeo.revoked`,
     /// `aeo.withdrawn` and `aeo.annulled`.
     #[serde(skip_serializing_if = "Option::is_none")]
     transition: Option<TransitionAnswer>,
-    /// Of `aeo.proposed` and `aeo.declined`.
+    /// Payload of `aeo.proposed` and `aeo.declined`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pending: Option<PendingAnswer>,
-    /// Of `aeo.alias-declared` and `aeo.alias-retired`.
+    /// Payload of `aeo.alias-declared` and `aeo.alias-retired`.
     #[serde(skip_serializing_if = "Option::is_none")]
     alias: Option<AliasAnswer>,
-    /// Of `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
+    /// Payload of `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
     #[serde(skip_serializing_if = "Option::is_none")]
     mra: Option<MraAnswer>,
 }

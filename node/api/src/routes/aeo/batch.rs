@@ -22,19 +22,20 @@ use crate::{
     routes::transactions::{ItemAnswer, check_count, miscounted, settle_each},
 };
 
-/// What to do to many authorizations.
+/// A batch of operations on authorizations.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BatchForm {
-    /// At most 1000: each the form of its `action`; `certify` if that is absent.
+    /// Up to 1000 rows. Each row is the request body for its `action`, which defaults to `certify`.
     #[schema(value_type = Vec<BatchRow>)]
     rows: Vec<Value>,
-    /// What to do about rows that are not as they must be; `strict` if absent.
+    /// Handling of invalid rows. Default: `strict`.
     #[serde(default)]
     mode: BatchMode,
 }
 
-/// What to do about bad rows.
+/// Handling of invalid rows: `check` submits nothing and only reports them, `strict` submits nothing
+/// unless every row is valid, and `skip-bad` submits the valid rows.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum BatchMode {
@@ -47,14 +48,15 @@ pub(crate) enum BatchMode {
     SkipBad,
 }
 
-/// What became of each row.
+/// The results of a batch.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct BatchAnswer {
-    /// Rows whose transaction was accepted (and, if waited for, not refused).
+    /// Number of rows whose transaction was accepted (and, with `wait`, not refused).
     accepted: usize,
-    /// Rows that were refused before or after submission.
+    /// Number of rows that were refused before or after submission.
     refused: usize,
-    /// In the order of the request; absent for a good row that was not to be submitted.
+    /// One result for each row, in the order of the request; null for a valid row that was not
+    /// submitted.
     results: Vec<Option<ItemAnswer>>,
 }
 

@@ -65,20 +65,20 @@ pub(crate) struct BenefitParams {
     proof: Option<ProofParam>,
 }
 
-/// Whether a benefit is due.
+/// The decision on an operator's eligibility for MRA benefits.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct BenefitAnswer {
-    /// Whether it is due.
+    /// Whether the operator is eligible for the benefit.
     due: bool,
-    /// Why: `due`, or the reason why not.
+    /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility.
     #[schema(example = "suspended")]
     reason: String,
-    /// The same in a sentence, for people.
+    /// The reason as a human-readable sentence.
     explanation: String,
-    /// Since when that has been so, where that is known.
+    /// Time since which this result has applied, if known, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     since_ms: Option<u64>,
-    /// The authorization that decided, if any.
+    /// The authorization on which the decision is based, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<StandingAnswer>,
     #[serde(flatten)]

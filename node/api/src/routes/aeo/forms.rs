@@ -28,28 +28,30 @@ pub(crate) struct CertifyForm {
     /// Scheme of the operator's identifier.
     #[schema(example = "uy-rut")]
     scheme: String,
-    /// The operator's identifier; spaces, hyphens, dots and slashes do not matter.
+    /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
-    /// A number that the member has never used: 1 to 24 capital letters, digits and hyphens.
+    /// An authorization number that the member has never used: 1 to 24 capital letters, digits and
+    /// hyphens.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
+    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
     #[schema(example = json!(["AEOC"]))]
     types: Vec<String>,
-    /// What the operator does in the supply chain.
+    /// The operator's roles in the supply chain.
     #[schema(example = json!(["importer", "exporter"]))]
     roles: Vec<String>,
     /// First day of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day of validity; without one it is valid until it is ended.
+    /// Last day of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2028-12-31")]
     valid_until: Option<String>,
-    /// Whether the holder consents to benefits abroad, and so to being known there.
+    /// Whether the holder consents to benefits abroad, and therefore to being identified there.
     #[serde(default)]
     consent: bool,
-    /// Whether the member's law publishes the identifier; otherwise it never enters the ledger.
+    /// Whether the member's law makes the identifier public. If false, the identifier is never written
+    /// to the ledger.
     #[serde(default)]
     publish: bool,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
@@ -78,37 +80,37 @@ impl CertifyForm {
     }
 }
 
-/// Other terms for an authorization: all of them, as they are to be.
+/// New terms for an authorization. Specify all terms, including those that do not change.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AmendForm {
     /// Scheme of the operator's identifier.
     #[schema(example = "uy-rut")]
     scheme: String,
-    /// The operator's identifier; spaces, hyphens, dots and slashes do not matter.
+    /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
+    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
     #[schema(example = json!(["AEOC", "AEOS"]))]
     types: Vec<String>,
-    /// What the operator does in the supply chain.
+    /// The operator's roles in the supply chain.
     #[schema(example = json!(["importer", "exporter"]))]
     roles: Vec<String>,
-    /// Last day of validity; without one it is valid until it is ended.
+    /// Last day of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2030-12-31")]
     valid_until: Option<String>,
-    /// Whether the holder consents to benefits abroad, and so to being known there.
+    /// Whether the holder consents to benefits abroad, and therefore to being identified there.
     #[serde(default)]
     consent: bool,
-    /// Whether the member's law publishes the identifier.
+    /// Whether the member's law makes the identifier public.
     #[serde(default)]
     publish: bool,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
-    /// When the new terms take effect; now if absent.
+    /// Effective time of the new terms. Default: now.
     effective: Option<TimeForm>,
 }
 
@@ -164,23 +166,23 @@ pub(crate) struct ChangeForm {
     /// Scheme of the operator's identifier.
     #[schema(example = "uy-rut")]
     scheme: String,
-    /// The operator's identifier; spaces, hyphens, dots and slashes do not matter.
+    /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// Why: `holder-request`, `criteria`, `infringement`, `criminal-procedure`, `solvency`,
+    /// Reason class: `holder-request`, `criteria`, `infringement`, `criminal-procedure`, `solvency`,
     /// `security`, `examination`, `restructuring`, `correction` or `false-information`.
     #[schema(example = "examination")]
     class: String,
-    /// The member's own reference of its decision: up to 64 letters, digits, dots, slashes and
-    /// hyphens; no personal data.
+    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and
+    /// hyphens. Must not contain personal data.
     #[serde(default)]
     #[schema(example = "RES-2026/114")]
     reference: String,
-    /// When it takes effect; now if absent. An annulment takes effect from the beginning of the
-    /// validity whatever is stated here.
+    /// Effective time of the change. Default: now. An annulment ignores this value and takes effect
+    /// from the start of validity.
     effective: Option<TimeForm>,
 }
 
@@ -207,7 +209,7 @@ fn reference(text: String) -> Result<String, Wrong> {
     Err(Wrong::new("reference", rule))
 }
 
-/// A row of a batch: what to do, and the form of doing that alone.
+/// A row of a batch: an action, and the request body of the single operation for that action.
 #[derive(ToSchema)]
 #[serde(tag = "action", rename_all = "kebab-case")]
 #[expect(dead_code, reason = "says in the interface's document what `read_row` reads")]

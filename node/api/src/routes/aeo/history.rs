@@ -69,29 +69,29 @@ pub(crate) struct NumberHistoryParams {
     consistency: ConsistencyParam,
 }
 
-/// What happened to an authorization.
+/// A page of the history of an authorization.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct HistoryAnswer {
-    /// Oldest first, up to a page.
+    /// Up to one page of entries, oldest first.
     entries: Vec<HistoryEntry>,
-    /// `from` of the next page; there is nothing to read there yet if this page was empty.
+    /// Value of `from` for the next page. If this page is empty, there are no further entries yet.
     next: u64,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
-/// Who asserted what, and when.
+/// A history entry: a change, the member that asserted the change, and the recorded time.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct HistoryEntry {
-    /// Place in the authorization's history, from 0.
+    /// Index of the entry in the authorization's history, starting at 0.
     index: u64,
-    /// Ledger time at which it was recorded.
+    /// Ledger time at which the entry was recorded, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Height of the block that recorded it.
+    /// Height of the block that recorded the entry.
     recorded_height: u64,
-    /// The member that asserted it.
+    /// Id of the member that asserted the change.
     member: String,
-    /// The transaction that recorded it.
+    /// Id of the transaction that recorded the entry.
     transaction: String,
     #[serde(flatten)]
     transition: TransitionAnswer,

@@ -88,10 +88,11 @@ pub(crate) struct ListParams {
 /// A page of authorizations.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ListAnswer {
-    /// By operator, member and number; with `member`, by number.
+    /// The authorizations, sorted by operator, member and number. With the `member` filter, sorted by
+    /// number.
     authorizations: Vec<StandingAnswer>,
-    /// `cursor` of the next page; absent on the last. A page may hold fewer than asked for, even none,
-    /// although more follow: a request looks at a bounded number of authorizations.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
+    /// although more results follow, because one request scans a limited number of authorizations.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     #[serde(flatten)]

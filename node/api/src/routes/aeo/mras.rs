@@ -39,47 +39,48 @@ use crate::{
 /// The role in which a member concludes and leaves arrangements.
 const ROLE: Role = Role::Supervisor;
 
-/// An arrangement to propose. Its terms never change: other terms are another arrangement.
+/// A mutual recognition arrangement to propose. The terms are immutable: different terms require a new
+/// arrangement.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MraForm {
     /// A new id: 1 to 32 lower-case letters, digits and hyphens.
     #[schema(example = "mercosur-2026")]
     id: String,
-    /// Two or more members' ids, this node's member among them.
+    /// Member ids of two or more parties, including this node's member.
     #[schema(example = json!(["br-rfb", "uy-dna"]))]
     parties: Vec<String>,
-    /// Types that are recognized: `AEOC`, `AEOS`, or both.
+    /// AEO types that the arrangement recognizes: `AEOC`, `AEOS`, or both.
     #[schema(example = json!(["AEOS"]))]
     types: Vec<String>,
-    /// Roles that get benefits.
+    /// Supply chain roles that are eligible for benefits.
     #[schema(example = json!(["importer", "exporter"]))]
     roles: Vec<String>,
-    /// Whether the holder's consent is needed.
+    /// Whether benefits require the consent of the authorization's holder.
     #[serde(default)]
     needs_consent: bool,
-    /// First day.
+    /// First day of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day, if it ends by itself.
+    /// Last day of validity; absent if the arrangement has no end date.
     #[schema(format = Date)]
     valid_until: Option<String>,
-    /// Pairs that start later than the whole.
+    /// Pairs of parties for which the arrangement starts later than `valid_from`.
     #[serde(default)]
     activations: Vec<ActivationForm>,
     /// SHA-256 of the legal text, 64 hexadecimal characters.
     text: Option<String>,
 }
 
-/// From when an arrangement of many is applied between two of them.
+/// The start date of a multilateral arrangement between two of its parties.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ActivationForm {
-    /// One party.
+    /// Member id of one party.
     a: String,
-    /// The other.
+    /// Member id of the other party.
     b: String,
-    /// First day.
+    /// First day on which the arrangement applies between the two parties.
     #[schema(format = Date, example = "2026-07-01")]
     from: String,
 }
@@ -168,11 +169,11 @@ pub(crate) async fn accept(
     run(&*node, supervisor, &wait, call("accept-mra", &AcceptMra { id })).await
 }
 
-/// When a party leaves.
+/// A request to leave an arrangement.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LeaveForm {
-    /// When it takes effect, not before it is recorded; now if absent.
+    /// Effective time of the departure, which cannot be earlier than the recorded time. Default: now.
     effective: Option<TimeForm>,
 }
 
@@ -219,9 +220,9 @@ pub(crate) struct MrasParams {
 /// A page of arrangements.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MrasAnswer {
-    /// By id.
+    /// The arrangements, sorted by id.
     mras: Vec<MraAnswer>,
-    /// `cursor` of the next page; absent on the last.
+    /// Value of `cursor` for the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     #[serde(flatten)]
@@ -263,7 +264,7 @@ pub(crate) struct MraParams {
     proof: Option<ProofParam>,
 }
 
-/// An arrangement.
+/// A mutual recognition arrangement.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct OneMraAnswer {
     /// The arrangement.

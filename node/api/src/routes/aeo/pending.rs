@@ -31,14 +31,15 @@ use crate::{
     reading::Reading,
 };
 
-/// A decision about what another person of the member proposed.
+/// A decision on a proposal that a person of the member made.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DecideForm {
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// The proposing transaction, so that what is decided about is what was seen.
+    /// Id of the proposing transaction. The id ensures that the decision applies to the proposal that
+    /// the caller reviewed.
     proposal: String,
 }
 
@@ -110,12 +111,12 @@ pub(crate) struct PendingParams {
     consistency: ConsistencyParam,
 }
 
-/// What waits for a second person.
+/// A page of proposals that await four-eyes approval.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PendingListAnswer {
-    /// By operator and number.
+    /// The proposals, sorted by operator and authorization number.
     pending: Vec<PendingAnswer>,
-    /// `cursor` of the next page; absent on the last.
+    /// Value of `cursor` for the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     #[serde(flatten)]

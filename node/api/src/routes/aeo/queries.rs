@@ -70,7 +70,7 @@ impl AsOfParams {
     }
 }
 
-/// What an identifier leads to.
+/// The result of a lookup by identifier.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FoundOperatorsAnswer {
     /// Scheme of the identifier.
@@ -79,8 +79,9 @@ pub(crate) struct FoundOperatorsAnswer {
     identifier: String,
     /// Lookup tag under the channel's lookup key.
     tag: String,
-    /// The operator of the identifier itself first, then those that aliases lead this node's member to.
-    /// Empty means: no authorization by anyone.
+    /// The matching operators: first the operator with this identifier, then the operators to which
+    /// aliases resolve for this node's member. An empty list means that no member granted an
+    /// authorization.
     operators: Vec<OperatorAnswer>,
     #[serde(flatten)]
     as_of: AsKnown,
@@ -89,20 +90,21 @@ pub(crate) struct FoundOperatorsAnswer {
 /// An operator and its authorizations.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct OperatorAnswer {
-    /// Its lookup tag.
+    /// Lookup tag of the operator.
     operator: String,
-    /// The declarations that led to it; none where the identifier is its own.
+    /// The alias declarations that resolved to this operator; empty if the identifier is the operator's
+    /// own.
     via: Vec<ViaAnswer>,
-    /// By member and number.
+    /// The operator's authorizations, sorted by member and number.
     authorizations: Vec<StandingAnswer>,
 }
 
-/// A declaration that led from an identifier to an operator.
+/// An alias declaration that resolved an identifier to an operator.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ViaAnswer {
-    /// Who declared it.
+    /// Id of the member that declared the alias.
     member: String,
-    /// `receiver`, `sender`, `adopted` or `common`.
+    /// Alias mode: `receiver`, `sender`, `adopted` or `common`.
     mode: String,
 }
 
@@ -166,7 +168,7 @@ pub(crate) async fn find(
 /// One authorization.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NumberAnswer {
-    /// As it stood.
+    /// The authorization with its status at the effective time.
     authorization: StandingAnswer,
     #[serde(flatten)]
     as_of: AsKnown,

@@ -14,18 +14,18 @@ use crate::{
     routes::transactions::check_count,
 };
 
-/// Identifiers whose tags are wanted.
+/// Identifiers for which to compute lookup tags.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TagsForm {
-    /// 1 to 1000.
+    /// 1 to 1000 identifiers.
     identifiers: Vec<IdentifierForm>,
 }
 
 /// Lookup tags.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TagsAnswer {
-    /// In the order of the request.
+    /// The lookup tags, in the order of the request.
     tags: Vec<String>,
 }
 

@@ -14,13 +14,13 @@ use crate::error::ApiError;
 const EXPECTED: &str =
     "expected a date (2026-11-22), a time (2026-11-22T10:00:00Z) or milliseconds since 1970";
 
-/// A time in a body.
+/// A time in a request body.
 #[derive(Deserialize, ToSchema)]
 #[serde(untagged)]
 pub(crate) enum TimeForm {
-    /// Milliseconds since 1970.
+    /// Unix time in milliseconds.
     Milliseconds(u64),
-    /// An RFC 3339 time, or a date, which stands for the first millisecond of the day in UTC.
+    /// An RFC 3339 time, or a date. A date means the first millisecond of that day in UTC.
     Text(String),
 }
 

@@ -44,9 +44,10 @@ pub(crate) struct ResultsParams {
 /// A page of training data.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ResultsAnswer {
-    /// The results, by owner and id.
+    /// The results, sorted by owner and id.
     results: Vec<ResultAnswer>,
-    /// `cursor` of the next page; absent on the last. A page may be short or empty although more follow.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
+    /// although more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -54,7 +55,7 @@ pub(crate) struct ResultsAnswer {
 /// The newest version of a control result that may be used for training.
 #[derive(Serialize, ToSchema)]
 struct ResultAnswer {
-    /// The owner.
+    /// Id of the member that owns the result.
     member: String,
     /// Id of the record.
     id: String,
@@ -67,7 +68,7 @@ struct ResultAnswer {
     /// The agreement that allows training; absent for own results.
     #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
-    /// Whether the agreement shares findings only. Such results must not enter rates.
+    /// Whether the agreement shares findings only. Do not use such results to compute rates.
     findings_only: bool,
     /// The document without the fields that the agreement withholds; absent in an outline.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -53,7 +53,7 @@ pub(crate) struct ScoresAnswer {
     /// Name of the model. Cite it as `selection.model` in the control result.
     #[schema(example = "risk/1")]
     model: String,
-    /// Number of control results behind the rates.
+    /// Number of control results on which the rates are based.
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
@@ -73,8 +73,8 @@ struct ScoreAnswer {
     /// Number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u16>,
-    /// Whether the declaration is drawn for a random control, whatever its score. The same reference
-    /// always gets the same draw.
+    /// Whether the declaration is selected for a random control, regardless of its score. The selection
+    /// is always the same for the same reference.
     random: bool,
     /// The features that moved the score most, the strongest first.
     reasons: Vec<ScoreReason>,
@@ -102,11 +102,11 @@ impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
     }
 }
 
-/// Scores declarations with a risk model and the node's current rates. The node stores no declaration.
+/// Scores declarations with a risk model and the node's current rates.
 ///
-/// The body is `{"declarations": [...]}` or a single declaration. An invalid declaration in a list
-/// gets `faults`, and the others are scored. An invalid single declaration is refused with
-/// `invalid-field`.
+/// The node stores no declaration. The body is `{"declarations": [...]}` or a single declaration. An
+/// invalid declaration in a list gets `faults`, and the others are scored. An invalid single
+/// declaration is refused with `invalid-field`.
 #[utoipa::path(
     post, path = "/v1/analytics/score", operation_id = "score_declarations", tag = "analytics",
     params(ScoreParams),

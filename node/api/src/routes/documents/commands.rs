@@ -35,21 +35,22 @@ const ROLE: Role = Role::Officer;
 pub(crate) struct IssueForm {
     /// SHA-256 of the file, 64 hexadecimal characters. The file itself is not sent.
     document: String,
-    /// `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or `other`.
+    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or
+    /// `other`.
     #[schema(example = "certificate-of-origin")]
     kind: String,
-    /// First day.
+    /// First day of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day, if there is one.
+    /// Last day of validity, if any.
     #[schema(format = Date)]
     valid_until: Option<String>,
-    /// Who holds it first, if it can be handed over.
+    /// The first holder, if the document is a transferable title.
     holder: Option<HolderForm>,
-    /// Of an ATA carnet: pieces of item 1, of item 2 and so on.
+    /// For an ATA carnet: the number of pieces of item 1, item 2 and so on.
     #[serde(default)]
     items: Vec<u32>,
-    /// The document of this member whose place it takes.
+    /// SHA-256 of the document of this member that the new document replaces.
     replaces: Option<String>,
 }
 
@@ -59,7 +60,7 @@ pub(crate) struct IssueForm {
 pub(crate) struct HolderForm {
     /// Ed25519 public key, 64 hexadecimal characters.
     key: String,
-    /// The holder's signature over the hand-over number 0 (docs/FORMATS.md), 128 hexadecimal characters.
+    /// The holder's signature over transfer number 0 (docs/FORMATS.md), 128 hexadecimal characters.
     acceptance: String,
 }
 
@@ -103,11 +104,11 @@ fn first_holder(form: &HolderForm) -> Result<FirstHolder, Wrong> {
     })
 }
 
-/// Why a document is revoked.
+/// A request to revoke a document.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RevokeForm {
-    /// `error`, `request`, `fraud`, `lost` or `order`.
+    /// Reason for the revocation: `error`, `request`, `fraud`, `lost` or `order`.
     #[schema(example = "error")]
     reason: String,
 }
@@ -137,17 +138,18 @@ pub(crate) async fn revoke(
     run(&*node, officer, &wait, call("revoke", &revoke)).await
 }
 
-/// A hand-over of a title that both sides signed.
+/// A transfer of a title, signed by both sides.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TransferForm {
-    /// The next holder's Ed25519 public key; absent to give the title up to the issuer.
+    /// The next holder's Ed25519 public key. Omit to surrender the title to the issuer.
     to: Option<String>,
-    /// One more than the title's present number.
+    /// Transfer number: the title's current number plus one.
     number: u32,
-    /// The present holder's signature (docs/FORMATS.md), 128 hexadecimal characters.
+    /// The current holder's signature (docs/FORMATS.md), 128 hexadecimal characters.
     signature: String,
-    /// The next holder's signature over the same; absent with `to`.
+    /// The next holder's signature over the same data. Required with `to`, and not allowed without
+    /// `to`.
     acceptance: Option<String>,
 }
 
@@ -189,23 +191,23 @@ pub(crate) async fn transfer(
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MovementForm {
-    /// `export`, `import`, `re-export` or `re-import`.
+    /// Kind of movement: `export`, `import`, `re-export` or `re-import`.
     #[schema(example = "import")]
     movement: String,
-    /// The day on the voucher.
+    /// Date on the voucher.
     #[schema(format = Date)]
     day: String,
-    /// What crossed: by item, each once.
+    /// The goods that crossed the border, with at most one entry for each item.
     goods: Vec<GoodsForm>,
 }
 
-/// Pieces of one item of a carnet's list.
+/// A quantity of one item on a carnet's list.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct GoodsForm {
-    /// The item's number, from 1.
+    /// Item number, starting at 1.
     item: u32,
-    /// How many pieces.
+    /// Number of pieces.
     pieces: u32,
 }
 

@@ -74,13 +74,13 @@ pub(crate) struct ListParams {
 /// A page of documents.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DocumentsAnswer {
-    /// In order of issue; of a holder by digest, and by `text` the newest first.
+    /// The documents in order of issue. With `holder`, sorted by digest; with `text`, newest first.
     documents: Vec<DocumentView>,
-    /// `cursor` of the next page; absent on the last. A page may hold fewer than asked for, even none, although more
-    /// follow: a request looks at a bounded number of documents.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
+    /// although more results follow, because one request scans a limited number of documents.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// When this was true.
+    /// The ledger state on which the response is based.
     as_of: AsOf,
 }
 

@@ -48,65 +48,69 @@ pub(crate) struct DocumentParams {
     consistency: ConsistencyParam,
 }
 
-/// What the ledger knows of a file.
+/// The ledger's entry for a document.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DocumentView {
-    /// SHA-256 of the file: the file that has it is unchanged.
+    /// SHA-256 of the file. A file with this hash is unchanged.
     document: String,
-    /// What it is.
+    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or
+    /// `other`.
     kind: &'static str,
-    /// `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or `surrendered`.
+    /// Status of the document: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
+    /// `surrendered`.
     standing: &'static str,
-    /// The member that issued it.
+    /// Id of the member that issued the document.
     issuer: String,
-    /// When it was issued, milliseconds since 1970.
+    /// Time of issue, Unix time in milliseconds.
     issued_ms: u64,
-    /// The transaction that issued it.
+    /// Id of the transaction that issued the document.
     transaction: String,
-    /// First day.
+    /// First day of validity.
     valid_from: String,
-    /// Last day.
+    /// Last day of validity, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
-    /// Why it was revoked.
+    /// Reason for the revocation, if the document was revoked.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
-    /// The document whose place it took.
+    /// SHA-256 of the document that this document replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     replaces: Option<String>,
-    /// The document that took its place.
+    /// SHA-256 of the document that replaced this document.
     #[serde(skip_serializing_if = "Option::is_none")]
     replaced_by: Option<String>,
-    /// Whose it is, if it can be handed over.
+    /// The current holder, if the document is a transferable title.
     #[serde(skip_serializing_if = "Option::is_none")]
     title: Option<TitleView>,
-    /// Where the goods of an ATA carnet are now.
+    /// Current locations of the goods of an ATA carnet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     goods: Vec<GoodsView>,
-    /// When this was true; absent in lists, which say so once.
+    /// The ledger state on which the response is based; absent in a list, which has one `as_of` for all
+    /// entries.
     #[serde(skip_serializing_if = "Option::is_none")]
     as_of: Option<AsOf>,
 }
 
-/// Whose a document is.
+/// The current holder of a transferable title.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TitleView {
-    /// The holder's Ed25519 public key; absent once the title was given up to the issuer.
+    /// The holder's Ed25519 public key; absent after the title was surrendered to the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     holder: Option<String>,
-    /// Number of the hand-over that made it his.
+    /// Number of the transfer by which the holder received the title.
     number: u32,
-    /// Since when, milliseconds since 1970.
+    /// Time of that transfer, Unix time in milliseconds.
     since_ms: u64,
 }
 
-/// Goods in one place.
+/// The goods at one location.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct GoodsView {
-    /// The member whose country it is; absent for goods on their way between two.
+    /// Id of the member in whose country the goods are; absent for goods in transit between two
+    /// countries.
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<String>,
-    /// Pieces of item 1, of item 2 and so on.
+    /// Number of pieces of item 1, item 2 and so on.
     pieces: Vec<u32>,
 }
 

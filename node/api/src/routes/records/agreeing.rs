@@ -25,11 +25,11 @@ use crate::{
     routes::aeo::commands::{Answer, run},
 };
 
-/// With whose record.
+/// The owner of the record whose annotations the caller agrees with.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AgreeForm {
-    /// The member that owns it.
+    /// Id of the member that owns the record.
     #[schema(example = "uy-dna")]
     member: String,
 }

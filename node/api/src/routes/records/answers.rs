@@ -12,16 +12,16 @@ use crate::{
     records::{KeptRecord, Sharing},
 };
 
-/// Something wrong at one place of a document.
+/// A validation error at one location in a document.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FaultAnswer {
-    /// Where: a JSON pointer (RFC 6901).
+    /// Location of the error, as a JSON pointer (RFC 6901).
     #[schema(example = "/lines/0/hs")]
     pointer: String,
-    /// What, for programs.
+    /// Machine-readable error code.
     #[schema(example = "unknown-code")]
     code: &'static str,
-    /// What, and what to do about it, for people.
+    /// Human-readable description of the error and how to fix it.
     hint: String,
 }
 
@@ -35,26 +35,26 @@ impl From<Problem> for FaultAnswer {
 /// A version of a record.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct RecordAnswer {
-    /// The member that owns it.
+    /// Id of the member that owns the record.
     #[schema(example = "uy-dna")]
     member: String,
-    /// Its id.
+    /// Id of the record.
     id: String,
     /// Number of the version.
     version: u32,
-    /// The transaction that put it on the ledger.
+    /// Id of the transaction that notarized this version.
     transaction: String,
-    /// When the ledger recorded it, milliseconds since 1970.
+    /// Time at which the ledger recorded this version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Why it no longer counts; absent while it does.
+    /// Reason for the withdrawal; absent unless the record is withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
-    /// What the ledger has for all to see.
+    /// The data on the ledger, which every member can see.
     public: PublicAnswer,
-    /// How late it is; absent if the document that is here does not tell.
+    /// Reporting delay; absent if the document at this node does not have the data for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     delay: Option<DelayAnswer>,
-    /// The document as its author wrote it; absent if this node does not have it.
+    /// The document as its author wrote it; absent if this node does not hold the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) record: Option<Box<RawValue>>,
@@ -66,12 +66,12 @@ pub(crate) struct RecordAnswer {
     sharing: Option<Sharing>,
 }
 
-/// How late a version of a record is, in milliseconds.
+/// The reporting delay of a record version, in milliseconds.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DelayAnswer {
-    /// From the control, or the image, until it was entered in the administration's own system.
+    /// Delay from the control or image to its entry in the administration's own system.
     entry_ms: u64,
-    /// From then until it was on the ledger.
+    /// Delay from the entry in the administration's own system to the recording on the ledger.
     recording_ms: u64,
 }
 
@@ -81,67 +81,67 @@ impl From<Delay> for DelayAnswer {
     }
 }
 
-/// What the ledger has of a record.
+/// The public data of a record on the ledger.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PublicAnswer {
     /// Commitment of the document.
     commitment: String,
-    /// SHA-256 of the schema under which it is valid.
+    /// SHA-256 of the schema under which the document is valid.
     schema: String,
     /// Lookup tags of the consignment's identifiers.
     tags: Vec<String>,
-    /// Other members whose people signed it.
+    /// Other members whose staff signed the record.
     endorsed_by: Vec<String>,
-    /// Pseudonym of the second person of its owner, if one had to approve it.
+    /// Pseudonym of the approver at the owning member, if four-eyes approval was required.
     #[serde(skip_serializing_if = "Option::is_none")]
     approved_by: Option<String>,
-    /// Facts that identify nobody.
+    /// Public facts, which identify nobody.
     facts: FactsAnswer,
 }
 
-/// Facts on the ledger.
+/// The public facts of a record on the ledger.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 pub(crate) enum FactsAnswer {
-    /// Of a control result.
+    /// Facts of a control result.
     Control {
         /// Month of the control, `YYYY-MM`.
         month: String,
-        /// `conforming`, `minor`, `discrepancy` or `not-verified`.
+        /// Finding of the control: `conforming`, `minor`, `discrepancy` or `not-verified`.
         finding: &'static str,
         /// HS chapter of the goods; 0 for none or several.
         chapter: u8,
-        /// Categories of what was irregular.
+        /// Categories of the irregularities found.
         categories: Vec<&'static str>,
     },
-    /// Of reference data.
+    /// Facts of reference data.
     Reference {
-        /// `x-ray` or `spectrum`.
+        /// Kind of data: `x-ray` or `spectrum`.
         modality: &'static str,
-        /// `real`, `synthetic` or `staged`.
+        /// Origin of the data: `real`, `synthetic` or `staged`.
         nature: &'static str,
-        /// How many images or spectra.
+        /// Number of images or spectra.
         images: u16,
-        /// Categories of what is shown.
+        /// Categories of the items shown.
         categories: Vec<&'static str>,
-        /// `none`, `proposed`, `reviewed` or `agreed`.
+        /// Annotation status: `none`, `proposed`, `reviewed` or `agreed`.
         annotation: &'static str,
-        /// What they may be used for.
+        /// Licence that defines the permitted use of the data.
         licence: &'static str,
     },
-    /// Of an operator's details.
+    /// Facts of an operator's details.
     Details {
-        /// Number of the authorization that they belong to.
+        /// Number of the authorization that the details belong to.
         number: String,
     },
-    /// Of what a document says, or what a reference table is.
+    /// Facts of a record that describes a document or a reference table.
     Kind {
-        /// What it is.
+        /// Kind of the document or table.
         kind: &'static str,
     },
     /// Facts of a risk model.
     Model {
-        /// `candidate`, `active` or `retired`.
+        /// Status of the model: `candidate`, `active` or `retired`.
         status: &'static str,
     },
 }

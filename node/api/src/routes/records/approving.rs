@@ -36,34 +36,35 @@ pub(crate) struct WaitingParams {
     limit: Option<u32>,
 }
 
-/// A page of what waits.
+/// A page of proposals that await four-eyes approval.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WaitingAnswer {
-    /// By the records' ids.
+    /// The proposals, sorted by record id.
     pending: Vec<WaitingProposal>,
-    /// `cursor` of the next page; absent on the last. A page may hold fewer than asked for although more follow.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short although more
+    /// results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
 
-/// Something that one person of the member proposed.
+/// A filing or withdrawal that one person of the member proposed.
 #[derive(Serialize, ToSchema)]
 struct WaitingProposal {
     /// Id of the record.
     id: String,
-    /// By what it is approved: the commitment of the document below.
+    /// Id with which to approve the proposal: the commitment of the document in `record`.
     proposal: String,
-    /// Why the record is to be withdrawn; absent if the document is to be filed.
+    /// Reason for the proposed withdrawal; absent if the proposal is to file the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawal: Option<&'static str>,
-    /// Pseudonym of who proposed it.
+    /// Pseudonym of the proposer.
     proposed_by: String,
-    /// In which role.
+    /// Role in which the proposer acted.
     #[schema(example = "inspector")]
     role: String,
-    /// When, by this node's clock, milliseconds since 1970.
+    /// Time of the proposal by this node's clock, Unix time in milliseconds.
     proposed_ms: u64,
-    /// The document that is to be filed, or whose record is to be withdrawn.
+    /// The document to file, or the document of the record to withdraw.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     record: Option<Box<RawValue>>,
@@ -112,13 +113,14 @@ pub(crate) async fn pending(
     Ok(Json(WaitingAnswer { pending, next: next.map(|it| it.to_string()) }))
 }
 
-/// A proposal as the caller has seen it.
+/// A reference to the proposal that the caller reviewed.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ProposalForm {
     /// Id of the record.
     id: String,
-    /// Its `proposal`, so that what is decided about is what was seen.
+    /// The `proposal` value from the pending list. The value ensures that the decision applies to the
+    /// proposal that the caller reviewed.
     proposal: String,
 }
 
@@ -130,7 +132,7 @@ impl ProposalForm {
     }
 }
 
-/// What the caller approves.
+/// The proposals to approve.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ApprovalForm {

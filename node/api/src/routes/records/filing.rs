@@ -31,45 +31,45 @@ pub(crate) struct RecordsForm {
     /// 1 to 1000 documents, each valid under the newest schema of its type (docs/RECORDS.md).
     #[schema(value_type = Vec<Object>)]
     records: Vec<Box<RawValue>>,
-    /// What to do about documents that are not as they must be; `strict` if absent.
+    /// Handling of invalid documents. Default: `strict`.
     #[serde(default)]
     mode: BatchMode,
 }
 
-/// What became of each document.
+/// The results of a filing request.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FiledAnswer {
-    /// Documents that are good; unless only a check was asked for, they are on their way to the ledger or
-    /// there already.
+    /// Number of valid documents. Unless `mode` is `check`, these documents are on the ledger or on
+    /// their way there.
     good: usize,
-    /// Documents that were refused.
+    /// Number of documents that were refused.
     refused: usize,
-    /// In the order of the request.
+    /// One result for each document, in the order of the request.
     results: Vec<FilingAnswer>,
 }
 
-/// What became of a document.
+/// The result of filing one document.
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FilingAnswer {
-    /// `good` (only checked), `unchanged` (the ledger has the same), `filed`, `proposed` (a second person must approve
-    /// it) or `refused`.
+    /// Outcome: `good` (valid, only checked), `unchanged` (the ledger already has the same content),
+    /// `filed`, `proposed` (awaits four-eyes approval) or `refused`.
     outcome: &'static str,
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
-    /// Number of its version.
+    /// Version number of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
-    /// What puts it on the ledger.
+    /// The transaction that notarizes the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     transaction: Option<TransactionAnswer>,
-    /// By what the second person names it.
+    /// Id with which the approver refers to the proposal.
     #[serde(skip_serializing_if = "Option::is_none")]
     proposal: Option<String>,
-    /// Everything that is wrong with the document.
+    /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// Why a document was refused that may be good.
+    /// The error, if the document was refused although it may be valid.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<Problem>,
 }
@@ -189,11 +189,11 @@ impl From<Unfiled> for ApiError {
     }
 }
 
-/// Why a record no longer counts.
+/// A request to withdraw a record.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WithdrawalForm {
-    /// `mistake`, `duplicate`, `overturned` or `rights`.
+    /// Reason for the withdrawal: `mistake`, `duplicate`, `overturned` or `rights`.
     #[schema(example = "mistake")]
     reason: String,
 }

@@ -83,13 +83,14 @@ const MAX_OUTLINES: u32 = 1000;
 /// A page of records.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FoundAnswer {
-    /// The newest first.
+    /// The records, newest first.
     records: Vec<RecordAnswer>,
-    /// `cursor` of the next page; absent on the last. A page may hold fewer than asked for, even none,
-    /// although more follow.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
+    /// although more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// With `purpose`: matching records that this page leaves out because they are not shared for it.
+    /// With `purpose`: the number of matching records that this page omits because they are not shared
+    /// for that purpose.
     #[serde(skip_serializing_if = "Option::is_none")]
     excluded: Option<u64>,
     /// On the first page: pass this value as `changed_since` to this node later to get every further

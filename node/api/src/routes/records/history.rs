@@ -39,40 +39,42 @@ pub(crate) struct VersionsParams {
 /// A page of versions.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct VersionsAnswer {
-    /// The oldest first.
+    /// The versions, oldest first.
     versions: Vec<VersionAnswer>,
-    /// `from` of the next page; absent on the last.
+    /// Value of `from` for the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<u32>,
 }
 
-/// A version without its document, and what it changed.
+/// A record version with its changes, without its document.
 #[derive(Serialize, ToSchema)]
 struct VersionAnswer {
     #[serde(flatten)]
     version: RecordAnswer,
-    /// Who judged, and how, as the document says; absent if it does not, or is not here.
+    /// The author of the assessment and the method used, as stated in the document. Absent if the
+    /// document does not state them, or this node does not hold the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     author: Option<Value>,
-    /// What is other than in the version before, at most 200 places; absent if one of both documents is not here.
+    /// Differences from the previous version, at most 200. Absent if this node does not hold both
+    /// documents.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<ChangeAnswer>>,
-    /// How many other places there are.
+    /// Number of further differences that `changes` omits.
     #[serde(skip_serializing_if = "Option::is_none")]
     more_changes: Option<usize>,
 }
 
-/// A place that changed.
+/// A difference between two versions of a document.
 #[derive(Serialize, ToSchema)]
 struct ChangeAnswer {
-    /// Which: a JSON pointer (RFC 6901).
+    /// Location of the difference, as a JSON pointer (RFC 6901).
     #[schema(example = "/irregularities/0/quantity/amount")]
     pointer: String,
-    /// What stood there before; absent if nothing did.
+    /// The previous value; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<Value>,
-    /// What stands there now; absent if nothing does.
+    /// The new value; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     after: Option<Value>,
 }

@@ -19,22 +19,22 @@ use crate::{
     routes::transactions::check_count,
 };
 
-/// What is to be proven.
+/// The records to prove.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ProofForm {
-    /// 1 to 1000 records of the type.
+    /// 1 to 1000 records of the type in the path.
     records: Vec<RecordName>,
 }
 
-/// A record of a type.
+/// A reference to a record, by owner and id.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RecordName {
-    /// The member that owns it.
+    /// Id of the member that owns the record.
     #[schema(example = "uy-dna")]
     member: String,
-    /// Its id.
+    /// Id of the record.
     id: String,
 }
 
@@ -44,7 +44,7 @@ pub(crate) struct RecordName {
 /// and transaction. Anyone can verify the file offline. The file does not contain the documents.
 #[utoipa::path(
     post, path = "/v1/records/{type}/proof", operation_id = "prove_records", tag = "records",
-    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data` or `aeo`")),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`")),
     request_body = ProofForm,
     responses(
         (status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
