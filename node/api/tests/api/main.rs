@@ -14,6 +14,7 @@ mod client_types;
 mod copy;
 mod documents;
 mod documents_list;
+mod errors;
 mod events;
 mod fake;
 mod hardening;
