@@ -26,7 +26,7 @@ pub fn markdown() -> String {
     let _ = write!(page, "\n```text\n{}\n```\n", exit::HELP);
     page += "\n## Options of every command\n\n";
     arguments(&mut page, root.get_arguments().filter(|arg| !is_help(arg)));
-    page += "\n## Lists of authorizations\n\n";
+    page += "\n## Import files of authorizations\n\n";
     let _ = write!(page, "```text\n{}```\n", import::HELP);
     for command in visible(&root) {
         section(&mut page, command, root.get_name());
@@ -85,10 +85,10 @@ fn arguments<'a>(page: &mut String, all: impl Iterator<Item = &'a Arg>) {
         let defaults = arg.get_default_values().iter().filter(|_| takes_value);
         let defaults: Vec<_> = defaults.map(|value| value.to_string_lossy()).collect();
         if !defaults.is_empty() {
-            let _ = write!(page, "; `{}` if not given", defaults.join(" "));
+            let _ = write!(page, "; default: `{}`", defaults.join(" "));
         }
         if let Some(variable) = arg.get_env() {
-            let _ = write!(page, "; or the variable `{}`", variable.to_string_lossy());
+            let _ = write!(page, "; environment variable: `{}`", variable.to_string_lossy());
         }
         page.push('\n');
     }
