@@ -91,6 +91,7 @@ async fn a_node_that_is_compiling_its_contracts_stops_without_compiling_the_rest
     assert_eq!(network.ended(LEARNER).await.code(), Some(0));
     // The cache has one directory for each configuration of the engine.
     let engines = std::fs::read_dir(modules).unwrap();
-    let compiled: usize = engines.map(|engine| std::fs::read_dir(engine.unwrap().path()).unwrap().count()).sum();
+    let compiled: usize =
+        engines.map(|engine| std::fs::read_dir(engine.unwrap().path()).unwrap().count()).sum();
     assert!(compiled < network.genesis().contracts.len(), "{compiled} contracts were compiled");
 }
