@@ -7,7 +7,10 @@ use precinto_protocol::agreements::RecordRef;
 use precinto_records::{Change, changes};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::{
+    IntoParams, ToSchema,
+    openapi::schema::{ObjectBuilder, SchemaType, Type},
+};
 
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
@@ -73,10 +76,19 @@ struct ChangeAnswer {
     pointer: String,
     /// The previous value; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(schema_with = changed_value)]
     before: Option<Value>,
     /// The new value; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(schema_with = changed_value)]
     after: Option<Value>,
+}
+
+/// Returns the schema of a value before or after a change, which can have any JSON type.
+fn changed_value() -> ObjectBuilder {
+    let types = [Type::Object, Type::Array, Type::String, Type::Number, Type::Boolean, Type::Null];
+    let description = "The value at the pointer in that version; absent if there is none.";
+    ObjectBuilder::new().schema_type(SchemaType::from_iter(types)).description(Some(description))
 }
 
 impl From<Change> for ChangeAnswer {
