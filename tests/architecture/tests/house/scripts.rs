@@ -1,6 +1,11 @@
-//! The test scripts fail when they cannot do their work.
+//! The test scripts fail when they cannot do their work, and their runs can be repeated.
 
-use std::process::{Command, Output};
+use std::{
+    fs,
+    process::{Command, Output},
+};
+
+use proptest::{prelude::*, strategy::ValueTree, test_runner::TestRunner};
 
 use crate::cargo::root;
 
@@ -8,7 +13,7 @@ use crate::cargo::root;
 fn run(command: &str) -> Output {
     let copy = tempfile::tempdir().expect("a temporary directory");
     let script = format!(
-        "cp --parents -r scripts .ci tests/security sdk/python/requirements-dev.txt sdk/typescript/package*.json \"$1\"
+        "cp --parents -r scripts .cargo .ci tests/security sdk/python/requirements-dev.txt sdk/typescript/package*.json \"$1\"
         cd \"$1\" && echo '#!/bin/sh' >scripts/setup.sh && export XDG_CACHE_HOME=$1 CARGO_TARGET_DIR=$1/target
         export PIP_NO_INDEX=1 npm_config_offline=true npm_config_cache=$1/npm && {command}"
     );
@@ -41,4 +46,35 @@ fn every_skip_is_listed_and_ci_allows_only_the_named_ones() {
         );
         assert_eq!(output.status.success(), passes, "CI={ci} {name}");
     }
+}
+
+#[test]
+fn property_tests_draw_the_same_values_in_every_run() {
+    let draw = || any::<u128>().new_tree(&mut TestRunner::default()).expect("a value").current();
+    assert_eq!(draw(), draw(), "PROPTEST_RNG_SEED is not set: see .cargo/config.toml");
+}
+
+#[test]
+fn the_scripts_print_the_seed_of_each_run() {
+    let printed = |command| String::from_utf8(run(command).stdout).expect("text");
+    let short = printed("unset PROPTEST_RNG_SEED; echo false >scripts/build.sh; scripts/test.sh");
+    assert!(short.contains("PROPTEST_RNG_SEED=1\n"), "{short}");
+
+    let long = printed(
+        "echo true >scripts/build.sh; cargo() { echo \"cargo got $PROPTEST_RNG_SEED\"; }
+        export -f cargo; scripts/properties.sh 2 7",
+    );
+    for seed in [7, 8] {
+        assert!(long.contains(&format!("SEED={seed})\ncargo got {seed}\n")), "{long}");
+    }
+}
+
+#[test]
+fn mypy_checks_sources_and_no_tests() {
+    let text = fs::read_to_string(root().join("sdk/python/pyproject.toml")).expect("a file");
+    let project: toml::Table = text.parse().expect("TOML");
+    let files = project["tool"]["mypy"]["files"].as_array().expect("a list");
+    let files: Vec<&str> = files.iter().filter_map(toml::Value::as_str).collect();
+    assert!(files.contains(&"src"), "{files:?}");
+    assert!(!files.iter().any(|file| file.contains("test")), "{files:?}");
 }
