@@ -21,12 +21,12 @@ use precinto_storage::{
 };
 
 use crate::{
+    genesis::read_genesis,
     node::{
         boot::{self, CodeDirectory},
         verify,
     },
     node_config::{NODE_FILE, NodeConfig},
-    setup::genesis::read_genesis,
 };
 
 /// Name of the check beside those of storage.

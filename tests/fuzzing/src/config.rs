@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use precinto_server::{node_config::NodeConfig, setup::network_config::NetworkConfig};
+use precinto_server::{network_config::NetworkConfig, node_config::NodeConfig};
 
 /// The one contract that is installed: others are unknown ones.
 const AEO: &str = include_str!("../../../contracts/aeo/manifest.toml");

@@ -7,6 +7,7 @@ pub mod block;
 pub mod channel;
 pub mod completions;
 pub mod coverage;
+pub mod devnet;
 pub mod document;
 pub mod events;
 pub mod evidence;
@@ -46,7 +47,7 @@ use serde_json::json;
 
 use crate::{
     logging::{self, LogFormat},
-    setup::{init, run},
+    setup::init,
 };
 use target::{Target, TargetArgs};
 
@@ -159,7 +160,7 @@ enum NetworkCommand {
         contracts: PathBuf,
     },
     /// Run every node of the network until Ctrl-C; create the network first if it does not exist
-    Run(run::RunArgs),
+    Run(devnet::RunArgs),
     /// Show the network's members and contracts
     Show,
     /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
@@ -194,7 +195,7 @@ impl Cli {
                 );
                 Ok(())
             }
-            Command::Network(NetworkCommand::Run(args)) => run::run(&args, &target.dir).await,
+            Command::Network(NetworkCommand::Run(args)) => devnet::run(&args, &target.dir).await,
             Command::Channel(command) => channel::run(command, &target, json).await,
             Command::Node(command) => node::run(command, &target, json, log_format).await,
             Command::Fsck(args) => fsck::run(&args, json),

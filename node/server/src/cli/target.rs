@@ -8,12 +8,10 @@ use precinto_protocol::{identity::NodeId, registry::Node};
 
 use super::{exit::Failure, login::session_file, suggest};
 use crate::{
+    genesis::GENESIS_FILE,
     keyfile,
     node_config::{MAIN_CHANNEL, NODE_FILE, NodeConfig, is_channel_name},
-    setup::{
-        genesis::GENESIS_FILE,
-        init::{channel_dir, local_nodes, node_dir, token_file},
-    },
+    setup::init::{channel_dir, local_nodes, node_dir, token_file},
 };
 
 /// Options common to all commands that talk to a node.

@@ -41,9 +41,9 @@ use super::{
     run::Running,
 };
 use crate::{
+    genesis::read_genesis,
     logging::{self, LogFormat, Whose},
     node_config::{LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
-    setup::genesis::read_genesis,
 };
 
 /// Further channels of a node at most: the threads that execute blocks, one of each channel, share the places for

@@ -26,8 +26,8 @@ use precinto_protocol::{
 };
 use zeroize::Zeroizing;
 
-use super::genesis::read_genesis;
 use crate::{
+    genesis::{GENESIS_FILE, read_genesis},
     keyfile,
     node_config::{CONTACTS_FILE, NODE_FILE, NodeConfig},
 };
@@ -138,7 +138,7 @@ impl Backup {
         }
         private_directory(&dir.join("keys"))?;
         keyfile::create(&dir.join("keys/lookup.key"), &self.lookup_key)?;
-        fs::write(dir.join(super::genesis::GENESIS_FILE), cbor::encode(&self.genesis))?;
+        fs::write(dir.join(GENESIS_FILE), cbor::encode(&self.genesis))?;
         Ok(())
     }
 }

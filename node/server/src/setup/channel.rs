@@ -30,13 +30,14 @@ use precinto_storage::StorageIdentity;
 
 use super::{
     backup::{create_private, private_directory},
-    genesis::GENESIS_FILE,
     init::{identity, new_node, node_file, sorted},
-    network_config::NodeEntry,
 };
 use crate::{
     fields::Problems,
-    files, keyfile,
+    files,
+    genesis::GENESIS_FILE,
+    keyfile,
+    network_config::NodeEntry,
     node::{
         ChannelFiles,
         boot::{self, CodeDirectory},

@@ -28,13 +28,11 @@ use precinto_protocol::{
 
 use precinto_storage::StorageIdentity;
 
-use super::{
-    genesis::{GENESIS_FILE, read_genesis},
-    network_config::{NetworkConfig, NodeEntry},
-};
 use crate::{
     fields::Problems,
+    genesis::{GENESIS_FILE, read_genesis},
     keyfile,
+    network_config::{NetworkConfig, NodeEntry},
     node::boot,
     node_config::{CHANNELS_DIRECTORY, CONTACTS_FILE, MAIN_CHANNEL, NODE_FILE, USERS_FILE},
     settings,
@@ -300,7 +298,7 @@ fn install_contracts(
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::setup::network_config::shipped;
+    use crate::network_config::shipped;
 
     #[test]
     fn no_identity_of_a_new_network_expires() {

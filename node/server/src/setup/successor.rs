@@ -24,11 +24,12 @@ use toml::{Table, Value};
 
 use super::{
     backup::{Backup, private_directory},
-    genesis::GENESIS_FILE,
     init::new_key,
 };
 use crate::{
-    files, keyfile,
+    files,
+    genesis::GENESIS_FILE,
+    keyfile,
     node::boot,
     node_config::{NODE_FILE, NodeConfig},
 };

@@ -20,9 +20,9 @@ use crate::{
         progress::Progress,
         target::{Target, TargetArgs},
     },
+    genesis::read_genesis,
     keyfile,
     node_config::{NODE_FILE, NodeConfig},
-    setup::genesis::read_genesis,
 };
 
 /// File with the signed summary in the audit's directory.

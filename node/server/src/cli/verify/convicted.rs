@@ -10,7 +10,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::refused;
-use crate::{cli::output, setup::genesis::read_genesis};
+use crate::{cli::output, genesis::read_genesis};
 
 /// What was found, for people and machines.
 #[derive(Serialize)]

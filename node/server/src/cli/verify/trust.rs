@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::setup::genesis::read_genesis;
+use crate::genesis::read_genesis;
 
 /// A channel's trust file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

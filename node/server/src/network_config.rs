@@ -9,8 +9,10 @@ use precinto_protocol::{
 };
 use toml::Table;
 
-use super::manifest::Manifest;
-use crate::fields::{Fields, Problems};
+use crate::{
+    fields::{Fields, Problems},
+    manifest::Manifest,
+};
 
 /// A network to be made.
 #[derive(Debug)]
@@ -175,7 +177,7 @@ fn contract(
 
 /// The contracts that networks can have: their names and manifests.
 #[cfg(test)]
-pub(super) fn shipped() -> Vec<(String, std::path::PathBuf)> {
+pub(crate) fn shipped() -> Vec<(String, std::path::PathBuf)> {
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../contracts");
     let folders = std::fs::read_dir(folders).unwrap().map(|folder| folder.unwrap());
     let shipped = folders.map(|it| (it.file_name(), it.path().join("manifest.toml")));

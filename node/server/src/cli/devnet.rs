@@ -21,13 +21,13 @@ use tokio::{
 };
 
 use super::{
-    genesis::{GENESIS_FILE, read_genesis},
-    init::{self, local_nodes, node_dir},
-};
-use crate::cli::{
     output::{self, Table},
     sample,
     target::Target,
+};
+use crate::{
+    genesis::{GENESIS_FILE, read_genesis},
+    setup::init::{self, local_nodes, node_dir},
 };
 
 /// How long the nodes may take to elect a leader and answer.

@@ -26,11 +26,11 @@ impl FromStr for KnownSchema {
 
 /// See the module.
 #[derive(Debug)]
-pub(super) struct Manifest {
+pub(crate) struct Manifest {
     /// The contract's id.
-    pub(super) id: u32,
+    pub(crate) id: u32,
     /// Default policies by method.
-    pub(super) policies: BTreeMap<String, Policy>,
+    pub(crate) policies: BTreeMap<String, Policy>,
 }
 
 impl Manifest {
@@ -38,7 +38,7 @@ impl Manifest {
     ///
     /// # Errors
     /// Everything that is wrong with it, each with the file's name.
-    pub(super) fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
+    pub(crate) fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
         let file = modules.join(format!("{contract}.toml"));
         let place = file.display();
         let text = std::fs::read_to_string(&file).map_err(|error| {
@@ -87,7 +87,8 @@ impl Manifest {
 mod tests {
     use precinto_records::contract;
 
-    use super::{super::network_config::shipped, *};
+    use super::*;
+    use crate::network_config::shipped;
 
     #[test]
     fn every_problem_is_named_with_the_file() {
