@@ -21,7 +21,7 @@ COPY network-configs network-configs
 ENV CARGO_TARGET_DIR=/build
 RUN scripts/build-contracts.sh \
  && . scripts/env.sh \
- && cargo build --release --locked --package precinto-server --bin precinto
+ && cargo build --release --locked --package precinto
 
 FROM debian:bookworm-slim
 # The library that the program is linked with, and what HEALTHCHECK uses: see scripts/lint-docker.sh.

@@ -10,7 +10,7 @@ use std::{
 const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Reads a file of at most `limit` bytes. A larger one is refused unread; a pipe or device when it reaches the limit.
-pub(crate) fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+pub fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let (file, mut bytes) = (File::open(path)?, Vec::new());
     let size = file.metadata()?.len();
     if size <= limit {
@@ -26,18 +26,18 @@ pub(crate) fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
 }
 
 /// Reads a file of at most 16 MiB.
-pub(crate) fn read_small(path: &Path) -> io::Result<Vec<u8>> {
+pub fn read_small(path: &Path) -> io::Result<Vec<u8>> {
     read_at_most(path, MAX_SMALL_BYTES)
 }
 
 /// Reads a UTF-8 file of at most 16 MiB.
-pub(crate) fn read_small_text(path: &Path) -> io::Result<String> {
+pub fn read_small_text(path: &Path) -> io::Result<String> {
     String::from_utf8(read_small(path)?)
         .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
 }
 
 /// Gives a finished file, or a directory with all that is in it, its final name.
-pub(crate) fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
+pub fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
     sync(unfinished)?;
     fs::rename(unfinished, place)?;
     let place = place.canonicalize()?;

@@ -18,7 +18,7 @@ impl Program {
         let path = build_directory().join("precinto");
         assert!(
             path.exists(),
-            "there is no {}: build it with `cargo build -p precinto-server` (make test does)",
+            "there is no {}: build it with `cargo build --workspace --bins` (make test does)",
             path.display()
         );
         Program { path }

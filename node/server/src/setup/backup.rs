@@ -188,7 +188,7 @@ pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
 }
 
 /// Writes a new file that its owner alone may read.
-pub(crate) fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+pub fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = OpenOptions::new()
         .write(true)
         .create_new(true)

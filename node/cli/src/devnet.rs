@@ -1,0 +1,286 @@
+//! `precinto network run`: a whole network on this machine, one process per node.
+
+use std::{
+    collections::BTreeSet,
+    fs,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::Arc,
+    time::Duration,
+};
+
+use anyhow::{Context, bail};
+use precinto_client::Client;
+use precinto_protocol::{agreements, genesis::Genesis, records::model, registry::Node};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    setup::init::{self, local_nodes, node_dir},
+};
+use precinto_vm::{Engine, ModuleCache};
+use tokio::{
+    process::{Child, Command},
+    signal::unix::{SignalKind, signal},
+    time::{Instant, sleep, timeout},
+};
+
+use super::{
+    output::{self, Table},
+    sample,
+    target::Target,
+};
+
+/// How long the nodes may take to elect a leader and answer.
+const READY_WITHIN: Duration = Duration::from_secs(30);
+
+/// How often a starting node is asked whether it is ready.
+const READY_POLL: Duration = Duration::from_millis(50);
+
+/// How long a node may take to hand over and stop.
+const STOP_WITHIN: Duration = Duration::from_secs(10);
+
+/// What to run.
+#[derive(Debug, clap::Args)]
+pub struct RunArgs {
+    /// Network configuration file, used if the network directory does not exist yet
+    #[arg(long, default_value = "network-configs/dev.toml")]
+    config: PathBuf,
+    /// Directory with the built contract modules
+    #[arg(long)]
+    contracts: PathBuf,
+    /// When creating the network, add synthetic AEOs, control results and X-ray images for each member, and conclude an
+    /// agreement to pool the control results
+    #[arg(long)]
+    samples: bool,
+}
+
+/// Runs the network in `dir` until Ctrl-C or SIGTERM.
+pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
+    let is_new = !dir.exists();
+    if is_new {
+        init::init(&args.config, &args.contracts, dir)?;
+        output::line(format_args!(
+            "Made the network of {} in {}",
+            args.config.display(),
+            dir.display()
+        ));
+    }
+    let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
+    let nodes = local_nodes(dir)?;
+    if is_new {
+        share_compiled_contracts(dir, &nodes)?;
+    }
+    let mut running = Vec::new();
+    for node in &nodes {
+        running.push((node.id, start(dir, node)?));
+    }
+    let network = Network { genesis: &genesis, nodes: &nodes, dir };
+    let served = serve(network, args.samples && is_new, &mut running).await;
+    stop(&mut running).await;
+    served
+}
+
+/// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes many seconds of
+/// every processor.
+fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
+    let modules = ModuleCache::open(Arc::new(Engine::new()?), &dir.join("modules"))?;
+    for contract in fs::read_dir(dir.join("code"))? {
+        modules.load(&fs::read(contract?.path())?)?;
+    }
+    for node in nodes {
+        symlink("../../../modules", node_dir(dir, node.id).join("data/modules"))?;
+    }
+    Ok(())
+}
+
+fn start(dir: &Path, node: &Node) -> anyhow::Result<Child> {
+    let place = node_dir(dir, node.id);
+    let log = fs::File::options().create(true).append(true).open(place.join("node.log"))?;
+    Command::new(std::env::current_exe()?)
+        .args(["node", "run"])
+        .arg(&place)
+        .stdin(Stdio::null())
+        .stdout(log.try_clone()?)
+        .stderr(log)
+        // Ctrl-C in the terminal reaches this process alone, which then stops the nodes in turn.
+        .process_group(0)
+        .spawn()
+        .with_context(|| format!("cannot start node {}", node.id))
+}
+
+/// What runs, and where.
+#[derive(Clone, Copy)]
+struct Network<'a> {
+    genesis: &'a Genesis,
+    nodes: &'a [Node],
+    dir: &'a Path,
+}
+
+async fn serve(
+    network: Network<'_>,
+    samples: bool,
+    nodes: &mut [(u64, Child)],
+) -> anyhow::Result<()> {
+    let dir = network.dir;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let prepared = async {
+        for node in network.nodes {
+            ready(dir, node.id).await?;
+        }
+        let mut members = BTreeSet::new();
+        let one_each = network.nodes.iter().filter(|node| members.insert(&node.member));
+        let mut supervisors = Vec::new();
+        for node in one_each.filter(|_| samples) {
+            supervisors
+                .push((node.member.clone(), Target::of_account(dir, node.id, "supervisor")?));
+            let target = Target::of_node(dir, node.id)?;
+            sample::first_of_a_network(&target, &node.member, dir).await?;
+        }
+        if has_contract(network.genesis, agreements::CONTRACT) {
+            sample::pool_results(&supervisors).await?;
+        }
+        present(network).await
+    };
+    tokio::select! {
+        result = prepared => result?,
+        result = first_exit(nodes) => return result,
+        _ = interrupt.recv() => return Ok(()),
+        _ = terminate.recv() => return Ok(()),
+    }
+    loop {
+        tokio::select! {
+            _ = interrupt.recv() => return Ok(()),
+            _ = terminate.recv() => return Ok(()),
+            (node, status) = next_exit(nodes) => output::line(format_args!(
+                "Node {node} stopped ({status}). Start it again with: precinto node run {}",
+                node_dir(dir, node).display()
+            )),
+        }
+    }
+}
+
+/// Waits until the node answers that it is ready.
+async fn ready(dir: &Path, node: u64) -> anyhow::Result<()> {
+    let client = Target::of_node(dir, node)?.client()?;
+    let until = Instant::now() + READY_WITHIN;
+    while !client.readiness().await.is_ok_and(|readiness| readiness.ready) {
+        if Instant::now() >= until {
+            let log = node_dir(dir, node).join("node.log");
+            bail!("node {node} is not ready after {READY_WITHIN:?}: see {}", log.display());
+        }
+        sleep(READY_POLL).await;
+    }
+    Ok(())
+}
+
+/// An exit before the network is ready is an error.
+async fn first_exit(nodes: &mut [(u64, Child)]) -> anyhow::Result<()> {
+    let (node, status) = next_exit(nodes).await;
+    bail!("node {node} stopped while starting ({status}): see its node.log")
+}
+
+/// The next node that exits, and how. A node that has exited before is passed over.
+async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus) {
+    let exits = nodes
+        .iter_mut()
+        .filter(|(_, child)| child.id().is_some())
+        .map(|(node, child)| Box::pin(async move { (*node, child.wait().await) }));
+    let exits: Vec<_> = exits.collect();
+    if exits.is_empty() {
+        return std::future::pending().await;
+    }
+    let ((node, status), _, _) = futures::future::select_all(exits).await;
+    (node, status.expect("waiting for a child of ours cannot fail"))
+}
+
+async fn stop(nodes: &mut [(u64, Child)]) {
+    for (_, child) in nodes.iter() {
+        if let Some(pid) = child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32)) {
+            // It may have exited in between.
+            let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
+        }
+    }
+    for (node, child) in nodes {
+        if timeout(STOP_WITHIN, child.wait()).await.is_err() {
+            output::line(format_args!("Node {node} does not stop; it is killed"));
+            let _ = child.kill().await;
+        }
+    }
+}
+
+async fn present(network: Network<'_>) -> anyhow::Result<()> {
+    let Network { genesis, nodes, dir } = network;
+    let mut table = Table::new(["MEMBER", "NODE", "ROLE", "API", "LEADER", "HEIGHT"]);
+    let mut clients: Vec<(&Node, Client)> = Vec::new();
+    for node in nodes {
+        clients.push((node, Target::of_node(dir, node.id)?.client()?));
+    }
+    for (node, client) in &clients {
+        let status = client.status().await?;
+        let target = Target::of_node(dir, node.id)?;
+        let leads = if status.leader == Some(node.id) { "leader" } else { "" };
+        table.row([
+            node.member.clone(),
+            node.id.to_string(),
+            status.role,
+            target.url().to_owned(),
+            leads.to_owned(),
+            status.as_of.height.to_string(),
+        ]);
+    }
+    output::table(&table);
+    output::line(format_args!("{}", next_steps(genesis, dir)));
+    Ok(())
+}
+
+fn has_contract(genesis: &Genesis, name: &str) -> bool {
+    genesis.contracts.iter().any(|contract| contract.name == name)
+}
+
+/// What to try next, with an operator of the first node's sample.
+fn next_steps(genesis: &Genesis, dir: &Path) -> String {
+    let owner = genesis.nodes[0].member.as_str();
+    let unknown = || ("SCHEME IDENTIFIER".to_owned(), "NUMBER".to_owned());
+    let (operator, number) = sample::first_operator(dir, owner).unwrap_or_else(unknown);
+    let other = genesis.nodes.iter().map(|node| node.member.as_str()).find(|id| *id != owner);
+    let other = other.unwrap_or(owner);
+    let at = if dir == Path::new("network") {
+        String::new()
+    } else {
+        format!("--dir {} ", dir.display())
+    };
+    let me = std::env::current_exe().map(|path| path.display().to_string());
+    let me = me.unwrap_or_else(|_| "precinto".into());
+    let sample = sample::folder(dir, owner);
+    let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
+        false => String::new(),
+        true => format!(
+            "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
+             \n      train a risk model on the pooled results, and see what pooling gains\
+             \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
+             \n      a second person approves the model\
+             \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\
+             \n      the three riskiest declarations, with reasons",
+            sample = sample.display()
+        ),
+    };
+    format!(
+        "\nThe network runs. In another terminal, try:\n\
+         \n  alias precinto={me}\n\
+         \n  precinto {at}--at {other} aeo show {operator}\
+         \n      another administration asks its own node whether this operator is an AEO\
+         \n  precinto {at}--at {other} aeo history {operator}\
+         \n      who asserted what, when\
+         \n  precinto {at}--at {owner} aeo suspend {operator} {number} --reason examination\
+         \n      only the member that granted it can\
+         \n  precinto {at}--at {other} events follow --from 0\
+         \n      news as they are committed\
+         \n  precinto {at}--at {owner} record find control-result --finding discrepancy\
+         \n      what controls found, here and at partners that share their results\
+         {analytics}\
+         \n  precinto {at}status\
+         \n      all nodes, and what each one signed\n\
+         \nCtrl-C stops the network; started again, it goes on with the same ledger."
+    )
+}

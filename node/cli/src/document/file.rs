@@ -1,0 +1,52 @@
+//! Which document: by its file, or by the file's SHA-256.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use precinto_protocol::hash::{Hash, sha256};
+
+use crate::input;
+
+/// A file is read whole; this is more than a thousand scanned pages.
+const MAX_FILE_BYTES: usize = 1024 * 1024 * 1024;
+
+/// A document.
+#[derive(Debug, Args)]
+pub struct FileArg {
+    /// Document file, or its SHA-256 (64 hexadecimal characters)
+    #[arg(value_name = "FILE|SHA256")]
+    document: PathBuf,
+}
+
+impl FileArg {
+    /// The SHA-256.
+    pub fn digest(&self) -> anyhow::Result<Hash> {
+        digest(&self.document)
+    }
+}
+
+/// The SHA-256 of a file, or the one that is written in its place.
+///
+/// # Errors
+/// If the file cannot be read.
+pub fn digest(file: &Path) -> anyhow::Result<Hash> {
+    match file.to_str().and_then(|text| text.parse().ok()) {
+        Some(digest) => Ok(digest),
+        None => Ok(sha256(&[&input::whole(file, MAX_FILE_BYTES)?])),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_and_its_sha_256_name_the_same_document() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), "abc").unwrap();
+        let abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        assert_eq!(digest(file.path()).unwrap().to_hex(), abc);
+        assert_eq!(digest(Path::new(abc)).unwrap().to_hex(), abc);
+        assert!(digest(Path::new(&abc[1..])).unwrap_err().to_string().contains("cannot read"));
+    }
+}

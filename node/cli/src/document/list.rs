@@ -1,0 +1,101 @@
+//! `document list`.
+
+use clap::Args;
+use precinto_client::{
+    Client,
+    types::{DocumentAnswer, DocumentFilter},
+};
+use precinto_protocol::documents::{DocumentKind, DocumentStanding};
+
+use crate::{
+    named::Named,
+    network::print_as_of,
+    output::{self, Table, short},
+};
+
+/// `document list`. All that is given must fit.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Document number or words to search for; finds only documents whose record (`record file document`) your node has
+    text: Vec<String>,
+    /// Only documents issued by this member; default: your own member, unless you specify --holder or a search text
+    #[arg(long)]
+    issuer: Option<String>,
+    /// Only titles held by this public key
+    #[arg(long, value_name = "KEY")]
+    holder: Option<String>,
+    /// Only documents of this kind
+    #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
+    kind: Option<DocumentKind>,
+    /// Only documents with this current status
+    #[arg(long, value_parser = Named(DocumentStanding::ALL, DocumentStanding::name))]
+    standing: Option<DocumentStanding>,
+    /// Only documents issued from this date or time onwards
+    #[arg(long, value_name = "TIME")]
+    from: Option<String>,
+    /// Only documents issued up to this date or time
+    #[arg(long, value_name = "TIME")]
+    until: Option<String>,
+    /// Approximate maximum number of documents to list; a few more may be listed
+    #[arg(long, default_value_t = 50)]
+    limit: usize,
+}
+
+impl List {
+    /// Lists them.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let filter = DocumentFilter {
+            issuer: self.issuer,
+            holder: self.holder,
+            text: Some(self.text.join(" ")).filter(|text| !text.is_empty()),
+            kind: self.kind.map(|it| it.to_string()),
+            standing: self.standing.map(|it| it.to_string()),
+            from: self.from,
+            until: self.until,
+        };
+        let mut page = client.documents(&filter, None).await?;
+        let mut found = std::mem::take(&mut page.documents);
+        while let Some(cursor) = page.next.as_deref().filter(|_| found.len() < self.limit) {
+            page = client.documents(&filter, Some(cursor)).await?;
+            found.append(&mut page.documents);
+        }
+        if json {
+            let complete = page.next.is_none();
+            output::json(&serde_json::json!({ "documents": found, "complete": complete }));
+            return Ok(());
+        }
+        output::table(&table(&found));
+        if page.next.is_some() {
+            output::line(format_args!("There are more: see --limit"));
+        }
+        print_as_of(&page.as_of);
+        Ok(())
+    }
+}
+
+fn table(found: &[DocumentAnswer]) -> Table {
+    let mut table = Table::new([
+        "DOCUMENT",
+        "KIND",
+        "ISSUER",
+        "STANDS",
+        "FROM",
+        "UNTIL",
+        "HOLDER",
+        "ISSUED (UTC)",
+    ]);
+    for it in found {
+        let holder = it.title.as_ref().and_then(|title| title.holder.as_deref());
+        table.row([
+            it.document.to_string(),
+            it.kind.clone(),
+            it.issuer.clone(),
+            it.standing.clone(),
+            it.valid_from.clone(),
+            it.valid_until.clone().unwrap_or_else(|| "-".into()),
+            holder.map_or("-", short).into(),
+            output::time(it.issued_ms),
+        ]);
+    }
+    table
+}

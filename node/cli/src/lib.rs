@@ -1,0 +1,275 @@
+//! The `precinto` command line.
+//!
+//! Each command has a module with its arguments and its output. Commands reach running nodes through
+//! `precinto-client` alone, and work on directories through `precinto-server`. [`exit`] maps errors to exit
+//! codes, and [`output`] prints results for people or as JSON.
+//!
+//! This crate must never depend on a crate of `tests/` or `benches/`.
+#![forbid(unsafe_code)]
+
+pub mod aeo;
+pub mod agreement;
+pub mod audit;
+pub mod block;
+pub mod channel;
+pub mod completions;
+pub mod coverage;
+pub mod devnet;
+pub mod document;
+pub mod events;
+pub mod evidence;
+pub mod exchange;
+pub mod exit;
+pub mod fsck;
+pub mod identity;
+pub mod import;
+pub mod input;
+pub mod login;
+pub mod model;
+pub mod named;
+pub mod network;
+pub mod node;
+pub mod output;
+pub mod progress;
+pub mod proof;
+pub mod qr;
+pub mod receipt;
+pub mod record;
+#[cfg(test)]
+mod reference;
+pub mod sample;
+pub mod score;
+pub mod statement;
+pub mod suggest;
+pub mod table;
+pub mod target;
+pub mod tx;
+pub mod user;
+pub mod verify;
+pub mod webhook;
+
+use std::{path::PathBuf, time::Duration};
+
+use clap::{Parser, Subcommand};
+use precinto_server::{
+    logging::{self, LogFormat},
+    setup::init,
+};
+use serde_json::json;
+
+use target::{Target, TargetArgs};
+
+/// How long a command waits for its transaction to be final.
+const WAIT: Duration = Duration::from_secs(20);
+
+/// Precinto: a permissioned ledger with which customs administrations share verifiable data
+#[derive(Debug, Parser)]
+#[command(name = "precinto", version, propagate_version = true, after_long_help = exit::HELP)]
+pub struct Cli {
+    #[command(flatten)]
+    target: TargetArgs,
+    /// Print one JSON document (one per line for streams), and print errors as JSON on standard error. `network run`,
+    /// `node run` and `completions` always print text
+    #[arg(long, global = true)]
+    json: bool,
+    /// Log format of `node run`; default: the setting in node.toml
+    #[arg(long, global = true, value_name = "FORMAT")]
+    log_format: Option<LogFormat>,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Create a network, run it on this machine, or show its details
+    #[command(subcommand)]
+    Network(NetworkCommand),
+    /// Create, list and leave channels that only some members share; other commands select a channel with --channel
+    #[command(subcommand)]
+    Channel(channel::ChannelCommand),
+    /// Run, inspect, back up or replace a node
+    #[command(subcommand)]
+    Node(node::NodeCommand),
+    /// Verify a proof offline and show what it proves
+    Verify(verify::Verify),
+    /// List the evidence of node misconduct that the target node holds
+    Evidence(evidence::EvidenceArgs),
+    /// Check and repair the data of a stopped node
+    Fsck(fsck::FsckArgs),
+    /// Manage the members' keys
+    #[command(subcommand)]
+    Identity(identity::IdentityCommand),
+    /// Look up and manage Authorized Economic Operators (AEOs)
+    #[command(subcommand)]
+    Aeo(aeo::AeoCommand),
+    /// Manage private records, such as control results, reference data and operator details. Records are stored at your
+    /// administration and notarized on the ledger
+    #[command(subcommand)]
+    Record(record::RecordCommand),
+    /// Manage the agreements that define which members share which records
+    #[command(subcommand)]
+    Agreement(agreement::AgreementCommand),
+    /// Monitor the exchange of records between your member and its partners
+    #[command(subcommand)]
+    Exchange(exchange::ExchangeCommand),
+    /// Train, inspect, approve and trace risk models
+    #[command(subcommand)]
+    Model(model::ModelCommand),
+    /// Score declarations with a risk model, and show the reasons for each score
+    Score(score::ScoreArgs),
+    /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and holder
+    #[command(subcommand)]
+    Document(document::DocumentCommand),
+    /// Publish reference tables, show the version in force on a date, and compare versions
+    #[command(subcommand)]
+    Table(table::TableCommand),
+    /// Generate synthetic control results and X-ray images of an administration, for testing
+    Sample(sample::SampleArgs),
+    /// Submit and inspect transactions
+    #[command(subcommand)]
+    Tx(tx::TxCommand),
+    /// Inspect blocks
+    #[command(subcommand)]
+    Block(block::BlockCommand),
+    /// Show the status of all nodes, as seen by the target node
+    Status,
+    /// Follow the events of committed transactions
+    #[command(subcommand)]
+    Events(events::EventsCommand),
+    /// Log in to a node with a name and password; later commands use that account
+    Login(login::LoginArgs),
+    /// Log out of a node
+    Logout,
+    /// Manage the accounts of a node
+    #[command(subcommand)]
+    User(user::UserCommand),
+    /// Re-execute a whole ledger and compare the result with what its members signed, or inspect a node's audit trail
+    /// of reads
+    Audit(audit::AuditArgs),
+    /// Manage the webhooks to which the node posts events
+    #[command(subcommand)]
+    Webhook(webhook::WebhookCommand),
+    /// Print a shell completion script
+    Completions {
+        /// Shell for which to print the script
+        shell: completions::Shell,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+enum NetworkCommand {
+    /// Create a network: genesis, keys, accounts and a directory for each node
+    Init {
+        /// Network configuration file
+        #[arg(long, default_value = "network-configs/dev.toml")]
+        config: PathBuf,
+        /// Directory with the built contract modules
+        #[arg(long)]
+        contracts: PathBuf,
+    },
+    /// Run every node of the network until Ctrl-C; create the network first if it does not exist
+    Run(devnet::RunArgs),
+    /// Show the network's members and contracts
+    Show,
+    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
+    Policy,
+}
+
+impl Cli {
+    /// Whether machines read the output.
+    pub fn json(&self) -> bool {
+        self.json
+    }
+
+    /// Does what was asked.
+    pub async fn run(self) -> anyhow::Result<()> {
+        let Cli { target, json, log_format, command } = self;
+        // A node starts its log itself, as its configuration says.
+        if !matches!(command, Command::Node(node::NodeCommand::Run { .. })) {
+            logging::of_command();
+        }
+        let of = Target::from_args;
+        match command {
+            Command::Network(NetworkCommand::Init { config, contracts }) => {
+                let genesis = init::init(&config, &contracts, &target.dir)?;
+                let (name, dir) = (&genesis.name, target.dir.display());
+                let channel = genesis.hash().to_hex();
+                let made =
+                    json!({ "network": name, "directory": dir.to_string(), "channel": channel });
+                output::result(
+                    json,
+                    &made,
+                    format_args!("Made network {name} in {dir}: {channel}"),
+                );
+                Ok(())
+            }
+            Command::Network(NetworkCommand::Run(args)) => devnet::run(&args, &target.dir).await,
+            Command::Channel(command) => channel::run(command, &target, json).await,
+            Command::Node(command) => node::run(command, &target, json, log_format).await,
+            Command::Fsck(args) => fsck::run(&args, json),
+            Command::Verify(verify) => verify.run(&target, json),
+            Command::Evidence(args) => evidence::run(args, &of(&target)?, json).await,
+            Command::Network(NetworkCommand::Show) => network::show(&of(&target)?, json).await,
+            Command::Network(NetworkCommand::Policy) => {
+                let policy = of(&target)?.client()?.tlog_policy().await?;
+                output::result(
+                    json,
+                    &json!({ "policy": policy }),
+                    format_args!("{}", policy.trim_end()),
+                );
+                Ok(())
+            }
+            Command::Identity(command) => identity::run(command, &of(&target)?, json).await,
+            Command::Aeo(command) => aeo::run(command, &of(&target)?, json).await,
+            Command::Sample(args) => args.run(json),
+            Command::Record(command) => record::run(command, &target, json).await,
+            Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
+            Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
+            Command::Model(command) => model::run(command, &of(&target)?.client()?, json).await,
+            Command::Score(args) => args.run(&of(&target)?.client()?, json).await,
+            Command::Document(command) => document::run(command, &target, json).await,
+            Command::Table(command) => table::run(command, &of(&target)?, json).await,
+            Command::Tx(command) => tx::run(command, &of(&target)?, json).await,
+            Command::Block(command) => block::run(command, &of(&target)?, json).await,
+            Command::Status => network::status(&of(&target)?, json).await,
+            Command::Events(command) => events::run(command, &of(&target)?, json).await,
+            Command::Webhook(command) => webhook::run(command, &of(&target)?, json).await,
+            Command::Completions { shell } => {
+                completions::print(shell);
+                Ok(())
+            }
+            Command::Login(args) => login::log_in(args, &of(&target)?, json).await,
+            Command::Logout => login::log_out(&of(&target)?, json).await,
+            Command::User(command) => user::run(command, &Target::from_args(&target)?, json).await,
+            Command::Audit(args) => audit::run(args, &target, json).await,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{CommandFactory, Id};
+
+    use super::*;
+
+    /// Commands below this one with an argument of one of these ids.
+    fn with(command: &clap::Command, ids: &[Id]) -> Vec<String> {
+        let of = |command: &clap::Command| {
+            let mut found = with(command, ids);
+            let shadows = command.get_arguments().any(|it| ids.contains(it.get_id()));
+            found.extend(shadows.then(|| command.get_name().to_owned()));
+            found
+        };
+        command.get_subcommands().flat_map(of).collect()
+    }
+
+    /// Such an argument would get the value of the global one, and nothing would say so.
+    #[test]
+    fn no_argument_has_the_name_of_a_global_one() {
+        let cli = Cli::command();
+        let global = cli.get_arguments().filter(|it| it.is_global_set());
+        let ids: Vec<Id> = global.map(|it| it.get_id().clone()).collect();
+        assert!(!ids.is_empty());
+        assert_eq!(with(&cli, &ids), [""; 0]);
+    }
+}

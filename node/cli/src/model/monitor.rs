@@ -1,0 +1,37 @@
+//! `precinto model monitor`.
+
+use precinto_analytics::monitor;
+use precinto_client::{Client, types::ResultsQuery};
+
+use super::{card::percent, data};
+use crate::output::{self, Table};
+
+pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> anyhow::Result<()> {
+    let query =
+        ResultsQuery { member: Some(client.status().await?.member), ..ResultsQuery::default() };
+    let inputs = data::read(client, query, None, json).await?;
+    let mut rates = monitor(inputs.iter().map(|it| &it.result));
+    rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
+    if json {
+        output::json(&serde_json::json!({ "months": rates }));
+        return Ok(());
+    }
+    let mut table =
+        Table::new(["MONTH", "SELECTED BY", "CONTROLS", "FINDINGS", "HIT RATE", "NOT EXAMINED"]);
+    for it in &rates {
+        table.row([
+            it.month.clone(),
+            it.model.clone().unwrap_or_else(|| "(random)".into()),
+            it.controls.to_string(),
+            it.findings.to_string(),
+            percent(it.findings, it.controls),
+            it.unlabelled.to_string(),
+        ]);
+    }
+    output::table(&table);
+    if rates.iter().all(|it| it.model.is_none()) {
+        let name = model.unwrap_or("a model");
+        output::line(format_args!("None of your control results names {name} in selection.model."));
+    }
+    Ok(())
+}

@@ -1,0 +1,301 @@
+//! The model registry, as a client sees it.
+
+use anyhow::{Context, ensure};
+use precinto_analytics::{
+    FEATURE_VERSION, Model,
+    card::{Card, Data, Evaluation, Figure, File, Importance, Method, Shape, Warning},
+};
+use precinto_client::{
+    Client, ClientError,
+    types::{BatchMode, KeptRecord, RecordFilter, TransactionAnswer},
+};
+use precinto_protocol::{
+    cbor,
+    hash::sha256,
+    proof::trace::Manifest,
+    records::{ModelStatus, model},
+};
+use serde::Serialize;
+
+use crate::{
+    WAIT,
+    exit::Failure,
+    output::{self, Table},
+    record::{download, upload},
+    suggest, tx,
+};
+
+/// Name of the record type.
+pub(super) const MODEL: &str = "model";
+
+/// Numbers that are tried when the next one is taken by an erased or a concurrent model.
+const NAME_ATTEMPTS: u64 = 100;
+
+/// A registered model.
+#[derive(Debug, Serialize)]
+pub(super) struct Registered {
+    /// Id of the model's record.
+    pub(super) id: String,
+    /// `candidate`, `active`, `retired` or `withdrawn`.
+    pub(super) status: String,
+    pub(super) card: Card,
+    #[serde(skip)]
+    pub(super) member: String,
+}
+
+/// A model that is not registered yet.
+pub(super) struct Unregistered {
+    pub(super) file: Vec<u8>,
+    pub(super) manifest: Manifest,
+    pub(super) engine: String,
+    pub(super) learning_rate: Option<f32>,
+    /// SHA-256 of the feature table of an imported model.
+    pub(super) table: Option<String>,
+    pub(super) data: Data,
+    pub(super) evaluation: Option<Evaluation>,
+    pub(super) warnings: Vec<Warning>,
+}
+
+/// Checks the first part of a model's name.
+pub(super) fn family(name: &str) -> Result<String, &'static str> {
+    let is_allowed = |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'-';
+    let is_valid = (1..=40).contains(&name.len()) && name.bytes().all(is_allowed);
+    is_valid.then(|| name.into()).ok_or("use 1 to 40 lower-case letters, digits and hyphens")
+}
+
+/// Refuses before any work is done if the network or the account cannot register a model.
+pub(super) async fn check_can_register(client: &Client) -> anyhow::Result<()> {
+    check_contract(client).await?;
+    // Only an analyst may check a card, so this request fails exactly when filing would.
+    let empty = serde_json::value::to_raw_value(&serde_json::json!({}))?;
+    client.file_records(MODEL, &[empty], BatchMode::Check, None).await?;
+    Ok(())
+}
+
+async fn check_contract(client: &Client) -> anyhow::Result<()> {
+    let contracts = client.contracts().await?.contracts;
+    let message =
+        "this network has no model registry: it was created without the contract `models`";
+    let hint = "use `precinto model train --out FILE` and `precinto score --model-file FILE`";
+    ensure!(
+        contracts.iter().any(|it| it.name == model::CONTRACT),
+        Failure::failed("unknown-contract", message, hint)
+    );
+    Ok(())
+}
+
+impl Unregistered {
+    /// Returns the model's card under a name.
+    pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
+        let model = Model::read(&self.file)?;
+        let file = |content: &[u8], media_type: &str| File {
+            sha256: sha256(&[content]).to_hex(),
+            bytes: content.len() as u64,
+            media_type: media_type.into(),
+        };
+        let now = std::time::UNIX_EPOCH.elapsed()?;
+        let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
+        Ok(Card {
+            reference,
+            trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
+            engine: self.engine.clone(),
+            feature_version: FEATURE_VERSION,
+            parameters: Shape {
+                trees: model.trees(),
+                depth: model.depth(),
+                learning_rate: self.learning_rate.map(|it| Figure(it.into())),
+            },
+            file: file(&self.file, "application/json"),
+            manifest: file(&cbor::encode(&self.manifest), "application/cbor"),
+            manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
+            table: self.table.clone(),
+            data: self.data.clone(),
+            importance: Importance::of(&model),
+            evaluation: self.evaluation.clone(),
+            warnings: of_evaluation
+                .chain(self.data.warnings())
+                .chain(self.warnings.clone())
+                .collect(),
+        })
+    }
+
+    /// Stores the files at the node and registers the card as `<family>/<next number>`.
+    pub(super) async fn register(
+        &self,
+        client: &Client,
+        family: &str,
+        json: bool,
+    ) -> anyhow::Result<Registered> {
+        let mut card = self.card(String::new())?;
+        for content in [&self.file, &cbor::encode(&self.manifest)] {
+            upload(&mut std::io::Cursor::new(content), client, json).await?;
+        }
+        let number = |it: &Registered| {
+            it.card.reference.strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
+        };
+        let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
+        for number in last + 1..=last + NAME_ATTEMPTS {
+            card.reference = format!("{family}/{number}");
+            let document = [serde_json::value::to_raw_value(&card)?];
+            let filed =
+                client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
+            let filing = filed.results.into_iter().next().context("the node returned no result")?;
+            match filing.error {
+                Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
+                    continue;
+                }
+                Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
+                None => {}
+            }
+            let faults = filing.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+            let faults = faults.collect::<Vec<_>>().join("; ");
+            let id =
+                filing.id.with_context(|| format!("the node refused the model card: {faults}"))?;
+            filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
+            let (status, member) =
+                (ModelStatus::Candidate.to_string(), client.status().await?.member);
+            return Ok(Registered { id, status, card, member });
+        }
+        anyhow::bail!(
+            "the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name"
+        )
+    }
+}
+
+/// Returns the status in a version of a model's record.
+pub(super) fn status(record: &KeptRecord) -> String {
+    let status = record.public.facts["status"].as_str().unwrap_or_default();
+    if record.withdrawn.is_some() { "withdrawn" } else { status }.into()
+}
+
+/// Returns the member's models, the newest first.
+async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
+    check_contract(client).await?;
+    let (mut models, mut cursor) = (Vec::new(), None::<String>);
+    loop {
+        let page =
+            client.find_records(MODEL, &RecordFilter::default(), cursor.as_deref(), None).await?;
+        for record in page.records {
+            let Some(document) = &record.record else { continue };
+            let card = serde_json::from_str(document.get());
+            let card =
+                card.with_context(|| format!("cannot read the card of model {}", record.id))?;
+            models.push(Registered {
+                status: status(&record),
+                id: record.id,
+                card,
+                member: record.member,
+            });
+        }
+        cursor = page.next;
+        if cursor.is_none() {
+            return Ok(models);
+        }
+    }
+}
+
+/// Returns the model of this name, or else the active one.
+pub(super) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
+    let mut models = all(client).await?;
+    let is_it = |it: &Registered| match name {
+        Some(name) => it.card.reference == name,
+        None => it.status == ModelStatus::Active.name(),
+    };
+    if let Some(at) = models.iter().position(is_it) {
+        return Ok(models.swap_remove(at));
+    }
+    let known: Vec<&str> = models.iter().map(|it| it.card.reference.as_str()).collect();
+    Err(match name {
+        _ if known.is_empty() => {
+            let hint = "train one with `precinto model train`";
+            Failure::failed("unknown-model", "your administration has no models", hint)
+        }
+        Some(name) => Failure::failed(
+            "unknown-model",
+            format!("there is no model {name:?}"),
+            suggest::hint(name, &known),
+        ),
+        None => {
+            let hint = format!("name a model, such as {}", known[0]);
+            Failure::failed("no-active-model", "no model is active", hint)
+        }
+    }
+    .into())
+}
+
+impl Registered {
+    /// Downloads one of the model's files and checks its digest.
+    pub(super) async fn fetch(
+        &self,
+        client: &Client,
+        file: &File,
+        json: bool,
+    ) -> anyhow::Result<Vec<u8>> {
+        let mut content = Vec::new();
+        download(
+            client,
+            (MODEL, &self.id, &self.member),
+            (&file.sha256, file.bytes),
+            &mut content,
+            json,
+        )
+        .await?;
+        Ok(content)
+    }
+
+    /// Downloads the training manifest.
+    pub(super) async fn manifest(&self, client: &Client, json: bool) -> anyhow::Result<Manifest> {
+        let file = self.fetch(client, &self.card.manifest, json).await?;
+        cbor::decode(&file).context("cannot read the model's training manifest")
+    }
+}
+
+pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+    let models = all(client).await?;
+    if json {
+        output::json(&serde_json::json!({ "models": models }));
+        return Ok(());
+    }
+    let mut table =
+        Table::new(["MODEL", "STATUS", "TRAINED (UTC)", "RESULTS", "MEMBERS", "AUC", "WARNINGS"]);
+    for Registered { status, card, .. } in models {
+        let sources = &card.data.sources;
+        let auc = card.evaluation.as_ref().and_then(|it| it.of(Method::Pooled));
+        let warnings: Vec<&str> = card.warnings.iter().map(|it| it.code.as_str()).collect();
+        table.row([
+            card.reference.clone(),
+            status,
+            card.trained.replace('T', " ").replace('Z', ""),
+            sources.iter().map(|it| it.results).sum::<u64>().to_string(),
+            sources.chunk_by(|a, b| a.member == b.member).count().to_string(),
+            auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.metrics.auc.value.0)),
+            warnings.join(", "),
+        ]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+pub(super) async fn activate(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
+    let model = find(client, Some(name)).await?;
+    let done = client.activate_model(&model.id, Some(WAIT)).await?;
+    conclude(&done, &format!("Model {name} is active."), json)?;
+    for warning in model.card.warnings.iter().filter(|_| !json) {
+        output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
+    }
+    Ok(())
+}
+
+pub(super) async fn retire(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
+    let done = client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).await?;
+    conclude(&done, &format!("Model {name} is retired."), json)
+}
+
+fn conclude(done: &TransactionAnswer, message: &str, json: bool) -> anyhow::Result<()> {
+    if json {
+        return tx::report(done, json);
+    }
+    tx::check_final(done)?;
+    output::line(format_args!("{message}"));
+    Ok(())
+}

@@ -1,0 +1,143 @@
+//! The model card as a self-contained HTML page. It loads nothing and runs no script.
+
+use std::path::Path;
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use precinto_analytics::card::{Card, Evaluation, Segment};
+
+use super::{card, plots, show::Life, write_file};
+use crate::output::{self, Table};
+
+const STYLE: &str = include_str!("report.css");
+
+/// Writes the page.
+pub(super) fn write(
+    path: &Path,
+    card: &Card,
+    status: &str,
+    life: Option<&Life>,
+) -> anyhow::Result<()> {
+    write_file(path, page(card, status, life).into_string().as_bytes())?;
+    output::notice(format_args!("Wrote the model card to {}", path.display()));
+    Ok(())
+}
+
+fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
+    html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                title { "Model card: " (card.reference) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                h1 { "Model " (card.reference) " " span.status { (status) } }
+                p { (card::summary(card)) }
+                @for warning in &card.warnings {
+                    p.warning { strong { "Warning: " } (warning.message) }
+                }
+                @if let Some(evaluation) = &card.evaluation { (evaluated(evaluation)) }
+                h2 { "Feature importance" }
+                p { "Each feature's share of the total gain of all splits." }
+                (plots::importance(&card.importance))
+                h2 { "Training data" }
+                (table(&card::sources(&card.data)))
+                p { (card::left_out(&card.data)) }
+                p { (card::selection_bias(&card.data)) }
+                @if let Some(life) = life {
+                    h2 { "Status history" }
+                    (table(&life.table()))
+                    @if let Some(changes) = life.changes { p { (changes.describe()) } }
+                }
+                h2 { "Lineage" }
+                dl {
+                    dt { "Trained" } dd { (card.trained) }
+                    dt { "Feature version" } dd { (card.feature_version) }
+                    dt { "Model file, SHA-256" } dd { code { (card.file.sha256) } }
+                    dt { "Training manifest, root" } dd { code { (card.manifest_root) } }
+                    @if let Some(digest) = &card.table {
+                        dt { "Feature table, SHA-256" } dd { code { (digest) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn evaluated(evaluation: &Evaluation) -> Markup {
+    let segments = evaluation.segments.iter();
+    let (origins, others): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
+    html! {
+        h2 { "Performance" }
+        @if let Some(gain) = card::gain(evaluation) { p.lead { (gain) } }
+        (plots::gain_curves(evaluation))
+        p {
+            "A model with the same settings was trained on the results before the test period. "
+            "Precision is the share of the inspected cases that is irregular. "
+            "Recall is the share of the irregular cases that is inspected."
+        }
+        p { (card::test_cases(evaluation)) }
+        (table(&card::methods(evaluation, card::BUDGET)))
+        details {
+            summary { "Other inspection budgets" }
+            @for budget in [1, 2, 10] { (table(&card::methods(evaluation, budget))) }
+        }
+        @if !others.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &others))) }
+        @if !origins.is_empty() {
+            h2 { "Results by origin" }
+            p { "An origin that is selected far more often than it is irregular deserves a closer look." }
+            (plots::origins(&origins))
+            (table(&segment_table("ORIGIN", &origins)))
+        }
+    }
+}
+
+fn segment_table(heading: &str, segments: &[&Segment]) -> Table {
+    let mut table = Table::new([heading, "CASES", "IRREGULAR", "IN THE TOP 5 %", "AUC"]);
+    for it in segments {
+        let name = match it.kind.as_str() {
+            "unbiased" => "Random and campaign controls",
+            "unseen" => "Cases that the lookup has not seen",
+            kind => it.origin.as_deref().unwrap_or(kind),
+        };
+        table.row([
+            name.into(),
+            it.cases.to_string(),
+            card::percent(it.findings, it.cases),
+            card::percent(it.selected, it.cases),
+            it.auc.map_or_else(|| "-".into(), |auc| format!("{:.2}", auc.0)),
+        ]);
+    }
+    table
+}
+
+fn table(table: &Table) -> Markup {
+    html! {
+        div.scroll { table {
+            thead { tr { @for heading in &table.headings { th scope="col" { (heading) } } } }
+            tbody { @for row in &table.rows { tr { @for cell in row { td { (cell) } } } } }
+        } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_records::{RecordType, Schema};
+
+    use super::*;
+
+    #[test]
+    fn the_page_has_three_plots_and_treats_the_card_as_text() {
+        let mut card: Card =
+            serde_json::from_str(Schema::newest(RecordType::Model).example).unwrap();
+        card.engine = "<script>alert(1)</script>".into();
+        card.importance[0].feature = "</svg><img src=x>".into();
+        let page = page(&card, "active", None).into_string();
+        assert_eq!(page.matches("<svg").count(), 3);
+        assert!(page.contains("&lt;script&gt;") && page.contains("Own data only"));
+        assert!(!["<script", "<img", "NaN", "://"].iter().any(|it| page.contains(it)), "{page}");
+    }
+}

@@ -1,0 +1,25 @@
+//! `record codes`.
+
+use precinto_records::CodeList;
+
+use crate::output::{self, Table};
+
+/// Shows what the codes of a list mean, or which lists there are.
+pub(super) fn show(list: Option<&str>, json: bool) {
+    match list.map(CodeList::named) {
+        Some(list) if json => output::json(&list),
+        Some(list) => {
+            let mut table = Table::new(["CODE", "MEANING"]);
+            list.codes.into_iter().for_each(|it| table.row([it.code, it.text]));
+            output::table(&table);
+        }
+        None if json => output::json(&serde_json::json!({ "lists": CodeList::NAMES })),
+        None => {
+            let mut table = Table::new(["LIST", "CODES OF"]);
+            for name in CodeList::NAMES {
+                table.row([(*name).into(), CodeList::named(name).title]);
+            }
+            output::table(&table);
+        }
+    }
+}

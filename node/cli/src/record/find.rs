@@ -1,0 +1,269 @@
+//! `record find` and what shows a record.
+
+use clap::Args;
+use futures::{StreamExt, stream};
+use precinto_client::{
+    Client,
+    types::{Delay, KeptRecord, RecordFilter, RecordScope},
+};
+use precinto_protocol::{
+    agreements::Purpose,
+    commitment::RecordType,
+    records::{Category, Finding},
+};
+use precinto_records::FILED;
+use serde::Serialize;
+use serde_json::{Value, value::RawValue};
+
+use crate::{
+    coverage::Needed,
+    named::Named,
+    output::{self, Table},
+};
+
+/// Records of one page: the most that the interface gives.
+pub(super) const PAGE: u32 = 100;
+
+/// Which records are looked for. All that is given must fit.
+#[derive(Debug, Args)]
+pub(super) struct Filter {
+    /// Type of the records
+    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    record_type: RecordType,
+    /// Words to search for in descriptions and remarks
+    text: Vec<String>,
+    /// Only records of the member with this id; default: all records at your node, including those received from
+    /// partners
+    #[arg(long)]
+    member: Option<String>,
+    /// Only records with this reference (the administration's own reference)
+    #[arg(long)]
+    reference: Option<String>,
+    /// Consignment identifier as a kind and a number, such as "container CSQU3054383"; other kinds: mrn, ucr, parcel
+    #[arg(long, value_name = "KIND NUMBER")]
+    identifier: Option<String>,
+    /// Commodity code: 2, 4 or 6 digits
+    #[arg(long, value_name = "CODE")]
+    hs: Option<String>,
+    /// Finding of the control
+    #[arg(long, value_parser = Named(Finding::ALL, Finding::name))]
+    finding: Option<Finding>,
+    /// Type of irregularity, such as drugs
+    #[arg(long, value_name = "CODE")]
+    irregularity: Option<String>,
+    /// Category of irregularity
+    #[arg(long, value_parser = Named(Category::ALL, Category::name))]
+    category: Option<Category>,
+    /// Earliest date (UTC) or time of the control or image (not the time at which it was recorded)
+    #[arg(long, value_name = "TIME")]
+    from: Option<String>,
+    /// Latest date (UTC) or time of the control or image
+    #[arg(long, value_name = "TIME")]
+    until: Option<String>,
+}
+
+/// `record find`.
+#[derive(Debug, Args)]
+pub struct Find {
+    #[command(flatten)]
+    filter: Filter,
+    /// Maximum number of records to list
+    #[arg(long, default_value_t = 50)]
+    limit: usize,
+    /// Write all matching records as JSON Lines: each document with its record id, version and transaction
+    #[arg(long, conflicts_with = "limit")]
+    export: bool,
+    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE statement in
+    /// hexadecimal)
+    #[arg(long, requires = "export")]
+    receipts: bool,
+    /// Only your own records, and partners' records that an agreement in force shares for this purpose
+    #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
+    purpose: Option<Purpose>,
+    /// Only records filed, corrected, withdrawn or received since this point: a date, a time, or the resume point that
+    /// an earlier export printed
+    #[arg(long, value_name = "POINT")]
+    changed_since: Option<String>,
+    /// Export even if some partners' records have not arrived yet; by default the export waits for those records
+    #[arg(long, requires = "export")]
+    incomplete: bool,
+}
+
+impl Filter {
+    /// The type of the records, and what they must have.
+    pub(super) fn read(self) -> (&'static str, RecordFilter) {
+        let filter = RecordFilter {
+            member: self.member,
+            reference: self.reference,
+            identifier: self.identifier,
+            hs: self.hs,
+            finding: self.finding.map(|it| it.to_string()),
+            irregularity: self.irregularity,
+            category: self.category.map(|it| it.to_string()),
+            text: Some(self.text.join(" ")).filter(|text| !text.is_empty()),
+            from: self.from,
+            until: self.until,
+        };
+        (self.record_type.name(), filter)
+    }
+}
+
+impl Find {
+    /// Finds them.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (kind, filter) = self.filter.read();
+        let limit = if self.export { usize::MAX } else { self.limit };
+        let (mut found, mut cursor): (Vec<KeptRecord>, Option<String>) = (Vec::new(), None);
+        let (mut count, mut excluded, mut resume) = (0, 0, None);
+        if self.export {
+            let member = filter.member.as_deref();
+            let needed = Needed { record_type: kind, purpose: self.purpose, member };
+            needed.wait(client, self.incomplete).await?;
+        }
+        let purpose = self.purpose.map(|it| it.to_string());
+        let scope = RecordScope { purpose, changed_since: self.changed_since };
+        loop {
+            let wanted = PAGE.min(u32::try_from(limit - count).unwrap_or(PAGE));
+            let page = client
+                .find_records_in(kind, (&filter, &scope), cursor.as_deref(), Some(wanted))
+                .await?;
+            excluded += page.excluded;
+            resume = resume.or(page.resume);
+            count += page.records.len();
+            if self.export {
+                let rows = page.records.iter().map(|it| row(client, it, self.receipts));
+                let mut rows = stream::iter(rows).buffered(AT_ONCE);
+                while let Some(row) = rows.next().await {
+                    output::line(format_args!("{}", row?));
+                }
+            } else {
+                found.extend(page.records);
+            }
+            cursor = page.next;
+            if cursor.is_none() || count >= limit {
+                break;
+            }
+        }
+        if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
+            output::notice(format_args!(
+                "Left out {excluded} records that are not shared for {purpose}"
+            ));
+        }
+        if self.export {
+            output::notice(format_args!("{count} records"));
+            resume.inspect(|it| {
+                output::notice(format_args!("For later changes: --changed-since {it}"))
+            });
+        } else if json {
+            output::json(&serde_json::json!({ "records": found, "complete": cursor.is_none() }));
+        } else {
+            output::table(&table(&found));
+            let rest = if cursor.is_some() { "; there are more: see --limit" } else { "" };
+            let noun = if count == 1 { "record" } else { "records" };
+            output::line(format_args!("{count} {noun}{rest}"));
+        }
+        Ok(())
+    }
+}
+
+/// What is asked for about single records at the same time.
+pub(super) const AT_ONCE: usize = 8;
+
+/// A record as one line of JSON.
+async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow::Result<String> {
+    #[derive(Serialize)]
+    struct Row<'a> {
+        #[serde(flatten)]
+        record: &'a KeptRecord,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        receipt: Option<String>,
+    }
+    let receipt = match with_receipt {
+        true => Some(hex::encode(client.receipt(record.transaction.parse()?).await?)),
+        false => None,
+    };
+    Ok(serde_json::to_string(&Row { record, receipt })?)
+}
+
+fn table(found: &[KeptRecord]) -> Table {
+    let mut table = Table::new([
+        "MEMBER",
+        "RECORD",
+        "REFERENCE",
+        "VERSION",
+        "FACTS",
+        "ON RECORD (UTC)",
+        "AFTER",
+    ]);
+    for record in found {
+        table.row([
+            record.member.clone(),
+            record.id.clone(),
+            reference(record.record.as_deref()),
+            record.version.to_string(),
+            facts(&record.public.facts),
+            output::time(record.recorded_ms),
+            record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
+        ]);
+    }
+    table
+}
+
+/// The administration's own reference of a document.
+pub(super) fn reference(document: Option<&RawValue>) -> String {
+    let document = document.and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
+    let Some(document) = document else { return "(not at this node)".into() };
+    let name = |name: &&str| document.get(name)?.as_str();
+    ["reference", "number", "name"].iter().find_map(name).unwrap_or("(not shown)").into()
+}
+
+/// Texts and lists of texts, as they stand.
+fn facts(facts: &Value) -> String {
+    let shown = |value: &Value| match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Array(list) if !list.is_empty() => {
+            Some(list.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("+"))
+        }
+        _ => None,
+    };
+    let values = facts.as_object().into_iter().flat_map(|facts| facts.values());
+    values.filter_map(shown).collect::<Vec<_>>().join(" ")
+}
+
+/// Shows a record to people.
+pub(super) fn print(record: &KeptRecord) {
+    let withdrawn = record.withdrawn.as_ref();
+    let withdrawn = withdrawn.map(|it| format!(", withdrawn: {it}")).unwrap_or_default();
+    output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
+    output::line(format_args!("of          {}", record.member));
+    output::line(format_args!("on record   {} UTC", output::time(record.recorded_ms)));
+    if let Some(Delay { entry_ms, recording_ms }) = record.delay {
+        let [entry, recording] = [entry_ms, recording_ms].map(output::span);
+        output::line(format_args!("entered     after {entry}; on record {recording} later"));
+    }
+    output::line(format_args!("transaction {}", record.transaction));
+    output::line(format_args!("commitment  {}", record.public.commitment));
+    output::line(format_args!("all may see {}", facts(&record.public.facts)));
+    if let Some(approver) = &record.public.approved_by {
+        output::line(format_args!("approved by {approver}"));
+    }
+    if !record.public.endorsed_by.is_empty() {
+        output::line(format_args!("agreed with {}", record.public.endorsed_by.join(", ")));
+    }
+    if let Some(sharing) = &record.sharing {
+        let terms = match &sharing.agreements[..] {
+            [] => "no agreement in force covers this copy".into(),
+            ids => format!("{}, under {}", sharing.purposes.join(", "), ids.join(", ")),
+        };
+        let until =
+            sharing.keep_until_ms.map(|it| format!("; retained until {} UTC", output::time(it)));
+        output::line(format_args!("shared for  {terms}{}", until.unwrap_or_default()));
+    }
+    match &record.record {
+        Some(document) => output::line(format_args!("\n{}", document.get())),
+        None => output::line(format_args!("\nThis node does not have the document.")),
+    }
+    if record.partial {
+        output::line(format_args!("\nIts owner does not share the other fields."));
+    }
+}

@@ -1,0 +1,55 @@
+//! Who has a record, and who reads it there.
+
+use precinto_client::types::{Holder, Reads, ToldReading};
+
+use crate::output::{self, Table};
+
+/// Shows people who has a record, and who has read it.
+pub(super) fn print(holders: &[Holder]) {
+    let mut table =
+        Table::new(["MEMBER", "NODE", "AGREEMENT", "GIVEN (UTC)", "VERIFIED", "DESTROYED (UTC)"]);
+    let mut readers =
+        Table::new(["READ AT", "BY", "WHAT", "FOR", "TIMES", "BEFORE (UTC)", "NOTARIZED IN"]);
+    for it in holders {
+        table.row([
+            it.member.clone(),
+            it.node.to_string(),
+            it.agreement.clone(),
+            output::time(it.given_ms),
+            if it.verified { "yes" } else { "not yet" }.into(),
+            it.destroyed_ms.map_or_else(|| "no".into(), output::time),
+        ]);
+        for reader in &it.readers {
+            let [by, what, purposes, times] = cells(&reader.reads);
+            let (until, transaction) = (output::time(reader.until_ms), reader.transaction.clone());
+            readers.row([it.member.clone(), by, what, purposes, times, until, transaction]);
+        }
+    }
+    output::table(&table);
+    if !readers.is_empty() {
+        output::line(format_args!(""));
+        output::table(&readers);
+    }
+}
+
+/// Shows people what a node has told of one period.
+pub(super) fn print_reading(told: &ToldReading) {
+    let ToldReading { member, node, until_ms, reads, root, .. } = told;
+    let until = output::time(*until_ms);
+    output::line(format_args!("read at node {node} of {member} before {until} UTC; root {root}"));
+    let mut table = Table::new(["TYPE", "RECORD", "BY", "WHAT", "FOR", "TIMES"]);
+    for it in reads {
+        let [by, what, purposes, times] = cells(&it.reads);
+        table.row([it.record_type.clone(), it.id.clone(), by, what, purposes, times]);
+    }
+    output::table(&table);
+}
+
+fn cells(reads: &Reads) -> [String; 4] {
+    let purposes = match &reads.purposes[..] {
+        [] => "nothing agreed".into(),
+        purposes => purposes.join(", "),
+    };
+    let by = if reads.training { "model training".into() } else { reads.roles.join(", ") };
+    [by, reads.content.clone(), purposes, reads.count.to_string()]
+}

@@ -1,0 +1,199 @@
+//! `precinto sample`: made-up records to try things with.
+
+use std::{
+    path::{Path, PathBuf},
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use clap::Args;
+use precinto_client::types::{NewAgreement, Share, SharingTerms};
+use precinto_protocol::{aeo::Date, agreements::Purpose, commitment::RecordType};
+use precinto_sample::{Options, SampleError, write};
+
+use super::{
+    WAIT,
+    exit::Failure,
+    import,
+    input::day,
+    output,
+    record::{File, attach},
+    target::Target,
+    tx,
+};
+
+/// The list of a sample that `precinto aeo import` takes.
+const OPERATORS: &str = "operators.jsonl";
+
+/// Id of the pooling agreement of a network with samples.
+const POOL: &str = "pool";
+
+/// Make up operators, declarations, control results and X-ray images of an administration. The same options give the
+/// same files; nothing in them is of a real operator, container or person
+#[derive(Debug, Args)]
+pub struct SampleArgs {
+    /// Output directory for the JSON Lines files and the images; must be new or empty
+    folder: PathBuf,
+    /// Administration whose border the sample data simulates
+    #[arg(long, default_value = "uy-dna")]
+    member: String,
+    /// Random seed; a different seed generates different data
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Number of control results; each belongs to one of the declarations
+    #[arg(long, default_value_t = 1000)]
+    control_results: u64,
+    /// Number of declarations; default: ten for each control result
+    #[arg(long)]
+    declarations: Option<u64>,
+    /// Number of X-ray images, each with its record
+    #[arg(long, default_value_t = 20)]
+    images: u64,
+    /// First day, YYYY-MM-DD; default: one year before the last day
+    #[arg(long, value_parser = day)]
+    from: Option<Date>,
+    /// Day after the last day; default: today
+    #[arg(long, value_parser = day)]
+    until: Option<Date>,
+}
+
+fn today() -> Date {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    Date::of_ms(now.map_or(0, |now| now.as_millis() as u64))
+}
+
+impl SampleArgs {
+    /// Writes the files.
+    pub fn run(self, json: bool) -> anyhow::Result<()> {
+        let until = self.until.unwrap_or_else(today);
+        let options = Options {
+            seed: self.seed,
+            member: self.member,
+            from: self.from.unwrap_or(Date(until.0.saturating_sub(365))),
+            until,
+            declarations: self.declarations.unwrap_or(self.control_results.saturating_mul(10)),
+            control_results: self.control_results,
+            images: self.images,
+        };
+        let manifest = write(options, &self.folder).map_err(refused)?;
+        if json {
+            output::json(&manifest);
+            return Ok(());
+        }
+        let folder = self.folder.display();
+        output::line(format_args!(
+            "{folder}: {} operators, {} declarations, {} control results, {} images; manifest.json says what a model \
+             should find\n\
+             Put them on record with: precinto aeo import {folder}/operators.jsonl\n\
+             \x20                    precinto record file control-result {folder}/control-results.jsonl",
+            manifest.operators, manifest.declarations, manifest.control_results, manifest.images
+        ));
+        Ok(())
+    }
+}
+
+/// Where a network on this machine has the sample of a member.
+pub fn folder(network: &Path, member: &str) -> PathBuf {
+    network.join("samples").join(member)
+}
+
+/// An operator that the sample of a member authorizes, as scheme and identifier, and the authorization's number.
+pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
+    import::first(&folder(network, member).join(OPERATORS))
+}
+
+/// Puts a small sample on record at the node of `member`, so that a new network has something to look at.
+///
+/// # Errors
+/// If it cannot be written, or the node refuses it.
+pub async fn first_of_a_network(
+    target: &Target,
+    member: &str,
+    network: &Path,
+) -> anyhow::Result<()> {
+    let until = today();
+    let options = Options {
+        seed: 1,
+        member: member.into(),
+        from: Date(until.0.saturating_sub(365)),
+        until,
+        declarations: 50_000,
+        control_results: 1_000,
+        images: 5,
+    };
+    let folder = folder(network, member);
+    write(options, &folder).map_err(refused)?;
+    import::import(target, &folder.join(OPERATORS), &import::Options::default(), true).await?;
+    let client = target.client()?;
+    for (record_type, list) in [
+        (RecordType::ControlResult, "control-results.jsonl"),
+        (RecordType::ControlResult, "corrections.jsonl"),
+        (RecordType::ReferenceData, "reference-data.jsonl"),
+    ] {
+        let list = folder.join(list);
+        if list.metadata().is_ok_and(|it| it.len() > 0) {
+            File::of(record_type, list).run(&client, false).await?;
+        }
+    }
+    for image in std::fs::read_dir(folder.join("images"))? {
+        attach(&image?.path(), &client, true).await?;
+    }
+    Ok(())
+}
+
+/// Concludes an agreement under which the members of a new network pool their control results for
+/// training. `supervisors` has one account of each member.
+///
+/// # Errors
+/// If a node refuses it.
+pub async fn pool_results(supervisors: &[(String, Target)]) -> anyhow::Result<()> {
+    let [(_, proposer), signers @ ..] = supervisors else { return Ok(()) };
+    if signers.is_empty() {
+        return Ok(());
+    }
+    let share = Share {
+        record_type: RecordType::ControlResult.to_string(),
+        withheld: vec!["/author".into()],
+        ..Share::default()
+    };
+    let terms = SharingTerms {
+        shares: vec![share],
+        purposes: vec![Purpose::RiskModels.to_string()],
+        valid_from: Date(today().0.saturating_sub(1)).to_string(),
+        valid_until: None,
+        text: None,
+        keep_days: None,
+        replaces: None,
+        onward: None,
+        two_persons: false,
+    };
+    let parties = supervisors.iter().map(|(member, _)| member.clone()).collect();
+    let agreement = NewAgreement { id: POOL.into(), parties, terms };
+    tx::check_final(&proposer.client()?.propose_agreement(&agreement, Some(WAIT)).await?)?;
+    for (_, signer) in signers {
+        tx::check_final(&signer.client()?.change_agreement(POOL, "sign", Some(WAIT)).await?)?;
+    }
+    output::line(format_args!("The members share control results for training: agreement {POOL}"));
+    Ok(())
+}
+
+fn refused(error: SampleError) -> Failure {
+    Failure::failed(error.code(), error.to_string(), "see `precinto sample --help`")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::import::{days::DayOrder, list::List};
+
+    #[test]
+    fn a_sample_has_a_good_list_of_operators() {
+        let folder = tempfile::tempdir().unwrap();
+        let [from, until] = [Date(20_000), Date(20_365)];
+        let (seed, member) = (1, "cl-sna".into());
+        let options =
+            Options { seed, member, from, until, declarations: 0, control_results: 0, images: 0 };
+        let operators = write(options, folder.path()).unwrap().operators;
+        let list = List::read(&folder.path().join(OPERATORS), DayOrder::default(), &[]).unwrap();
+        assert_eq!((list.rows.len() as u64, list.bad()), (operators, 0));
+    }
+}

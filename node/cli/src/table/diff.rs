@@ -1,0 +1,213 @@
+//! `table diff`: what changed between two days.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, bail};
+use clap::Args;
+use precinto_client::{Client, ProofOf, types::TableVersion};
+use serde::Serialize;
+
+use super::{
+    named,
+    rows::{self, Rows},
+};
+use crate::{output, proof::ProofArgs};
+
+/// `table diff`.
+#[derive(Debug, Args)]
+pub struct Diff {
+    /// Owner and name of the table
+    #[arg(value_name = "OWNER/NAME", value_parser = named)]
+    table: (String, String),
+    /// Date of the old version, YYYY-MM-DD
+    old: String,
+    /// Date of the new version, YYYY-MM-DD; default: today
+    new: Option<String>,
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
+    #[arg(long, value_name = "TIME")]
+    known: Option<String>,
+    /// Column that identifies a row, or several columns separated by commas; default: the first column with unique
+    /// values
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    key: Vec<String>,
+    #[command(flatten)]
+    proof: ProofArgs,
+}
+
+/// What changed, by key.
+#[derive(Debug, Default, PartialEq, Eq, Serialize)]
+struct Difference {
+    /// Columns by which rows are known.
+    key: Vec<String>,
+    /// Columns that the old version did not have.
+    added_columns: Vec<String>,
+    /// Columns that the new version does not have.
+    removed_columns: Vec<String>,
+    added: Vec<BTreeMap<String, String>>,
+    removed: Vec<BTreeMap<String, String>>,
+    changed: Vec<Changed>,
+}
+
+/// A row that is in both versions.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+struct Changed {
+    /// Fields of the key.
+    key: Vec<String>,
+    /// Old and new value by column.
+    fields: BTreeMap<String, [String; 2]>,
+}
+
+impl Diff {
+    /// Compares the versions that were in force.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let ((owner, name), known) = (&self.table, self.known.as_deref());
+        let (was, old) = rows::in_force(client, (owner, name), Some(&self.old), known).await?;
+        let (is, new) = rows::in_force(client, (owner, name), self.new.as_deref(), known).await?;
+        let difference = compare(&old.rows()?, &new.rows()?, self.key)?;
+        if json {
+            output::json(&serde_json::json!({ "old": was, "new": is, "difference": difference }));
+        } else {
+            output::line(format_args!("{owner}/{name}: from {} to {}", words(&was), words(&is)));
+            print(&difference);
+        }
+        self.proof.write(client, ProofOf::Table { owner, name }).await
+    }
+}
+
+fn words(version: &TableVersion) -> String {
+    format!("{} (in force from {})", version.label, version.effective)
+}
+
+/// Compares the rows of two versions.
+///
+/// # Errors
+/// If the key does not tell rows apart.
+fn compare(old: &Rows, new: &Rows, key: Vec<String>) -> anyhow::Result<Difference> {
+    let key = if key.is_empty() { default_key(old, new)? } else { key };
+    let (before, after) = (old.by(&key)?, new.by(&key)?);
+    let only = |one: &Rows, other: &Rows| {
+        one.columns.iter().filter(|it| !other.columns.contains(it)).cloned().collect()
+    };
+    let mut difference = Difference {
+        added_columns: only(new, old),
+        removed_columns: only(old, new),
+        key,
+        ..Difference::default()
+    };
+    for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
+        match (before.get(key), after.get(key)) {
+            (Some(row), None) => difference.removed.push(old.fields(row)),
+            (None, Some(row)) => difference.added.push(new.fields(row)),
+            (Some(was), Some(is)) => {
+                let (was, mut is) = (old.fields(was), new.fields(is));
+                let fields = was.into_iter().filter_map(|(column, was)| {
+                    let is = is.remove(&column)?;
+                    (was != is).then_some((column, [was, is]))
+                });
+                let fields: BTreeMap<_, _> = fields.collect();
+                if !fields.is_empty() {
+                    let key = key.iter().map(|it| (*it).to_owned()).collect();
+                    difference.changed.push(Changed { key, fields });
+                }
+            }
+            (None, None) => {}
+        }
+    }
+    Ok(difference)
+}
+
+/// The first column that tells the rows of both versions apart.
+fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
+    let does = |column: &&String| {
+        let key = std::slice::from_ref(*column);
+        old.by(key).is_ok() && new.by(key).is_ok()
+    };
+    let found = new.columns.iter().find(does);
+    found
+        .map(|column| vec![column.clone()])
+        .context("no column tells rows apart: name some with --key")
+}
+
+impl Rows {
+    /// The rows by the fields of these columns.
+    fn by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
+        let place = |column: &String| {
+            let place = self.columns.iter().position(|it| it == column);
+            place.with_context(|| format!("there is no column {column:?} in both files"))
+        };
+        let places: Vec<usize> = key.iter().map(place).collect::<anyhow::Result<_>>()?;
+        let mut rows = BTreeMap::new();
+        for row in &self.rows {
+            let fields: Vec<&str> = places.iter().map(|at| row[*at].as_str()).collect();
+            if rows.insert(fields.clone(), row.as_slice()).is_some() {
+                let (key, fields) = (key.join(","), fields.join(","));
+                bail!("more than one row has the {key} {fields}: name more columns with --key");
+            }
+        }
+        Ok(rows)
+    }
+
+    fn fields(&self, row: &[String]) -> BTreeMap<String, String> {
+        self.columns.iter().cloned().zip(row.iter().cloned()).collect()
+    }
+}
+
+fn print(difference: &Difference) {
+    let Difference { key, added_columns, removed_columns, added, removed, changed } = difference;
+    for (what, columns) in [("new", added_columns), ("no more", removed_columns)] {
+        if !columns.is_empty() {
+            output::line(format_args!("{what} columns: {}", columns.join(", ")));
+        }
+    }
+    for (sign, rows) in [("-", removed), ("+", added)] {
+        for row in rows {
+            let first = key.iter().filter_map(|column| row.get(column));
+            let rest = row.iter().filter(|(column, _)| !key.contains(column)).map(|it| it.1);
+            let fields: Vec<&str> = first.chain(rest).map(String::as_str).collect();
+            output::line(format_args!("{sign} {}", fields.join(" | ")));
+        }
+    }
+    for Changed { key, fields } in changed {
+        let fields = fields.iter().map(|(column, [was, is])| format!("{column} {was:?} -> {is:?}"));
+        let fields: Vec<String> = fields.collect();
+        output::line(format_args!("~ {} | {}", key.join(" | "), fields.join(", ")));
+    }
+    let (added, removed, changed) = (added.len(), removed.len(), changed.len());
+    output::line(format_args!("{added} added, {removed} removed, {changed} changed"));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::rows::tests::file, *};
+
+    fn difference(old: &str, new: &str, key: &[&str]) -> anyhow::Result<Difference> {
+        let key = key.iter().map(|it| (*it).to_owned()).collect();
+        compare(&file(old).rows()?, &file(new).rows()?, key)
+    }
+
+    #[test]
+    fn rows_are_added_removed_and_changed_by_their_key_wherever_they_stand() {
+        let old = "section,code,duty\nI,0101,5\nI,0102,10\nI,0103,0\n";
+        let new = "code;section;duty;unit\n0104;I;7;kg\n0102;I;12;kg\n0101;I;5;kg\n";
+        let found = difference(old, new, &[]).unwrap();
+        assert_eq!(
+            (&found.key[..], &found.added_columns[..]),
+            (&["code".into()][..], &["unit".into()][..])
+        );
+        assert_eq!((found.added.len(), &found.added[0]["code"][..]), (1, "0104"));
+        assert_eq!((found.removed.len(), &found.removed[0]["code"][..]), (1, "0103"));
+        let duty = BTreeMap::from([("duty".into(), ["10".into(), "12".into()])]);
+        assert_eq!(found.changed, [Changed { key: vec!["0102".into()], fields: duty }]);
+    }
+
+    #[test]
+    fn a_key_that_does_not_tell_rows_apart_is_refused() {
+        let table = "from,to,rate\nUYU,USD,1\nUYU,EUR,1\nBRL,USD,1\n";
+        let refused = |key: &[&str]| difference(table, table, key).unwrap_err().to_string();
+        assert!(refused(&["from"]).contains("more than one row has the from UYU"));
+        assert!(refused(&["form"]).contains("no column \"form\""));
+        assert!(refused(&[]).contains("--key"));
+        let same = difference(table, table, &["from", "to"]).unwrap();
+        assert!(same.added.is_empty() && same.removed.is_empty() && same.changed.is_empty());
+    }
+}

@@ -1,0 +1,191 @@
+//! Which node a command talks to, and as whom.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use precinto_client::Client;
+use precinto_protocol::{identity::NodeId, registry::Node};
+use precinto_server::{
+    genesis::GENESIS_FILE,
+    keyfile,
+    node_config::{MAIN_CHANNEL, NODE_FILE, NodeConfig, is_channel_name},
+    setup::init::{channel_dir, local_nodes, node_dir, token_file},
+};
+
+use super::{exit::Failure, login::session_file, suggest};
+
+/// Options common to all commands that talk to a node.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Target node, channel and account")]
+pub struct TargetArgs {
+    /// Directory of the network
+    #[arg(long, global = true, env = "PRECINTO_DIR", default_value = "network")]
+    pub dir: PathBuf,
+    /// Target node: a member id, or the number of a node in the network directory
+    #[arg(long, global = true, env = "PRECINTO_AT", value_name = "MEMBER|NODE")]
+    pub at: Option<String>,
+    /// Channel of the target node to use (see `precinto channel list`)
+    #[arg(long, global = true, env = "PRECINTO_CHANNEL", value_name = "NAME", default_value = MAIN_CHANNEL, value_parser = channel_name)]
+    pub channel: String,
+    /// Account whose token file to use; default: the session of `precinto login`, or the account officer if there is no
+    /// session
+    #[arg(long, global = true)]
+    pub account: Option<String>,
+    /// Address of a remote node (http://host:port); log in first, or specify --token-file
+    #[arg(long, global = true, env = "PRECINTO_URL", conflicts_with = "at")]
+    pub url: Option<String>,
+    /// File with a bearer token for --url
+    #[arg(long, global = true, env = "PRECINTO_TOKEN_FILE")]
+    pub token_file: Option<PathBuf>,
+}
+
+fn channel_name(text: &str) -> Result<String, &'static str> {
+    let can_be = text == MAIN_CHANNEL || is_channel_name(text);
+    can_be
+        .then(|| text.to_owned())
+        .ok_or("names have 1 to 16 lower-case letters, digits and hyphens")
+}
+
+impl TargetArgs {
+    /// The genesis of the channel on this machine, and the directory with a node's keys for it. They may be absent.
+    pub fn genesis_and_keys(&self) -> (PathBuf, PathBuf) {
+        let nodes = local_nodes(&self.dir).unwrap_or_default();
+        let mut dirs = nodes.iter().map(|node| channel_dir(&self.dir, node.id, &self.channel));
+        let dir = dirs.find(|dir| dir.exists());
+        let dir = dir.unwrap_or_else(|| channel_dir(&self.dir, 1, &self.channel));
+        let genesis = if self.channel == MAIN_CHANNEL { &self.dir } else { &dir };
+        (genesis.join(GENESIS_FILE), dir.join("keys"))
+    }
+}
+
+/// A channel of a node, and an account there.
+#[derive(Debug, Clone)]
+pub struct Target {
+    /// The node's.
+    url: String,
+    channel: String,
+    token_file: PathBuf,
+    /// Directory of the network, where the node is on this machine.
+    dir: Option<PathBuf>,
+}
+
+impl Target {
+    /// What the options name; the network's first node if they name none.
+    pub fn from_args(args: &TargetArgs) -> anyhow::Result<Target> {
+        Ok(Self::of_main(args)?.in_channel(&args.channel))
+    }
+
+    fn of_main(args: &TargetArgs) -> anyhow::Result<Target> {
+        if let Some(url) = &args.url {
+            return Self::elsewhere(url, args.token_file.as_deref());
+        }
+        let nodes = nodes(&args.dir)?;
+        let node = match &args.at {
+            Some(at) => node_named(&nodes, at)?,
+            None => nodes.first().ok_or_else(|| no_network(&args.dir))?.id,
+        };
+        if let Some(account) = &args.account {
+            return Self::of_account(&args.dir, node, account);
+        }
+        let target = Self::of_node(&args.dir, node)?;
+        let session = session_file(&target.url)?;
+        Ok(if session.exists() { Target { token_file: session, ..target } } else { target })
+    }
+
+    /// The node at an address, with the token of this file, else the session of `precinto login`.
+    pub fn elsewhere(url: &str, token_file: Option<&Path>) -> anyhow::Result<Target> {
+        let token_file = token_file.map_or_else(|| session_file(url), |file| Ok(file.into()))?;
+        Ok(Target { url: url.to_owned(), channel: MAIN_CHANNEL.into(), token_file, dir: None })
+    }
+
+    /// The officer's account at a node.
+    pub fn of_node(dir: &Path, node: u64) -> anyhow::Result<Target> {
+        Self::of_account(dir, node, "officer")
+    }
+
+    /// An account at a node on this machine.
+    pub fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
+        let config = NodeConfig::read(&node_dir(dir, node).join(NODE_FILE))?;
+        let token_file = token_file(dir, node, account);
+        if !token_file.exists() {
+            return Err(unknown_account(&token_file, account, node));
+        }
+        Ok(Target {
+            url: format!("http://{}", config.api),
+            channel: MAIN_CHANNEL.into(),
+            token_file,
+            dir: Some(dir.into()),
+        })
+    }
+
+    /// The same account in another channel.
+    pub fn in_channel(&self, channel: &str) -> Target {
+        Target { channel: channel.to_owned(), ..self.clone() }
+    }
+
+    /// The channel's name.
+    pub fn channel(&self) -> &str {
+        &self.channel
+    }
+
+    /// The node's address.
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+
+    /// File with the key of a member's admin, where `network init` left one on this machine.
+    pub fn admin_key(&self, member: &str) -> Option<PathBuf> {
+        let file = self.dir.as_ref()?.join("members").join(member).join("admin.key");
+        file.exists().then_some(file)
+    }
+
+    /// A client for it.
+    pub fn client(&self) -> anyhow::Result<Client> {
+        let token = keyfile::read(&self.token_file)
+            .with_context(|| format!("not logged in at {}: run `precinto login`", self.url))?;
+        let token = hex::encode(*token);
+        if self.channel == MAIN_CHANNEL {
+            return Ok(Client::new(&self.url, &token)?);
+        }
+        let url = format!("{}/channels/{}", self.url.trim_end_matches('/'), self.channel);
+        Ok(Client::new(&url, &token)?)
+    }
+}
+
+/// The nodes whose directories are in the network's.
+fn nodes(dir: &Path) -> anyhow::Result<Vec<Node>> {
+    if dir.join(GENESIS_FILE).exists() { local_nodes(dir) } else { Err(no_network(dir)) }
+}
+
+fn no_network(dir: &Path) -> anyhow::Error {
+    let message = format!("there is no network in {}", dir.display());
+    let hint = "make one (`make run`), or name one with --dir or --url";
+    Failure::usage("no-network", message, hint).into()
+}
+
+/// The node of this number, or the first one of this member.
+fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
+    let is_it = |node: &&Node| node.member == at || node.id.to_string() == at;
+    if let Some(node) = nodes.iter().find(is_it) {
+        return Ok(node.id);
+    }
+    let mut known: Vec<String> = nodes.iter().map(|node| node.member.clone()).collect();
+    known.dedup();
+    known.extend(nodes.iter().map(|node| node.id.to_string()));
+    let known: Vec<&str> = known.iter().map(String::as_str).collect();
+    let hint = suggest::hint(at, &known);
+    let message = format!("no member {at:?} has a node here, and no node has this number");
+    Err(Failure::usage("unknown-node", message, hint).into())
+}
+
+/// No token of this account is at hand; which ones are.
+fn unknown_account(token_file: &Path, account: &str, node: NodeId) -> anyhow::Error {
+    let files = token_file.parent().and_then(|tokens| tokens.read_dir().ok()).into_iter().flatten();
+    let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
+    let mut known: Vec<String> = names.collect();
+    known.sort_unstable();
+    let known: Vec<&str> = known.iter().map(String::as_str).collect();
+    let hint = suggest::hint(account, &known);
+    let message = format!("node {node} has no token of an account {account:?} here");
+    Failure::usage("unknown-account", message, hint).into()
+}

@@ -1,0 +1,67 @@
+//! Declarations that an identifier means an operator of another one.
+
+use precinto_protocol::{
+    aeo::{Alias, AsOf, Period},
+    cbor,
+    proof::{Record, RecordValue},
+};
+use serde::Serialize;
+
+use crate::output::{self, short};
+
+/// What members said of an identifier.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownAliases {
+    /// Its lookup tag.
+    pub(super) tag: String,
+    /// By member and operator, each time that it was said, also what was retired.
+    declarations: Vec<ShownDeclaration>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownDeclaration {
+    member: String,
+    /// Lookup tag of the operator that the identifier is to mean.
+    operator: String,
+    mode: String,
+    from_ms: u64,
+    /// Absent if it was in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    until_ms: Option<u64>,
+}
+
+/// What these records say of the identifier with this tag; `None` if one is no declaration.
+pub(super) fn shown(tag: String, records: &[Record], as_of: AsOf) -> Option<ShownAliases> {
+    let mut declarations = Vec::new();
+    for record in records {
+        let RecordValue::Plain(value) = &record.value else { return None };
+        let Alias { operator, member, periods, .. } = cbor::decode(value).ok()?;
+        let known = periods.into_iter().filter(|period| period.from_ms <= as_of.recorded_ms);
+        declarations.extend(known.map(|Period { from_ms, until_ms, mode }| ShownDeclaration {
+            member: member.clone(),
+            operator: operator.to_hex(),
+            mode: mode.to_string(),
+            from_ms,
+            until_ms: until_ms.filter(|until| *until <= as_of.recorded_ms),
+        }));
+    }
+    Some(ShownAliases { tag, declarations })
+}
+
+/// Prints it for people. `name` is what the identifier is called, if its tag was checked.
+pub(super) fn print(aliases: &ShownAliases, name: Option<&str>) {
+    let name =
+        name.map_or_else(|| format!("the identifier {}", short(&aliases.tag)), str::to_owned);
+    output::line(format_args!("Who declared that {name} means another operator:"));
+    if aliases.declarations.is_empty() {
+        output::line(format_args!("  no member"));
+    }
+    for ShownDeclaration { member, operator, mode, from_ms, until_ms } in &aliases.declarations {
+        let (operator, from) = (short(operator), output::time(*from_ms));
+        let until = until_ms.map(|until| format!(" to {} UTC", output::time(until)));
+        let until = until.unwrap_or_default();
+        output::line(format_args!(
+            "  {member} ({mode}): operator {operator}, from {from} UTC{until}"
+        ));
+    }
+}

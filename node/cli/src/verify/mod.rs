@@ -1,0 +1,326 @@
+//! `precinto verify`: what a proof proves, or whom evidence convicts, without a network and without believing
+//! any single node.
+
+mod aliases;
+mod convicted;
+mod documents;
+mod exported;
+mod receipts;
+mod record;
+mod shown;
+mod subject;
+mod tables;
+mod trace;
+mod trust;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Args;
+use precinto_protocol::{
+    aeo::{self, AsOf, Scheme},
+    evidence::Evidence,
+    proof::{ProofBundle, ProofError, Proven, trace::Trace},
+    receipt::TransparentStatement,
+};
+use serde::Serialize;
+
+use self::{shown::Shown, subject::Subject, trust::TrustFile};
+use super::{
+    document::file::digest,
+    exit::{Failure, Negative},
+    input, output, qr,
+    record::export::ExportedRecord,
+    target::TargetArgs,
+};
+use precinto_server::keyfile;
+
+/// What is to be verified, and what is believed.
+#[derive(Debug, Args)]
+pub struct Verify {
+    /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file from `record export`,
+    /// or the receipts from `tx receipt`; - for standard input
+    file: PathBuf,
+    /// Genesis file of the channel; default: the genesis in the network directory
+    #[arg(long, value_name = "FILE")]
+    genesis: Option<PathBuf>,
+    /// Trust file to use instead of a genesis; see --remember
+    #[arg(long, value_name = "FILE", conflicts_with = "genesis")]
+    trust: Option<PathBuf>,
+    /// Number of members that must have signed the proof and every earlier change of signers; default: more than half
+    /// of the members
+    #[arg(long, value_name = "NUMBER")]
+    members: Option<usize>,
+    /// Operator that the proof must be about; needs the channel's lookup key
+    #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
+    operator: Option<Vec<String>>,
+    /// File with the channel's lookup key; default: the lookup key in the network directory
+    #[arg(long, value_name = "FILE", requires = "operator")]
+    lookup_key: Option<PathBuf>,
+    /// Document that the proof must be about: the document's file or its SHA-256
+    #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
+    document: Option<PathBuf>,
+    /// Show the status of authorizations or documents at this effective time: a date (end of that day) or a time;
+    /// default: the time of the proof
+    #[arg(long, value_name = "TIME")]
+    effective: Option<String>,
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: all data in the proof
+    #[arg(long, value_name = "TIME")]
+    known: Option<String>,
+    /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
+    #[arg(long, value_name = "FILE")]
+    remember: Option<PathBuf>,
+    /// Exit with code 5 unless an authorization, or the document, is in force. If you name an operator, only that
+    /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
+    /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
+    /// unless the record is the newest version and is not withdrawn
+    #[arg(long)]
+    check: bool,
+}
+
+/// What was found, for machines.
+#[derive(Serialize)]
+struct Report<'a, T> {
+    channel: String,
+    signed_by: Vec<SignedBy<'a>>,
+    height: u64,
+    time_ms: u64,
+    log_size: u64,
+    log_root: String,
+    epoch: u64,
+    signer_set: u64,
+    effective_ms: u64,
+    known_ms: u64,
+    /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is proven is no answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    about: Option<&'a str>,
+    proves: &'a [T],
+}
+
+#[derive(Serialize)]
+struct SignedBy<'a> {
+    member: &'a str,
+    node: u64,
+    time_s: u64,
+}
+
+impl Verify {
+    /// Verifies the file and says what it proves.
+    pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+        let (genesis, keys) = target.genesis_and_keys();
+        let genesis = self.genesis.clone().unwrap_or(genesis);
+        let mut trusted = TrustFile::read(self.trust.as_deref(), &genesis)?;
+        trusted.members = self.members.or(trusted.members);
+        let file = read(&self.file)?;
+        if let Some((exported, bundle)) = exported::read(&file)? {
+            return self.bundle(&bundle, Some(&exported), (&trusted, &keys), json);
+        }
+        if let Ok(receipts) = TransparentStatement::decode(&file) {
+            let about_more = self.operator.is_some() || self.document.is_some() || self.check;
+            if about_more
+                || self.effective.is_some()
+                || self.known.is_some()
+                || self.remember.is_some()
+            {
+                let hint = "with receipts, use only --genesis, --trust and --members";
+                return Err(
+                    Failure::failed("no-proof", "receipts prove only a commit", hint).into()
+                );
+            }
+            return Ok(receipts::verify(&receipts, &trusted.trust()?, json)?);
+        }
+        match Trace::decode(&file) {
+            Err(ProofError::UnknownFormat) => {}
+            trace => return self.trace(&trace.map_err(|error| refused(&error))?, trusted, json),
+        }
+        match Evidence::decode(&file) {
+            Err(ProofError::UnknownFormat) => {}
+            _ if self.check || self.operator.is_some() || self.document.is_some() => {
+                let message = "the file is evidence against a node, and proves nothing else";
+                return Err(Failure::failed("no-proof", message, "name a proof").into());
+            }
+            evidence => return convicted::show(evidence, &genesis, json),
+        }
+        let bundle = ProofBundle::decode(&file).map_err(|error| refused(&error))?;
+        self.bundle(&bundle, None, (&trusted, &keys), json)
+    }
+
+    /// Verifies a proof bundle, and the exported record that it belongs to.
+    fn bundle(
+        &self,
+        bundle: &ProofBundle,
+        exported: Option<&ExportedRecord>,
+        (trusted, keys): (&TrustFile, &Path),
+        json: bool,
+    ) -> anyhow::Result<()> {
+        let proven = bundle.verify(&trusted.trust()?).map_err(|error| refused(&error))?;
+        let subject = self.subject(keys)?;
+        let subject = subject.as_ref();
+        let as_of = self.as_of(bundle.head.block.time_ms)?;
+        let mut shown = Shown::all(bundle, &trusted.contracts, as_of);
+        let record = exported
+            .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
+            .transpose()?;
+        let (unaltered, is_current) = match &record {
+            Some(record) => (record.check(), record.current),
+            None => (Ok(()), true),
+        };
+        shown.extend(record.map(Shown::Record));
+        subject.map_or(Ok(()), |subject| subject.check(&shown))?;
+        if json {
+            output::json(&report(bundle, &proven, as_of, subject, &shown));
+        } else {
+            print(bundle, &proven, as_of);
+            for shown in &shown {
+                shown::print(shown, subject.and_then(|subject| subject.name(shown)));
+            }
+            output::line(format_args!(
+                "Not proven: what happened afterwards; that what members recorded is true."
+            ));
+        }
+        unaltered?;
+        if let Some(file) = &self.remember {
+            trusted.remember(&proven.pin(), file)?;
+        }
+        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
+        let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
+        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+    }
+
+    /// Verifies the proof of `precinto model trace`.
+    fn trace(&self, trace: &Trace, trusted: TrustFile, json: bool) -> anyhow::Result<()> {
+        let about_more = self.operator.is_some() || self.document.is_some();
+        if about_more || self.effective.is_some() || self.known.is_some() {
+            let message = "the file is a proof about a model's training set";
+            let hint = "leave out --operator, --document, --effective and --known";
+            return Err(Failure::failed("no-proof", message, hint).into());
+        }
+        let (traced, proven) = trace::verify(trace, &trusted)?;
+        let as_of = self.as_of(trace.model.head.block.time_ms)?;
+        if json {
+            output::json(&report(&trace.model, &proven, as_of, None, &[&traced]));
+        } else {
+            print(&trace.model, &proven, as_of);
+            traced.print(trace);
+        }
+        if let Some(file) = &self.remember {
+            trusted.remember(&proven.pin(), file)?;
+        }
+        if self.check && !traced.included { Err(Negative.into()) } else { Ok(()) }
+    }
+
+    /// What the proof must be about, if that is said.
+    fn subject(&self, keys: &Path) -> anyhow::Result<Option<Subject>> {
+        if let Some(file) = &self.document {
+            let (digest, file) = (digest(file)?.to_hex(), file.display().to_string());
+            return Ok(Some(Subject::Document { digest, file }));
+        }
+        let Some([scheme, identifier]) = self.operator.as_deref() else { return Ok(None) };
+        let bad = |message: String| Failure::usage("invalid-operator", message, "as in `aeo show`");
+        let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
+        let identifier = scheme.normalize(identifier).map_err(|error| bad(error.to_string()))?;
+        let key = match &self.lookup_key {
+            Some(file) => keyfile::read(file)?,
+            None => keyfile::read(&keys.join("lookup.key"))
+                .context("name the channel's lookup key with --lookup-key")?,
+        };
+        let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
+        Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}") }))
+    }
+
+    /// The times that are asked about; the proof's own where none is named.
+    fn as_of(&self, proven_ms: u64) -> anyhow::Result<AsOf> {
+        let time = |text: &Option<String>| {
+            let read = text.as_deref().map(precinto_api::read_time).transpose();
+            read.map_err(|error| Failure::usage("invalid-time", error, "as in `aeo show`"))
+        };
+        let (effective, known) = (time(&self.effective)?, time(&self.known)?);
+        if let Some(known) = known.filter(|known| *known > proven_ms) {
+            let (known, proven) = (output::time(known), output::time(proven_ms));
+            let message =
+                format!("the proof ends at {proven} UTC: it cannot tell what was known at {known}");
+            return Err(
+                Failure::failed("after-the-proof", message, "ask a node for a new one").into()
+            );
+        }
+        Ok(AsOf {
+            effective_ms: effective.or(known).unwrap_or(proven_ms),
+            recorded_ms: known.unwrap_or(proven_ms),
+        })
+    }
+}
+
+/// A file, or as much of it as shows that it is too large.
+fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
+    let bytes = input::read(file, exported::MAX_BYTES + 1)?;
+    Ok(qr::read(&bytes).unwrap_or(bytes))
+}
+
+fn refused(error: &ProofError) -> Failure {
+    let hint = match error {
+        ProofError::TooFewMembers { .. } => {
+            "ask a node for a new proof when more members are connected, or demand fewer (--members)"
+        }
+        ProofError::WeakSeal { .. } => {
+            "no later proof can have more there: demand fewer (--members)"
+        }
+        ProofError::WrongChannel(_) => "name the genesis of the channel that the proof is about",
+        ProofError::BehindPin => {
+            "ask a node for a new proof; if that is refused too, keep both: one of them lies"
+        }
+        _ => "it proves nothing: ask a node, or another one, for a new proof",
+    };
+    Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
+}
+
+fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
+    let block = &bundle.head.block;
+    let members: Vec<&str> = signed_by(bundle, proven).map(|it| it.member).collect();
+    let all = proven.signers.members();
+    output::line(format_args!(
+        "Proven by {} of {all} members ({}), as of height {}, {} UTC",
+        members.len(),
+        members.join(", "),
+        block.height,
+        output::time(block.time_ms)
+    ));
+    if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
+        let (effective, known) =
+            (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));
+        output::line(format_args!("As it was at {effective} UTC, as known at {known} UTC"));
+    }
+}
+
+fn signed_by<'a>(
+    bundle: &'a ProofBundle,
+    proven: &'a Proven,
+) -> impl Iterator<Item = SignedBy<'a>> {
+    bundle.head.cosignatures.iter().filter_map(|it| {
+        let member = &proven.signers.signer(it.node)?.member;
+        Some(SignedBy { member, node: it.node, time_s: it.time_s })
+    })
+}
+
+fn report<'a, T>(
+    bundle: &'a ProofBundle,
+    proven: &'a Proven,
+    as_of: AsOf,
+    subject: Option<&'a Subject>,
+    shown: &'a [T],
+) -> Report<'a, T> {
+    let block = &bundle.head.block;
+    Report {
+        channel: proven.checkpoint.genesis.to_hex(),
+        signed_by: signed_by(bundle, proven).collect(),
+        height: block.height,
+        time_ms: block.time_ms,
+        log_size: proven.checkpoint.size,
+        log_root: proven.checkpoint.root.to_hex(),
+        epoch: proven.checkpoint.epoch,
+        signer_set: proven.signers.version,
+        effective_ms: as_of.effective_ms,
+        known_ms: as_of.recorded_ms,
+        about: subject.map(Subject::key),
+        proves: shown,
+    }
+}

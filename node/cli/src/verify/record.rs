@@ -1,0 +1,168 @@
+//! Notarized records, and fields of them that their owners show.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    cbor,
+    commitment::Value,
+    proof::{Listing, ProofBundle, Record, RecordValue},
+    records::{
+        self, AnyFacts, Category, ControlFacts, DetailFacts, DocumentFacts, ModelFacts,
+        ReferenceFacts, TableFacts, Version, control, details, document, model, reference, table,
+    },
+};
+use serde::Serialize;
+
+use crate::output;
+
+type Facts = BTreeMap<&'static str, String>;
+
+/// A version of a record that its owner keeps.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownVersion {
+    pub(super) member: String,
+    pub(super) id: String,
+    pub(super) number: u32,
+    pub(super) commitment: String,
+    schema: String,
+    /// What everybody may know, by name.
+    pub(super) facts: Facts,
+    pub(super) recorded_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) withdrawn: Option<&'static str>,
+}
+
+/// Fields of a record, and of which version.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownFields {
+    pub(super) member: String,
+    pub(super) id: String,
+    number: u32,
+    /// By JSON pointer.
+    pub(super) fields: BTreeMap<String, serde_json::Value>,
+}
+
+/// The versions of a listing of this contract; `None` if it is of something else.
+pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVersion>> {
+    let kind = listing.prefix.components().next()?;
+    if ![records::HISTORY, records::RECORD].contains(&kind.as_slice()) {
+        return None;
+    }
+    let shown = match contract {
+        control::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, control_facts)),
+        reference::CONTRACT => {
+            |value: &[u8]| Some(version(cbor::decode(value).ok()?, reference_facts))
+        }
+        details::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, detail_facts)),
+        document::CONTRACT => {
+            |value: &[u8]| Some(version(cbor::decode(value).ok()?, document_facts))
+        }
+        table::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, table_facts)),
+        model::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, model_facts)),
+        _ => return None,
+    };
+    listing.records().iter().flat_map(values).map(shown).collect()
+}
+
+fn values(record: &Record) -> Vec<&[u8]> {
+    match &record.value {
+        RecordValue::Plain(value) => vec![value],
+        RecordValue::Log(entries) => entries.iter().map(|it| it.payload.as_slice()).collect(),
+    }
+}
+
+fn version<F>(it: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
+    ShownVersion {
+        facts: facts(&it.facts),
+        member: it.member,
+        id: it.id.to_string(),
+        number: it.number,
+        commitment: it.commitment.to_hex(),
+        schema: it.schema.to_hex(),
+        recorded_ms: it.recorded_ms,
+        withdrawn: it.withdrawn.map(|reason| reason.name()),
+    }
+}
+
+fn control_facts(it: &ControlFacts) -> Facts {
+    BTreeMap::from([
+        ("month", it.month.to_string()),
+        ("finding", it.finding.to_string()),
+        ("chapter", it.chapter.to_string()),
+        ("categories", names(&it.categories)),
+    ])
+}
+
+fn reference_facts(it: &ReferenceFacts) -> Facts {
+    BTreeMap::from([
+        ("modality", it.modality.to_string()),
+        ("nature", it.nature.to_string()),
+        ("images", it.images.to_string()),
+        ("categories", names(&it.categories)),
+        ("annotation", it.annotation.to_string()),
+        ("licence", it.licence.to_string()),
+    ])
+}
+
+fn detail_facts(it: &DetailFacts) -> Facts {
+    BTreeMap::from([("number", it.number.clone())])
+}
+
+fn document_facts(it: &DocumentFacts) -> Facts {
+    BTreeMap::from([("kind", it.kind.to_string())])
+}
+
+fn table_facts(it: &TableFacts) -> Facts {
+    BTreeMap::from([("kind", it.kind.to_string())])
+}
+
+fn model_facts(it: &ModelFacts) -> Facts {
+    BTreeMap::from([("status", it.status.to_string())])
+}
+
+fn names(categories: &[Category]) -> String {
+    categories.iter().map(|it| it.name()).collect::<Vec<_>>().join(", ")
+}
+
+/// The fields that a verified bundle discloses, if any.
+pub(super) fn disclosed(bundle: &ProofBundle) -> Option<ShownFields> {
+    let Version::<AnyFacts> { member, id, number, .. } = bundle.disclosed().ok()??;
+    let fields = bundle.disclosure.iter().flat_map(|it| &it.fields);
+    let field = fields.map(|it| (it.field.pointer.clone(), json(&it.field.value)));
+    Some(ShownFields { member, id: id.to_string(), number, fields: field.collect() })
+}
+
+pub(super) fn json(value: &Value) -> serde_json::Value {
+    match value {
+        Value::Text(text) => text.as_str().into(),
+        Value::Bool(truth) => (*truth).into(),
+        Value::Null => serde_json::Value::Null,
+        Value::Integer(integer) => (*integer).into(),
+        Value::EmptyList => serde_json::json!([]),
+        Value::EmptyObject => serde_json::json!({}),
+    }
+}
+
+/// Prints versions for people.
+pub(super) fn print_versions(versions: &[ShownVersion]) {
+    for it in versions {
+        let withdrawn = it.withdrawn.map_or_else(String::new, |why| format!(", withdrawn ({why})"));
+        let recorded = output::time(it.recorded_ms);
+        output::line(format_args!(
+            "Record {} of {}, version {}, recorded {recorded} UTC{withdrawn}",
+            it.id, it.member, it.number
+        ));
+        for (name, fact) in it.facts.iter().filter(|(_, fact)| !fact.is_empty()) {
+            output::line(format_args!("  {name}: {fact}"));
+        }
+    }
+}
+
+/// Prints disclosed fields for people.
+pub(super) fn print_fields(it: &ShownFields) {
+    let ShownFields { member, id, number, fields } = it;
+    output::line(format_args!("Fields of record {id}, version {number}, as {member} recorded it:"));
+    for (pointer, value) in fields {
+        output::line(format_args!("  {pointer:?}: {value}"));
+    }
+}

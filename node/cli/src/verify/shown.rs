@@ -1,0 +1,322 @@
+//! What the claims of a verified bundle say, for people and machines.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    aeo::{self, AsOf, Mra, StandingAuthorization, Transition, standing::Recorded},
+    cbor, documents,
+    outcome::Outcome,
+    proof::{Claim, Listing, ProofBundle, RecordValue, TransactionClaim},
+    state::RecordLogEntry,
+    statement::Statement,
+    tables,
+};
+use serde::Serialize;
+
+use super::{
+    aliases::{self, ShownAliases},
+    documents::ShownDocument,
+    exported::ShownRecord,
+    record::{self, ShownFields, ShownVersion},
+    tables::ShownTable,
+};
+use crate::output::{self, Table, short};
+
+/// One thing that is proven.
+#[derive(Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub(super) enum Shown {
+    /// What became of a transaction.
+    Transaction(ShownTransaction),
+    /// All authorizations of an operator, or one of them.
+    Authorizations(ShownAuthorizations),
+    /// An arrangement.
+    Arrangement { id: String, parties: Vec<String>, accepted: Vec<String> },
+    /// No arrangement of this id.
+    NoArrangement { id: String },
+    /// Declarations that an identifier means other operators.
+    Aliases(ShownAliases),
+    /// Versions of notarized records.
+    Versions { versions: Vec<ShownVersion> },
+    /// Fields of a record that its owner keeps.
+    Fields(ShownFields),
+    /// A whole record, compared with its notarized version.
+    Record(ShownRecord),
+    /// A document that is shown at a border.
+    Document(ShownDocument),
+    /// A reference table.
+    Table(ShownTable),
+    /// Something that this program knows no words for.
+    Records { prefix: String, records: usize },
+}
+
+/// A proven transaction.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownTransaction {
+    id: String,
+    contract: String,
+    method: String,
+    member: String,
+    roles: Vec<String>,
+    status: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<String>,
+    height: u64,
+    time_ms: u64,
+}
+
+/// Proven authorizations.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownAuthorizations {
+    /// The operator's lookup tag.
+    pub(super) operator: String,
+    /// The one member whose authorizations are proven, if not those of all are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    by: Option<String>,
+    /// The one authorization that the proof is about, if it is not about all of the operator's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    number: Option<String>,
+    /// How many are proven, recorded by then or later.
+    recorded: usize,
+    /// As they stood; those that were not recorded yet are left out.
+    authorizations: Vec<ShownAuthorization>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownAuthorization {
+    member: String,
+    number: String,
+    types: Vec<String>,
+    roles: Vec<String>,
+    standing: String,
+    since_ms: u64,
+    changes: Vec<ShownChange>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownChange {
+    action: String,
+    recorded_ms: u64,
+    effective_ms: u64,
+    transaction: String,
+}
+
+impl Shown {
+    /// Of every claim, as of the times that are asked about. `contracts` are ids by name.
+    pub(super) fn all(
+        bundle: &ProofBundle,
+        contracts: &BTreeMap<String, u32>,
+        as_of: AsOf,
+    ) -> Vec<Shown> {
+        let listed = |listing: &Listing| {
+            let id = listing.prefix.contract();
+            let name = contracts.iter().find(|(_, it)| **it == id)?.0;
+            match name.as_str() {
+                aeo::CONTRACT => of_aeo(listing, as_of),
+                documents::CONTRACT => super::documents::shown(listing, as_of).map(Shown::Document),
+                tables::CONTRACT => super::tables::shown(listing, as_of).map(Shown::Table),
+                name => Some(Shown::Versions { versions: record::versions(listing, name)? }),
+            }
+        };
+        let shown = |claim: &Claim| match claim {
+            Claim::Transaction(claim) => Shown::Transaction(transaction(claim, bundle)),
+            Claim::Listing(listing) => listed(listing).unwrap_or_else(|| records(listing)),
+        };
+        let fields = record::disclosed(bundle).map(Shown::Fields);
+        bundle.claims.iter().map(shown).chain(fields).collect()
+    }
+
+    /// Whether an authorization or a document in force is among it.
+    pub(super) fn in_force(&self) -> bool {
+        let valid = aeo::Standing::Valid.to_string();
+        match self {
+            Shown::Authorizations(all) => all.authorizations.iter().any(|it| it.standing == valid),
+            Shown::Document(document) => document.in_force(),
+            Shown::Record(record) => record.current,
+            _ => false,
+        }
+    }
+}
+
+fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransaction {
+    let statement = Statement::decode(&claim.statement).expect("a verified statement decodes");
+    let (status, code) = match &claim.outcome.outcome {
+        Outcome::Committed => ("committed", None),
+        Outcome::Rejected { code } => ("rejected", Some(code.clone())),
+    };
+    ShownTransaction {
+        id: claim.outcome.transaction.to_string(),
+        contract: statement.call().contract.clone(),
+        method: statement.call().method.clone(),
+        member: claim.outcome.member.clone(),
+        roles: claim.outcome.roles.iter().map(ToString::to_string).collect(),
+        status,
+        code,
+        height: claim.outcome.height,
+        time_ms: claim.block(&bundle.head).time_ms,
+    }
+}
+
+fn records(listing: &Listing) -> Shown {
+    let prefix = hex::encode(listing.prefix.as_bytes());
+    Shown::Records { prefix, records: listing.records().len() }
+}
+
+/// Records of the contract `aeo`; `None` if they are of a kind without words.
+fn of_aeo(listing: &Listing, as_of: AsOf) -> Option<Shown> {
+    let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
+    let text = |at: usize| parts.get(at).map(|part| String::from_utf8_lossy(part).into_owned());
+    let of = |kind: &[u8]| parts.len() > 1 && parts[0] == kind;
+    if of(aeo::HISTORY) {
+        let histories = listing.records().iter().map(|record| history(&record.value, as_of));
+        return Some(Shown::Authorizations(ShownAuthorizations {
+            operator: hex::encode(&parts[1]),
+            by: text(2),
+            number: text(3),
+            recorded: listing.records().len(),
+            authorizations: histories.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect(),
+        }));
+    }
+    if of(aeo::ALIAS) {
+        let shown = aliases::shown(hex::encode(&parts[1]), listing.records(), as_of);
+        return shown.map(Shown::Aliases);
+    }
+    if of(aeo::MRA) {
+        let id = text(1)?;
+        let Some(record) = listing.records().first() else {
+            return Some(Shown::NoArrangement { id });
+        };
+        let mra: Mra = plain(&record.value)?;
+        let accepted = mra.acceptances.into_iter().map(|it| it.member).collect();
+        return Some(Shown::Arrangement { id, parties: mra.terms.parties, accepted });
+    }
+    None
+}
+
+fn plain<T>(value: &RecordValue) -> Option<T>
+where
+    T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
+{
+    match value {
+        RecordValue::Plain(value) => cbor::decode(value).ok(),
+        RecordValue::Log(_) => None,
+    }
+}
+
+/// How an authorization stood, by its whole history. `None` if it is none; `Some(None)` if nothing
+/// was recorded by then.
+fn history(value: &RecordValue, as_of: AsOf) -> Option<Option<ShownAuthorization>> {
+    let RecordValue::Log(entries) = value else { return None };
+    let recorded = |entry: &RecordLogEntry| {
+        let transition = cbor::decode::<Transition>(&entry.payload).ok()?;
+        Some(Recorded { recorded_ms: entry.time_ms, transition })
+    };
+    let all: Vec<Recorded> = entries.iter().map(recorded).collect::<Option<_>>()?;
+    let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
+    let StandingAuthorization { authorization, standing, since_ms, .. } = stood;
+    let changes = entries.iter().zip(all).map(|(entry, recorded)| ShownChange {
+        action: recorded.transition.action.to_string(),
+        recorded_ms: recorded.recorded_ms,
+        effective_ms: recorded.transition.effective_ms,
+        transaction: entry.transaction.to_hex(),
+    });
+    Some(Some(ShownAuthorization {
+        changes: changes.collect(),
+        member: authorization.member,
+        number: authorization.number,
+        types: authorization.terms.types.iter().map(ToString::to_string).collect(),
+        roles: authorization.terms.roles.iter().map(ToString::to_string).collect(),
+        standing: standing.to_string(),
+        since_ms,
+    }))
+}
+
+/// Prints it for people. `name` is what the operator is called, if its tag was checked.
+pub(super) fn print(shown: &Shown, name: Option<&str>) {
+    match shown {
+        Shown::Transaction(it) => {
+            let status = match &it.code {
+                Some(code) => format!("refused [{code}]"),
+                None => "committed".to_owned(),
+            };
+            output::line(format_args!(
+                "{}.{} by {} ({}) was {status} at height {}, {} UTC: transaction {}",
+                it.contract,
+                it.method,
+                it.member,
+                it.roles.join("+"),
+                it.height,
+                output::time(it.time_ms),
+                it.id
+            ));
+        }
+        Shown::Authorizations(all) => print_authorizations(all, name),
+        Shown::Document(document) => super::documents::print(document),
+        Shown::Table(table) => super::tables::print(table),
+        Shown::Arrangement { id, parties, accepted } => {
+            let (parties, accepted) = (parties.join(", "), accepted.join(", "));
+            output::line(format_args!("Arrangement {id} of {parties}; accepted by {accepted}"));
+        }
+        Shown::NoArrangement { id } => output::line(format_args!("There is no arrangement {id}")),
+        Shown::Aliases(it) => aliases::print(it, name),
+        Shown::Versions { versions } => record::print_versions(versions),
+        Shown::Record(record) => record.print(),
+        Shown::Fields(fields) => record::print_fields(fields),
+        Shown::Records { prefix, records } => {
+            output::line(format_args!("{records} records under the state key {prefix}"));
+        }
+    }
+}
+
+fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
+    let operator = name.map_or_else(|| format!("operator {}", short(&all.operator)), str::to_owned);
+    if all.authorizations.is_empty() {
+        let what = format!("no {}", covered(all));
+        if all.recorded > 0 {
+            let count = all.recorded;
+            return output::line(format_args!("{operator} had {what} then; {count} came later"));
+        }
+        return output::line(format_args!("{operator} has {what}"));
+    }
+    let by = all.by.as_ref().map(|member| format!(", by {member} alone")).unwrap_or_default();
+    output::line(format_args!("Of {operator}{by}:"));
+    let headings = ["MEMBER", "NUMBER", "TYPES", "ROLES", "STANDS", "SINCE (UTC)", "HISTORY"];
+    let mut table = Table::new(headings);
+    for it in &all.authorizations {
+        let changes =
+            it.changes.iter().map(|it| format!("{} {}", output::time(it.recorded_ms), it.action));
+        table.row([
+            it.member.clone(),
+            it.number.clone(),
+            it.types.join("+"),
+            it.roles.join("+"),
+            it.standing.clone(),
+            output::time(it.since_ms),
+            changes.collect::<Vec<_>>().join("; "),
+        ]);
+    }
+    output::table(&table);
+}
+
+/// Of what there would be one more, if there was one: a bundle may list less than all of an operator's authorizations.
+fn covered(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
+    let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
+    format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn that_one_member_granted_nothing_says_nothing_of_the_others() {
+        let covered = |by: Option<&str>, number: Option<&str>| {
+            let [by, number] = [by, number].map(|it| it.map(str::to_owned));
+            let (operator, authorizations) = (String::new(), Vec::new());
+            covered(&ShownAuthorizations { operator, by, number, recorded: 0, authorizations })
+        };
+        assert_eq!(covered(None, None), "authorization by any member");
+        assert_eq!(covered(Some("uy-dna"), None), "authorization by uy-dna");
+        assert_eq!(covered(Some("uy-dna"), Some("UY-1")), "authorization UY-1 by uy-dna");
+    }
+}

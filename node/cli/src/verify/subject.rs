@@ -1,0 +1,74 @@
+//! Whom or what a proof must be about.
+
+use super::shown::Shown;
+use crate::exit::Failure;
+
+/// What is asked about.
+///
+/// Each claim of a bundle is proven, but anybody may put claims about others beside it, and a member may declare
+/// that one identifier means another operator. So nothing but what is shown of the subject itself is the answer.
+pub(super) enum Subject {
+    /// An operator.
+    Operator {
+        /// Its lookup tag, hexadecimal.
+        tag: String,
+        /// Its identifier, with the scheme.
+        name: String,
+    },
+    /// A document.
+    Document {
+        /// SHA-256 of its file, hexadecimal.
+        digest: String,
+        /// As it was named.
+        file: String,
+    },
+}
+
+impl Subject {
+    /// Its key on the ledger, for machines.
+    pub(super) fn key(&self) -> &str {
+        match self {
+            Subject::Operator { tag, .. } => tag,
+            Subject::Document { digest, .. } => digest,
+        }
+    }
+
+    /// Whether this is shown of it.
+    pub(super) fn has(&self, shown: &Shown) -> bool {
+        match (self, shown) {
+            (Subject::Operator { tag, .. }, Shown::Authorizations(it)) => it.operator == *tag,
+            (Subject::Document { digest, .. }, Shown::Document(it)) => it.document == *digest,
+            _ => false,
+        }
+    }
+
+    /// What people call the operator, where this is shown under its own identifier.
+    pub(super) fn name(&self, shown: &Shown) -> Option<&str> {
+        let tag = match shown {
+            Shown::Authorizations(it) => &it.operator,
+            Shown::Aliases(it) => &it.tag,
+            _ => return None,
+        };
+        match self {
+            Subject::Operator { tag: own, name } if own == tag => Some(name),
+            _ => None,
+        }
+    }
+
+    /// Refuses a proof of other things.
+    pub(super) fn check(&self, shown: &[Shown]) -> Result<(), Failure> {
+        if shown.iter().any(|it| self.has(it)) {
+            return Ok(());
+        }
+        let (code, name, hint) = match self {
+            Subject::Operator { name, .. } => {
+                ("another-operator", name.clone(), "ask a node for the right one")
+            }
+            Subject::Document { file, .. } => {
+                let hint = "the file was changed, or the proof is another document's";
+                ("another-document", format!("the file {file}"), hint)
+            }
+        };
+        Err(Failure::failed(code, format!("the proof is good, but not about {name}"), hint))
+    }
+}

@@ -1,0 +1,94 @@
+//! What was published and withdrawn of a reference table.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    aeo::{AsOf, Date},
+    cbor,
+    proof::{Listing, RecordValue},
+    tables::{COMMON, HISTORY, TableVersion},
+};
+use serde::Serialize;
+
+use crate::output;
+
+/// A table, and its versions.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownTable {
+    owner: String,
+    name: String,
+    /// The day that is asked about.
+    day: String,
+    /// Number of the version that counted on that day; absent if there was none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    in_force: Option<u64>,
+    /// All that were published by then.
+    versions: Vec<ShownVersion>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownVersion {
+    number: u64,
+    label: String,
+    effective: String,
+    digest: String,
+    published_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withdrawn: Option<String>,
+}
+
+/// What stands under a listing's prefix; `None` if it is no table's history.
+pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownTable> {
+    let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
+    let [kind, owner, name] = parts.as_slice() else { return None };
+    let entries = match listing.records().first().map(|it| &it.value) {
+        Some(RecordValue::Log(entries)) => entries.as_slice(),
+        Some(RecordValue::Plain(_)) => return None,
+        None => &[],
+    };
+    // A version is there again once it is withdrawn: the last entry tells how it stood.
+    let mut versions: BTreeMap<u64, TableVersion> = BTreeMap::new();
+    for entry in entries.iter().filter(|it| it.time_ms <= as_of.recorded_ms) {
+        let version: TableVersion = cbor::decode(&entry.payload).ok()?;
+        versions.insert(version.number, version);
+    }
+    let day = Date::of_ms(as_of.effective_ms);
+    let counts = |it: &&TableVersion| it.withdrawn.is_none() && it.edition.effective <= day;
+    let in_force =
+        versions.values().filter(counts).max_by_key(|it| (it.edition.effective, it.number));
+    let owner = String::from_utf8_lossy(owner).into_owned();
+    (kind == HISTORY).then(|| ShownTable {
+        owner: if owner == COMMON { "common".into() } else { owner },
+        name: String::from_utf8_lossy(name).into_owned(),
+        day: day.to_string(),
+        in_force: in_force.map(|it| it.number),
+        versions: versions.values().cloned().map(shown_version).collect(),
+    })
+}
+
+fn shown_version(version: TableVersion) -> ShownVersion {
+    ShownVersion {
+        number: version.number,
+        label: version.edition.label,
+        effective: version.edition.effective.to_string(),
+        digest: version.edition.digest.to_hex(),
+        published_ms: version.published_ms,
+        withdrawn: version.withdrawn.map(|it| it.reason),
+    }
+}
+
+/// Prints it for people.
+pub(super) fn print(table: &ShownTable) {
+    let ShownTable { owner, name, day, in_force, versions } = table;
+    let counted = versions.iter().find(|it| Some(it.number) == *in_force);
+    let counted = counted.map_or("none".into(), |it| format!("version {}", it.label));
+    output::line(format_args!("Table {owner}/{name}: {counted} was in force on {day}"));
+    for ShownVersion { label, effective, digest, published_ms, withdrawn, .. } in versions {
+        let published = output::time(*published_ms);
+        let withdrawn =
+            withdrawn.as_ref().map(|it| format!(", withdrawn: {it}")).unwrap_or_default();
+        output::line(format_args!(
+            "  {published} UTC: {label}, from {effective}, SHA-256 {digest}{withdrawn}"
+        ));
+    }
+}
