@@ -3,15 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use precinto_protocol::{genesis::Genesis, identity::MemberId};
-use precinto_server::{
-    node::ChannelFiles,
-    node_config::MAIN_CHANNEL,
-    setup::{
-        channel::{Draft, Joined, Joining},
-        leaving::leave,
-    },
+use precinto_admin::setup::{
+    channel::{Draft, Joined, Joining},
+    leaving::leave,
 };
+use precinto_protocol::{genesis::Genesis, identity::MemberId};
+use precinto_server::{node::ChannelFiles, node_config::MAIN_CHANNEL};
 use serde_json::json;
 
 use super::{

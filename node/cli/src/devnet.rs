@@ -11,12 +11,10 @@ use std::{
 };
 
 use anyhow::{Context, bail};
+use precinto_admin::setup::init::{self, local_nodes, node_dir};
 use precinto_client::Client;
 use precinto_protocol::{agreements, genesis::Genesis, records::model, registry::Node};
-use precinto_server::{
-    genesis::{GENESIS_FILE, read_genesis},
-    setup::init::{self, local_nodes, node_dir},
-};
+use precinto_server::genesis::{GENESIS_FILE, read_genesis};
 use precinto_vm::{Engine, ModuleCache};
 use tokio::{
     process::{Child, Command},

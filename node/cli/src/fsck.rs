@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::Args;
-use precinto_server::fsck::{Report, Stopped, Timed};
+use precinto_admin::fsck::{Report, Stopped, Timed};
 use precinto_storage::{
     StorageError,
     verify::{Finding, Severity},

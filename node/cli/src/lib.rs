@@ -1,7 +1,7 @@
 //! The `precinto` command line.
 //!
 //! Each command has a module with its arguments and its output. Commands reach running nodes through
-//! `precinto-client` alone, and work on directories through `precinto-server`. [`exit`] maps errors to exit
+//! `precinto-client` alone, and work on directories through `precinto-admin`. [`exit`] maps errors to exit
 //! codes, and [`output`] prints results for people or as JSON.
 //!
 //! This crate must never depend on a crate of `tests/` or `benches/`.
@@ -51,10 +51,8 @@ pub mod webhook;
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Parser, Subcommand};
-use precinto_server::{
-    logging::{self, LogFormat},
-    setup::init,
-};
+use precinto_admin::setup::init;
+use precinto_server::logging::{self, LogFormat};
 use serde_json::json;
 
 use target::{Target, TargetArgs};

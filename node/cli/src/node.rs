@@ -8,6 +8,10 @@ use std::{
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
+use precinto_admin::setup::{
+    backup::Backup,
+    successor::{self, NewNode},
+};
 use precinto_client::{Client, Consistency, types::Status};
 use precinto_protocol::{
     cbor,
@@ -20,10 +24,6 @@ use precinto_server::{
     logging::LogFormat,
     node,
     node_config::{self, CONTACTS_FILE, NODE_FILE},
-    setup::{
-        backup::Backup,
-        successor::{self, NewNode},
-    },
 };
 use serde_json::json;
 use tokio::time::{Instant, sleep};

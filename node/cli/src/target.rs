@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use precinto_admin::setup::init::{channel_dir, local_nodes, node_dir, token_file};
 use precinto_client::Client;
 use precinto_protocol::{identity::NodeId, registry::Node};
 use precinto_server::{
     genesis::GENESIS_FILE,
     keyfile,
     node_config::{MAIN_CHANNEL, NODE_FILE, NodeConfig, is_channel_name},
-    setup::init::{channel_dir, local_nodes, node_dir, token_file},
 };
 
 use super::{exit::Failure, login::session_file, suggest};

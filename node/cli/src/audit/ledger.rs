@@ -8,9 +8,11 @@ use std::{
 
 use anyhow::Context;
 use clap::Args;
+use precinto_admin::audit::{
+    Auditor, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict,
+};
 use precinto_protocol::{hash::Hash, keys::SigningKey};
 use precinto_server::{
-    audit::{Auditor, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict},
     genesis::read_genesis,
     keyfile,
     node_config::{NODE_FILE, NodeConfig},

@@ -75,7 +75,7 @@ impl Export {
         };
         let file = self.to.display().to_string();
         let text = serde_json::to_string_pretty(&exported)? + "\n";
-        precinto_server::setup::backup::create_private(&self.to, text.as_bytes())
+        precinto_admin::setup::backup::create_private(&self.to, text.as_bytes())
             .context("failed to export the record")?;
         output::result(
             json,

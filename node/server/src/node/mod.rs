@@ -42,12 +42,10 @@ mod start;
 mod steward;
 mod submit;
 mod tlog;
-pub(crate) mod verify;
+pub mod verify;
 mod waiters;
 
-pub use exchange::Quota;
-pub(crate) use exchange::each_expected;
+pub use exchange::{Expected, Quota, each_expected};
 pub use host::{ChannelFiles, run};
-pub(crate) use owner::STACK_BYTES;
-pub use owner::join_all;
+pub use owner::{STACK_BYTES, join_all};
 pub use tlog::WitnessAddress;

@@ -14,7 +14,7 @@ use tokio::task::spawn_blocking;
 use tracing::{Instrument, Span};
 
 /// Stack of an owner thread: contracts run on the apply thread, with native frames of their own.
-pub(crate) const STACK_BYTES: usize = 16 * 1024 * 1024;
+pub const STACK_BYTES: usize = 16 * 1024 * 1024;
 
 /// The owner threads of this process.
 static THREADS: Mutex<Vec<JoinHandle<()>>> = Mutex::new(Vec::new());

@@ -34,6 +34,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
     ("precinto-api", Some(&[PROTOCOL, "precinto-records"])),
     ("precinto-server", None),
+    ("precinto-admin", None),
     ("precinto", None),
     ("precinto-architecture-tests", None),
     ("precinto-chaos", None),

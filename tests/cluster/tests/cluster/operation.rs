@@ -6,7 +6,8 @@ use precinto_cluster_tests::{Author, Load, NODES, Network, Node, VOTERS, eventua
 use serde_json::{Value, json};
 
 /// Every crate of ours says all it has to say.
-const EVERYTHING: &str = "debug,libp2p=info,precinto_cli=trace,precinto_server=trace,precinto_api=trace,\
+const EVERYTHING: &str = "debug,libp2p=info,precinto_cli=trace,precinto_admin=trace,\
+    precinto_server=trace,precinto_api=trace,\
                           precinto_network=trace,precinto_consensus=trace,\
                           precinto_execution=trace,precinto_storage=trace,precinto_vm=trace";
 

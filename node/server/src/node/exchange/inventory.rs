@@ -22,14 +22,17 @@ const REST: u32 = 99;
 const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
 
 /// The newest version of a record that is not withdrawn.
-pub(crate) struct Expected {
-    pub(crate) record: RecordRef,
-    pub(crate) commitment: Hash,
-    pub(crate) recorded_ms: u64,
+pub struct Expected {
+    /// The record.
+    pub record: RecordRef,
+    /// Commitment of the version.
+    pub commitment: Hash,
+    /// Time at which the ledger recorded the version, as Unix time in milliseconds.
+    pub recorded_ms: u64,
 }
 
 /// Passes every record that a member's vault must have to `see`.
-pub(crate) fn each_expected(
+pub fn each_expected(
     view: LedgerView,
     member: &str,
     mut see: impl FnMut(Expected) -> Result<(), NodeError>,

@@ -30,7 +30,7 @@ mod taker;
 mod usage;
 
 pub(super) use agreed::Agreed;
-pub(crate) use inventory::each_expected;
+pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;

@@ -15,18 +15,17 @@ use anyhow::{Context, bail};
 use precinto_core::replay::Replay;
 use precinto_execution::Runtime;
 use precinto_protocol::{genesis::Genesis, identity::NodeId};
-use precinto_storage::{
-    ChannelDirectory, Rebuild, StorageError,
-    verify::{Check, Examination, Finding, Severity, differences},
-};
-
-use crate::{
+use precinto_server::{
     genesis::read_genesis,
     node::{
         boot::{self, CodeDirectory},
         verify,
     },
     node_config::{NODE_FILE, NodeConfig},
+};
+use precinto_storage::{
+    ChannelDirectory, Rebuild, StorageError,
+    verify::{Check, Examination, Finding, Severity, differences},
 };
 
 /// Name of the check beside those of storage.

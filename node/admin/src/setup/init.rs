@@ -26,9 +26,7 @@ use precinto_protocol::{
     registry::{ContractEntry, Identity, IdentityStatus, Member, NO_END_MS, Node},
 };
 
-use precinto_storage::StorageIdentity;
-
-use crate::{
+use precinto_server::{
     fields::Problems,
     genesis::{GENESIS_FILE, read_genesis},
     keyfile,
@@ -37,6 +35,7 @@ use crate::{
     node_config::{CHANNELS_DIRECTORY, CONTACTS_FILE, MAIN_CHANNEL, NODE_FILE, USERS_FILE},
     settings,
 };
+use precinto_storage::StorageIdentity;
 
 /// Accounts that every node gets: name and role, a token and no password. Each administration adds
 /// its own people.
@@ -298,7 +297,6 @@ fn install_contracts(
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::network_config::shipped;
 
     #[test]
     fn no_identity_of_a_new_network_expires() {
@@ -312,7 +310,13 @@ pub(super) mod tests {
     pub(in crate::setup) fn development_network(root: &Path) -> PathBuf {
         let contracts = root.join("contracts");
         fs::create_dir(&contracts).unwrap();
-        for (name, manifest) in shipped() {
+        let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../contracts");
+        for source in fs::read_dir(sources).unwrap().map(Result::unwrap) {
+            let name = source.file_name().into_string().unwrap();
+            let manifest = source.path().join("manifest.toml");
+            if !manifest.exists() {
+                continue;
+            }
             fs::write(contracts.join(format!("{name}.wasm")), &name).unwrap();
             fs::copy(manifest, contracts.join(format!("{name}.toml"))).unwrap();
         }

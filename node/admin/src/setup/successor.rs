@@ -19,19 +19,19 @@ use precinto_protocol::{
     keys::SigningKey,
     registry::NO_END_MS,
 };
+use precinto_server::{
+    files,
+    genesis::GENESIS_FILE,
+    keyfile,
+    node::boot,
+    node_config::{NODE_FILE, NodeConfig},
+};
 use precinto_storage::StorageIdentity;
 use toml::{Table, Value};
 
 use super::{
     backup::{Backup, private_directory},
     init::new_key,
-};
-use crate::{
-    files,
-    genesis::GENESIS_FILE,
-    keyfile,
-    node::boot,
-    node_config::{NODE_FILE, NodeConfig},
 };
 
 /// The registration of a new node, in its directory: CBOR of [`ReplaceNode`].

@@ -21,6 +21,13 @@ use precinto_protocol::{
     hash::Hash,
     identity::{KeyId, NodeId},
 };
+use precinto_server::{
+    keyfile,
+    node::{
+        STACK_BYTES,
+        boot::{self, CodeDirectory},
+    },
+};
 use precinto_storage::{
     BlockBatch, BlockSummary, ChannelDirectory, Ledger, MAX_READ_ITEMS, StorageError,
     StorageIdentity,
@@ -31,13 +38,6 @@ use super::{
     pipeline::{self, FetchedCode, Prepared},
     source::{Cosigned, Source},
     summary::{Summary, Verdict, Vouched},
-};
-use crate::{
-    keyfile,
-    node::{
-        STACK_BYTES,
-        boot::{self, CodeDirectory},
-    },
 };
 
 /// The auditor's number in its own storage: nobody's on the network.

@@ -15,10 +15,10 @@ use precinto_protocol::{
     block::{BlockError, BlockRange, ExecutedBlock},
     hash::{Hash, sha256},
 };
+use precinto_server::node::{boot::CodeDirectory, verify};
 use precinto_storage::{BlockBatch, Ledger, StorageError};
 
 use super::source::Source;
-use crate::node::{boot::CodeDirectory, verify};
 
 /// Ranges of blocks that may wait to be prepared, each of some megabytes.
 const RANGES_AHEAD: usize = 2;

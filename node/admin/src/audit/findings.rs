@@ -7,9 +7,8 @@ use std::{
 
 use anyhow::Context;
 use precinto_protocol::hash::sha256;
+use precinto_server::files;
 use serde::{Deserialize, Serialize};
-
-use crate::files;
 
 /// Findings that are kept: whoever lies in every block is known by then, and a summary stays a short text.
 const MAX_FINDINGS: usize = 100;

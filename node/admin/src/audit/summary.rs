@@ -118,8 +118,8 @@ impl Summary {
     /// What is wrong with the file.
     pub fn read(file: &Path) -> anyhow::Result<Summary> {
         let name = file.display();
-        let note =
-            crate::files::read_small_text(file).with_context(|| format!("cannot read {name}"))?;
+        let note = precinto_server::files::read_small_text(file)
+            .with_context(|| format!("cannot read {name}"))?;
         Summary::check(&note).with_context(|| format!("{name} is no signed summary of an audit"))
     }
 

@@ -7,13 +7,13 @@ use precinto_core::StatePort;
 use precinto_exchange::{Defect, DefectKind, Vault, VaultError};
 use precinto_execution::Registry;
 use precinto_protocol::{agreements::RecordRef, identity::NodeId};
+use precinto_server::{node::each_expected, node_config::NodeConfig};
 use precinto_storage::{
     LedgerView,
     verify::{Finding, Problem, Severity},
 };
 
 use super::Timed;
-use crate::{node::each_expected, node_config::NodeConfig};
 
 /// Findings that a check names. An operator needs the ids of the missing records to file them again.
 const MAX_NAMED: usize = 10_000;

@@ -10,13 +10,12 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use precinto_storage::{ChannelDirectory, StorageError};
-use tokio::time::{Instant, sleep};
-
-use crate::{
+use precinto_server::{
     node::ChannelFiles,
     node_config::{LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
 };
+use precinto_storage::{ChannelDirectory, StorageError};
+use tokio::time::{Instant, sleep};
 
 /// How long a node may take to close a channel: it hands leadership over, and ends what clients and peers have asked.
 const CLOSED_WITHIN: Duration = Duration::from_secs(30);

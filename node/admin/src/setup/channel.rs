@@ -26,13 +26,7 @@ use precinto_protocol::{
     limits::PROTOCOL_VERSION,
     registry::{NO_END_MS, NodeRole},
 };
-use precinto_storage::StorageIdentity;
-
-use super::{
-    backup::{create_private, private_directory},
-    init::{identity, new_node, node_file, sorted},
-};
-use crate::{
+use precinto_server::{
     fields::Problems,
     files,
     genesis::GENESIS_FILE,
@@ -43,6 +37,12 @@ use crate::{
         boot::{self, CodeDirectory},
     },
     node_config::{NODE_FILE, NodeConfig, is_channel_name},
+};
+use precinto_storage::StorageIdentity;
+
+use super::{
+    backup::{create_private, private_directory},
+    init::{identity, new_node, node_file, sorted},
 };
 
 /// Version of the file's format.

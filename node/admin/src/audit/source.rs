@@ -17,10 +17,9 @@ use precinto_protocol::{
     identity::NodeId,
     registry::Signer,
 };
+use precinto_server::{node::boot::CodeDirectory, node_config::NodeConfig};
 use precinto_storage::{ChannelDirectory, LedgerView, MAX_READ_ITEMS, verify::Examination};
 use tokio::runtime::Handle;
-
-use crate::{node::boot::CodeDirectory, node_config::NodeConfig};
 
 /// How long a node may be away before an audit gives up: a restart takes less.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -24,13 +24,12 @@ use precinto_protocol::{
     hash::{Hash, tagged},
     identity::NodeId,
 };
-use zeroize::Zeroizing;
-
-use crate::{
+use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
     keyfile,
     node_config::{CONTACTS_FILE, NODE_FILE, NodeConfig},
 };
+use zeroize::Zeroizing;
 
 /// Version of the file's format.
 const VERSION: u32 = 1;
@@ -115,7 +114,8 @@ impl Backup {
         let name = path.display();
         let size = fs::metadata(path).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= 2 * MAX_BACKUP_BYTES, "{name} is too large for a backup");
-        let bytes = Zeroizing::new(crate::files::read_at_most(path, 2 * MAX_BACKUP_BYTES)?);
+        let bytes =
+            Zeroizing::new(precinto_server::files::read_at_most(path, 2 * MAX_BACKUP_BYTES)?);
         let envelope: Envelope = cbor::decode(&bytes)
             .ok()
             .with_context(|| format!("{name} is no backup of a node, or damaged"))?;
