@@ -12,11 +12,11 @@ use tokio::{
 };
 
 use super::{
+    clock::wall_clock_ms,
     halt::Halt,
     messages::Gossip,
     metrics::Metrics,
     owner,
-    raft::wall_clock_ms,
     roster::{Heard, Registered},
 };
 

@@ -9,7 +9,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 use futures::future::join_all;
@@ -18,9 +18,7 @@ use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::{
-    halt::Halt, messages::PeerRequest, metrics::Metrics, raft::wall_clock_ms, roster::Registered,
-};
+use super::{halt::Halt, messages::PeerRequest, metrics::Metrics, roster::Registered};
 
 /// How far off a leader's clock may be, in milliseconds: a third of what voters tolerate in a block
 /// (`MAX_CLOCK_AHEAD_MS`), so that a leader gives way before its blocks are refused.
@@ -28,6 +26,16 @@ const MAX_OFFSET_MS: i64 = 10_000;
 
 /// How often peers are asked.
 const ASK_EVERY: Duration = Duration::from_secs(2);
+
+/// Returns this node's clock as Unix time in milliseconds. The replica stamps blocks with it when
+/// it leads, and refuses blocks too far ahead of it.
+pub(super) fn wall_clock_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let now_ms = since.map_or(0, |elapsed| elapsed.as_millis() as u64);
+    #[cfg(debug_assertions)]
+    let now_ms = shift::apply(now_ms);
+    now_ms
+}
 
 /// How long an answer may take. Its age is at most half of this wrong, a small part of
 /// [`MAX_OFFSET_MS`].
@@ -127,7 +135,7 @@ fn is_off(
 
 /// A test moves one node's clock while it runs; a released program has no such thing.
 #[cfg(debug_assertions)]
-pub(super) mod shift {
+mod shift {
     use std::{
         sync::{
             LazyLock,

@@ -14,11 +14,7 @@ use precinto_storage::{RaftLog, StorageError};
 use tokio::time::interval;
 
 use super::{
-    disk::Disk,
-    halt::Halt,
-    metrics::Metrics,
-    owner,
-    raft::{RaftHandle, wall_clock_ms},
+    clock::wall_clock_ms, disk::Disk, halt::Halt, metrics::Metrics, owner, raft::RaftHandle,
 };
 
 /// How often the ledger is made safe from a power failure, which lets the Raft log be compacted.

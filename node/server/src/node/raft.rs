@@ -6,7 +6,7 @@ use std::{
         atomic::{AtomicUsize, Ordering},
         mpsc,
     },
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 
 use precinto_consensus::{Committed, Input, Output, Replica, Status, WriteTask, settings::TICK_MS};
@@ -17,7 +17,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::owner;
+use super::{clock::wall_clock_ms, owner};
 
 /// Inputs from outside (peers, clients) that may wait for the raft thread. Above it they are
 /// refused: peers repeat themselves, clients come back. Inputs of this node's own threads always
@@ -257,14 +257,4 @@ impl<O: Outlet> Driver<O> {
             changed
         });
     }
-}
-
-/// This node's clock, milliseconds since 1970. Read here for the replica, which stamps blocks with
-/// it when it leads and refuses blocks too far ahead of it.
-pub(super) fn wall_clock_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    let now_ms = since.map_or(0, |elapsed| elapsed.as_millis() as u64);
-    #[cfg(debug_assertions)]
-    let now_ms = super::clock::shift::apply(now_ms);
-    now_ms
 }

@@ -7,8 +7,12 @@ use precinto_protocol::cbor;
 use tokio::sync::mpsc::Receiver;
 
 use super::{
-    clock::ClockAnswer, endorse::Endorser, exchange::Exchange, messages::PeerRequest,
-    raft::wall_clock_ms, submit::Submitter, tlog::Tlog,
+    clock::{ClockAnswer, wall_clock_ms},
+    endorse::Endorser,
+    exchange::Exchange,
+    messages::PeerRequest,
+    submit::Submitter,
+    tlog::Tlog,
 };
 
 /// Answers requests until the network ends.

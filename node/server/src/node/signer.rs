@@ -10,7 +10,7 @@ use precinto_protocol::{
     transaction::Transaction,
 };
 
-use super::raft::wall_clock_ms;
+use super::clock::wall_clock_ms;
 use crate::keyfile;
 
 /// How long an officer's call may take until it is executed: half of what the channel allows at

@@ -14,10 +14,11 @@ use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{cbor, identity::NodeId, transaction::TransactionId};
 
 use super::{
+    clock::wall_clock_ms,
     halt::{Halt, WritesStopped},
     messages::PeerRequest,
     metrics::Metrics,
-    raft::{RaftHandle, wall_clock_ms},
+    raft::RaftHandle,
     waiters::Waiters,
 };
 

@@ -29,8 +29,9 @@ use self::{
 };
 use super::{
     exchange::Exchange,
+    ledger_state::Notarized,
     owner,
-    records::{Notarized, keyed, record_id},
+    records::{keyed, record_id},
 };
 
 /// Interval at which the rates follow the ledger while nobody asks for a score.

@@ -15,7 +15,7 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-use crate::node::{exchange::Exchange, owner, records::Notarized};
+use crate::node::{exchange::Exchange, ledger_state::Notarized, owner};
 
 /// Models kept in memory: the active one, and a few that are being compared with it.
 const CACHED: usize = 4;

@@ -19,11 +19,11 @@ use tokio::sync::{OwnedRwLockReadGuard, RwLock, watch};
 
 use super::results::training_basis;
 use crate::node::{
+    clock::wall_clock_ms,
+    cursor::RecordKey,
     exchange::{Agreed, Exchange, read_events, vault_error},
     owner,
     port::internal,
-    raft::wall_clock_ms,
-    records::RecordKey,
 };
 
 /// Records of each kind of work in one step.

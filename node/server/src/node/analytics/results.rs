@@ -5,8 +5,8 @@ use precinto_protocol::{agreements::Purpose, records::Version};
 use precinto_records::{Facts, RecordType};
 
 use crate::node::{
+    cursor::RecordKey,
     exchange::{Agreed, Basis, Exchange, vault_error},
-    records::RecordKey,
 };
 
 /// Records that one page examines, usable or not.

@@ -4,7 +4,7 @@ use precinto_core::{LedgerCell, StatePort, open::Tools};
 use precinto_execution::{QueryAt, Simulation, ViewError};
 use precinto_protocol::hash::Hash;
 
-use super::super::raft::wall_clock_ms;
+use crate::node::clock::wall_clock_ms;
 
 /// The ledger in use and what calls run in.
 #[derive(Clone)]

@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use crate::node::{port::internal, records::Notarized};
+use crate::node::{ledger_state::Notarized, port::internal};
 
 /// Records and a member's agreements in one state.
 pub(in crate::node) struct Agreed {

@@ -6,7 +6,7 @@ use precinto_protocol::{agreements::RecordRef, outcome::Event};
 use precinto_records::{contract, encode_version};
 
 use super::{Exchange, vault_error};
-use crate::node::records::Notarized;
+use crate::node::ledger_state::Notarized;
 
 impl Exchange {
     /// At most `limit` of these events from a place on. The height of each is the number of the arrival.

@@ -21,7 +21,7 @@ use precinto_protocol::{
 use tokio::time::{Instant, sleep};
 
 use super::{Exchange, vault_error};
-use crate::node::{owner, raft::wall_clock_ms, records::Notarized};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, owner};
 
 /// How often it is looked whether a destruction is to be declared, or has to be once more.
 const DECLARE_EVERY: Duration = Duration::from_secs(3);

@@ -22,7 +22,7 @@ use super::{
     agreed::{Agreed, undecided},
     vault_error,
 };
-use crate::node::{messages::PeerRequest, owner, raft::wall_clock_ms, records::Notarized};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, messages::PeerRequest, owner};
 
 /// How long a node may take for a chunk.
 const CHUNK_WITHIN: Duration = Duration::from_secs(20);

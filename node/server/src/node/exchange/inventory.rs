@@ -10,7 +10,7 @@ use precinto_storage::LedgerView;
 use tokio::time::{Instant, sleep};
 
 use super::{Exchange, vault_error};
-use crate::node::{owner, raft::wall_clock_ms, records::Notarized};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, owner};
 
 /// Shortest pause between two comparisons.
 const COMPARE_EVERY: Duration = Duration::from_secs(10);

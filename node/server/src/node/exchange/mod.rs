@@ -57,12 +57,13 @@ use tokio::{
 };
 
 use super::{
+    clock::wall_clock_ms,
     disk::Disk,
     halt::Halt,
     metrics::Metrics,
     own_calls::OwnCalls,
     port::{disk_full, internal},
-    raft::{RaftHandle, wall_clock_ms},
+    raft::RaftHandle,
     roster::Registered,
 };
 

@@ -18,7 +18,7 @@ use precinto_protocol::{
 use tokio::time::interval;
 
 use super::{Exchange, agreed::Agreed, vault_error};
-use crate::node::{messages::PeerRequest, owner, raft::wall_clock_ms, records::Notarized};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, messages::PeerRequest, owner};
 
 /// How often it is looked whether a period is over here, and whether somebody has notarized another one.
 const LOOK_EVERY: Duration = Duration::from_secs(3);

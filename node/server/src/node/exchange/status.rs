@@ -13,7 +13,7 @@ use precinto_records::{FILED, RecordType};
 use tokio::time::{Instant, sleep};
 
 use super::{Exchange, agreed::Agreed, vault_error};
-use crate::node::{owner, records::Notarized};
+use crate::node::{ledger_state::Notarized, owner};
 
 /// How far this node's clock may be ahead of ledger time.
 const CLOCKS_DIFFER_MS: u64 = 30_000;

@@ -31,7 +31,7 @@ use super::{
     agreed::{Agreed, undecided},
     copying, opened, vault_error,
 };
-use crate::node::{messages::PeerRequest, owner, port::internal, records::Notarized};
+use crate::node::{ledger_state::Notarized, messages::PeerRequest, owner, port::internal};
 
 /// How often the whole ledger is looked through for what is lacking: news are seen at once, but what an owner could
 /// not give at the time must be asked for again.

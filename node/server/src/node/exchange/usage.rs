@@ -13,7 +13,7 @@ use precinto_records::{Facts, RecordType};
 use serde_json::Value;
 
 use super::{Agreed, Exchange, vault_error};
-use crate::node::{port::internal, raft::wall_clock_ms};
+use crate::node::{clock::wall_clock_ms, port::internal};
 
 /// The ground on which a record may be used: ownership (`None`), or an agreement in force.
 #[derive(Clone, Copy)]

@@ -16,11 +16,11 @@ use precinto_protocol::{
 use precinto_records::{RecordType, Schema};
 
 use super::{
-    Notarized, Parts, contract_of,
+    Parts, contract_of,
     filing::{Draft, Step, check_standing, proposal},
     internal,
 };
-use crate::node::raft::wall_clock_ms;
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized};
 
 /// For how long what was approved may still reach the ledger: its transaction expires after five minutes of ledger time, from which
 /// this node's clock may differ.

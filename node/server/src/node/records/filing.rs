@@ -14,10 +14,10 @@ use precinto_protocol::{
 use precinto_records::{Facts, Problem, Record, RecordType, Stated};
 use sha2::Sha256;
 
-use super::{Notarized, Parts, contract_of, internal};
+use super::{Parts, contract_of, internal};
 use crate::{
     keyfile,
-    node::{exchange, raft::wall_clock_ms},
+    node::{clock::wall_clock_ms, exchange, ledger_state::Notarized},
 };
 
 /// A change of a record on its way.

@@ -10,12 +10,12 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType, Terms};
 
-use super::{
-    Parts,
+use super::Parts;
+use crate::node::{
     cursor::{RecordKey, bad_cursor},
-    notarized::Standing,
+    exchange::{Agreed, vault_error},
+    ledger_state::Standing,
 };
-use crate::node::exchange::{Agreed, vault_error};
 
 /// Pages of the vault that one search goes through: most records of the vault are the newest version of
 /// something, so one is enough unless everything is corrected all the time.

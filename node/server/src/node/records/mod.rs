@@ -4,15 +4,11 @@
 //! record is what its newest version there is the commitment of.
 
 mod approval;
-mod cursor;
 mod filing;
 mod finding;
-mod notarized;
 mod tables;
 
-pub(super) use cursor::RecordKey;
 pub(super) use filing::{keyed, record_id};
-pub(super) use notarized::Notarized;
 
 use std::{
     collections::BTreeSet,
@@ -39,15 +35,13 @@ use precinto_records::{Checker, RecordType, Schema, Terms};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
-use self::{
-    filing::{Draft, Filer, Step},
-    notarized::{Standing, contract_of},
-};
+use self::filing::{Draft, Filer, Step};
 use super::{
+    clock::wall_clock_ms,
     exchange::{Agreed, Exchange},
+    ledger_state::{Notarized, Standing, contract_of},
     owner,
     port::internal,
-    raft::wall_clock_ms,
 };
 use crate::{keyfile, node_config::NodeConfig, vault_key::VaultKey};
 

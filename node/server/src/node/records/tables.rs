@@ -15,10 +15,10 @@ use precinto_protocol::{
 };
 use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
 
-use super::{Notarized, Parts};
+use super::Parts;
 use crate::{
     delimited,
-    node::{port::internal, raft::wall_clock_ms},
+    node::{clock::wall_clock_ms, ledger_state::Notarized, port::internal},
 };
 
 /// Versions of one table that are known at a time: records of years are filed late, not those of decades.

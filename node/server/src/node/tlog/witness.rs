@@ -22,7 +22,7 @@ use super::{
     notes::{Noted, hash_lines},
     path,
 };
-use crate::{node::raft::wall_clock_ms, node_config::NodeConfig};
+use crate::{node::clock::wall_clock_ms, node_config::NodeConfig};
 
 /// Time between two rounds: cosignatures are for those who look back, not for those who wait.
 const EVERY: Duration = Duration::from_secs(60);

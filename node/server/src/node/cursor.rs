@@ -14,19 +14,19 @@ const MAX_OWNER_BYTES: usize = 32;
 
 /// Owner and id of a record. As a cursor it is written `owner.id`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(in crate::node) struct RecordKey {
+pub(super) struct RecordKey {
     pub owner: String,
     pub id: RecordId,
 }
 
 impl RecordKey {
     /// Returns the key of a version's record.
-    pub(in crate::node) fn of<F>(version: &Version<F>) -> RecordKey {
+    pub(super) fn of<F>(version: &Version<F>) -> RecordKey {
         RecordKey { owner: version.member.clone(), id: version.id }
     }
 
     /// Returns the reference to the record of this key and type.
-    pub(in crate::node) fn with(self, record_type: RecordType) -> RecordRef {
+    pub(super) fn with(self, record_type: RecordType) -> RecordRef {
         RecordRef { owner: self.owner, record_type, id: self.id }
     }
 }

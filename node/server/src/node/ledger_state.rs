@@ -25,17 +25,20 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
-use super::cursor::{RecordKey, bad_cursor};
-use crate::node::{port::internal, raft::wall_clock_ms};
+use super::{
+    clock::wall_clock_ms,
+    cursor::{RecordKey, bad_cursor},
+    port::internal,
+};
 
 /// Entries of one read of the state.
 const PAGE: usize = 1000;
 
 /// A version on the ledger, and the transaction that put it there.
-pub(in crate::node) type Standing = (Version<Facts>, TransactionId);
+pub(super) type Standing = (Version<Facts>, TransactionId);
 
 /// See the module.
-pub(in crate::node) struct Notarized {
+pub(super) struct Notarized {
     state: StatePort,
     /// Ids of the contracts by name.
     contracts: BTreeMap<String, u32>,
@@ -43,12 +46,12 @@ pub(in crate::node) struct Notarized {
 
 impl Notarized {
     /// As of the newest state.
-    pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
+    pub(super) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
         Notarized::of(ledger.view())
     }
 
     /// As of the state of a view.
-    pub(in crate::node) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
+    pub(super) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
         let state = StatePort(view);
         let contracts = Registry::new(&state).contracts().map_err(|it| internal(&it.into()))?;
         let contracts = contracts.into_iter().map(|it| (it.name, it.id)).collect();
@@ -56,29 +59,26 @@ impl Notarized {
     }
 
     /// All that the ledger has in this state.
-    pub(in crate::node) fn view(&self) -> &LedgerView {
+    pub(super) fn view(&self) -> &LedgerView {
         &self.state.0
     }
 
     /// The newest version of a record.
-    pub(in crate::node) fn version(
-        &self,
-        it: &RecordRef,
-    ) -> Result<Option<Version<Facts>>, NodeError> {
+    pub(super) fn version(&self, it: &RecordRef) -> Result<Option<Version<Facts>>, NodeError> {
         let Some(key) = self.about(RECORD, it)? else { return Ok(None) };
         let version = |bytes: Vec<u8>| read(decode_version(it.record_type, &bytes));
         read(self.state.get(&key))?.map(version).transpose()
     }
 
     /// The same, with the transaction that put it there.
-    pub(in crate::node) fn record(&self, it: &RecordRef) -> Result<Option<Standing>, NodeError> {
+    pub(super) fn record(&self, it: &RecordRef) -> Result<Option<Standing>, NodeError> {
         let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
         let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
         self.entry(it.record_type, &key, log.size() - 1)
     }
 
     /// The version of a record with this number.
-    pub(in crate::node) fn numbered(
+    pub(super) fn numbered(
         &self,
         it: &RecordRef,
         number: u32,
@@ -93,7 +93,7 @@ impl Notarized {
 
     /// Hands the newest versions of all of a member's records of a type to `see`. None, if the network does not have
     /// their contract.
-    pub(in crate::node) fn each(
+    pub(super) fn each(
         &self,
         record_type: RecordType,
         member: &str,
@@ -104,7 +104,7 @@ impl Notarized {
 
     /// Passes the newest versions of one member's or of all members' records to `see`, in the order of
     /// owner and id, after a position and until `see` returns false.
-    pub(in crate::node) fn each_after(
+    pub(super) fn each_after(
         &self,
         record_type: RecordType,
         member: Option<&str>,
@@ -125,19 +125,12 @@ impl Notarized {
     ///
     /// # Errors
     /// `unknown-contract` if the network has no model registry.
-    pub(in crate::node) fn active_model(
-        &self,
-        member: &str,
-    ) -> Result<Option<RecordId>, NodeError> {
+    pub(super) fn active_model(&self, member: &str) -> Result<Option<RecordId>, NodeError> {
         self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
     }
 
     /// Names of an owner's tables of a kind. None, if the network does not have the contract of tables.
-    pub(in crate::node) fn tables(
-        &self,
-        owner: &str,
-        kind: TableKind,
-    ) -> Result<Vec<String>, NodeError> {
+    pub(super) fn tables(&self, owner: &str, kind: TableKind) -> Result<Vec<String>, NodeError> {
         let Ok(contract) = self.contract(tables::CONTRACT) else { return Ok(Vec::new()) };
         let tables: Vec<Table> = self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))?;
         Ok(tables.into_iter().filter(|it| it.kind == kind).map(|it| it.name).collect())
@@ -145,7 +138,7 @@ impl Notarized {
 
     /// Hands the versions of a table that were not withdrawn to `see`, the latest first day first, until it says that it has
     /// seen enough. None, if the network does not have the contract of tables.
-    pub(in crate::node) fn each_edition(
+    pub(super) fn each_edition(
         &self,
         owner: &str,
         name: &str,
@@ -161,13 +154,13 @@ impl Notarized {
 
     /// How many periods a member's node has notarized of its reading. `None`, if the network does not have the contract for
     /// it.
-    pub(in crate::node) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
+    pub(super) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
         let Some(key) = self.reading_key(node) else { return Ok(None) };
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
     /// One of them, by its number from 0, with what the ledger says of it.
-    pub(in crate::node) fn reading(
+    pub(super) fn reading(
         &self,
         node: (&str, NodeId),
         number: u64,
@@ -187,19 +180,19 @@ impl Notarized {
     }
 
     /// After how long nodes notarize what was read there, in milliseconds.
-    pub(in crate::node) fn reading_period_ms(&self) -> Result<u64, NodeError> {
+    pub(super) fn reading_period_ms(&self) -> Result<u64, NodeError> {
         let period_ms = Registry::new(&self.state).parameter(parameter::READING_PERIOD_MS);
         Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
     /// Ledger time, milliseconds since 1970.
-    pub(in crate::node) fn time_ms(&self) -> Result<u64, NodeError> {
+    pub(super) fn time_ms(&self) -> Result<u64, NodeError> {
         Ok(read(self.view().head())?.map_or(0, |head| head.block.time_ms))
     }
 
     /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
     /// proposes. None, if the network does not have their contract.
-    pub(in crate::node) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
+    pub(super) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
         let Ok(contract) = self.contract(agreements::CONTRACT) else { return Ok(Vec::new()) };
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
@@ -213,7 +206,7 @@ impl Notarized {
     }
 
     /// Under which agreement a version of a record goes from its owner to another member now, or why it does not.
-    pub(in crate::node) fn grant<'a>(
+    pub(super) fn grant<'a>(
         &self,
         agreements: &'a [Agreement],
         receiver: &str,
@@ -224,7 +217,7 @@ impl Notarized {
     }
 
     /// Returns all agreements that cover a version of a record for another member now.
-    pub(in crate::node) fn grants<'a>(
+    pub(super) fn grants<'a>(
         &self,
         agreements: &'a [Agreement],
         receiver: &str,
@@ -275,10 +268,7 @@ impl Notarized {
     }
 
     /// Who has declared that a record is destroyed. Nobody, if the network does not have the contract for it.
-    pub(in crate::node) fn destructions(
-        &self,
-        record: &RecordRef,
-    ) -> Result<Vec<Destruction>, NodeError> {
+    pub(super) fn destructions(&self, record: &RecordRef) -> Result<Vec<Destruction>, NodeError> {
         let Ok(contract) = self.contract(agreements::CONTRACT) else { return Ok(Vec::new()) };
         let RecordRef { owner, record_type, id } = record;
         self.all(&key(contract, &[DESTROYED, owner.as_bytes(), &[*record_type as u8], &id.0]))
