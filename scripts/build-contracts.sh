@@ -11,8 +11,11 @@ cd "$(dirname "$0")/.."
 . scripts/env.sh
 
 readonly TARGET=wasm32v1-none
-readonly CONTRACTS=(aeo aeo-details agreements control-results document-details documents governance models probe
-  reference-data reference-tables table-details)
+# Every directory with a manifest, and the contract that only tests use.
+CONTRACTS=(probe)
+for manifest in contracts/*/manifest.toml; do
+  CONTRACTS+=("$(basename "$(dirname "$manifest")")")
+done
 # A contract's own stack, in bytes: many times what one uses, and a small part of what an instance
 # must clear between calls.
 readonly STACK_BYTES=131072

@@ -38,3 +38,9 @@ fn they_name_an_authorization(mut ledger: MockLedger) {
         assert!(failure.message.starts_with("facts.number: "), "{failure}");
     }
 }
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../manifest.toml");
+    precinto_contract_testing::check_manifest::<AeoDetails>(manifest);
+}

@@ -219,3 +219,9 @@ fn a_node_notarizes_its_reading_once_for_each_period(mut ledger: MockLedger) {
     assert_eq!(notarize(&mut ledger, 5_000, ("br-rfb", 2, 2_001)), code::WRONG_PERIOD, "the same");
     assert_eq!(notarize(&mut ledger, 5_000, ("br-rfb", 2, 4_000)), "ok", "a later one");
 }
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../manifest.toml");
+    precinto_contract_testing::check_manifest::<Agreements>(manifest);
+}

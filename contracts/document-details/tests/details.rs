@@ -39,3 +39,9 @@ fn everybody_knows_only_the_kind(mut ledger: MockLedger) {
     let found: Option<Version<DocumentFacts>> = cbor::decode(&found).unwrap();
     assert_eq!(found.map(|it| it.facts), Some(facts));
 }
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../manifest.toml");
+    precinto_contract_testing::check_manifest::<DocumentDetails>(manifest);
+}

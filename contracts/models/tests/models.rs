@@ -115,3 +115,9 @@ fn an_active_model_is_retired_before_it_is_withdrawn(mut ledger: MockLedger) {
     ledger.call(&person(SUPERVISOR), "withdraw", &withdraw).unwrap();
     assert_eq!(change(&mut ledger, SUPERVISOR, "activate", 1).unwrap_err(), "record-withdrawn");
 }
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../manifest.toml");
+    precinto_contract_testing::check_manifest::<Models>(manifest);
+}

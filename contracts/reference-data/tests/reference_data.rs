@@ -122,3 +122,9 @@ fn bad_facts_are_refused_and_named(mut ledger: MockLedger) {
     unsorted.facts.categories.reverse();
     assert_refused(ledger.call(&annotators([UY]), "notarize", &unsorted), "facts.categories");
 }
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../manifest.toml");
+    precinto_contract_testing::check_manifest::<ReferenceData>(manifest);
+}

@@ -6,6 +6,7 @@ mod benefit;
 mod fields;
 mod fuel;
 mod lifecycle;
+mod manifest;
 mod model;
 mod mra;
 mod pending;

@@ -5,6 +5,7 @@
 mod facts;
 mod fuel;
 mod lifecycle;
+mod manifest;
 mod model;
 mod queries;
 

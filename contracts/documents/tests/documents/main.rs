@@ -4,6 +4,7 @@
 mod carnets;
 mod fuel;
 mod issuer;
+mod manifest;
 mod model;
 mod queries;
 mod titles;

@@ -2,6 +2,7 @@
 //! module.
 
 mod enrol;
+mod manifest;
 mod misconduct;
 mod model;
 mod nodes;

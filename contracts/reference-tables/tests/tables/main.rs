@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod fuel;
+mod manifest;
 mod model;
 mod publishing;
 mod queries;

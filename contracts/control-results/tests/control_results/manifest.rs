@@ -2,6 +2,6 @@
 
 #[test]
 fn the_contract_knows_every_method_of_its_manifest() {
-    let manifest = include_str!("../manifest.toml");
+    let manifest = include_str!("../../manifest.toml");
     precinto_contract_testing::check_manifest::<control_results::ControlResults>(manifest);
 }
