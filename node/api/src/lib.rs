@@ -19,8 +19,8 @@
 //! * `schemas/openapi.json` is what the code serves; a test compares them.
 //!
 //! # What this crate must never depend on
-//! Any crate of ours but `precinto_protocol`: storage, execution and consensus are reached through
-//! [`NodePort`] alone.
+//! Any crate of ours but `precinto_protocol` and `precinto_records`: storage, execution and consensus
+//! are reached through [`NodePort`] alone.
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 

@@ -12,8 +12,8 @@ const NOTARY: &str = "precinto-notary";
 /// The deliberate bugs: whoever has a place for them depends on it optionally.
 const MUTATION: &str = "precinto-mutation";
 
-/// What each crate of the main workspace may depend on, of ours. Only `server` knows everybody;
-/// tests and benches (`None`) may use anything, and nothing depends on them.
+/// What each crate of the main workspace may depend on, of ours. Tests and benches (`None`) may
+/// use anything, and nothing depends on them.
 const MAIN: &[(&str, Option<&[&str]>)] = &[
     (PROTOCOL, Some(&[])),
     (CONTRACT, Some(&[PROTOCOL])),
@@ -33,9 +33,51 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-network", Some(&[PROTOCOL])),
     ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
     ("precinto-api", Some(&[PROTOCOL, "precinto-records"])),
-    ("precinto-server", None),
-    ("precinto-admin", None),
-    ("precinto", None),
+    (
+        "precinto-server",
+        Some(&[
+            "precinto-analytics",
+            "precinto-api",
+            "precinto-consensus",
+            "precinto-core",
+            "precinto-exchange",
+            "precinto-execution",
+            "precinto-network",
+            PROTOCOL,
+            "precinto-records",
+            "precinto-sample",
+            "precinto-storage",
+            "precinto-vm",
+        ]),
+    ),
+    (
+        "precinto-admin",
+        Some(&[
+            "precinto-api",
+            "precinto-client",
+            "precinto-core",
+            "precinto-exchange",
+            "precinto-execution",
+            PROTOCOL,
+            "precinto-server",
+            "precinto-storage",
+        ]),
+    ),
+    (
+        "precinto",
+        Some(&[
+            "precinto-admin",
+            "precinto-analytics",
+            "precinto-api",
+            "precinto-client",
+            PROTOCOL,
+            "precinto-records",
+            "precinto-sample",
+            "precinto-server",
+            "precinto-storage",
+            "precinto-vm",
+        ]),
+    ),
     ("precinto-architecture-tests", None),
     ("precinto-chaos", None),
     ("precinto-checkers", Some(&[PROTOCOL, "precinto-consensus"])),
@@ -81,7 +123,7 @@ fn check_directions(manifest: &str, rules: &[(&str, Option<&[&str]>)]) {
 
     for (name, allowed) in rules {
         let Some(allowed) = allowed else { continue };
-        let ours = members[*name].iter().filter(|dependency| dependency.starts_with("precinto-"));
+        let ours = members[*name].iter().filter(|dependency| dependency.starts_with("precinto"));
         for dependency in ours.filter(|dependency| *dependency != MUTATION) {
             assert!(
                 allowed.contains(&dependency.as_str()),
@@ -102,7 +144,7 @@ fn the_contracts_keep_the_directions() {
 }
 
 #[test]
-fn nothing_depends_on_server_tests_or_benches() {
+fn nothing_depends_on_tests_or_benches() {
     let tops: BTreeSet<&str> =
         MAIN.iter().filter(|(_, allowed)| allowed.is_none()).map(|(name, _)| *name).collect();
     for (name, direct) in Metadata::of("Cargo.toml").members() {

@@ -20,13 +20,12 @@ fn every_crate_opens_with_its_overview() {
     assert!(without.is_empty(), "no overview (`//!`) at the top: {without:?}");
 }
 
-/// Of the libraries of the product; `server` may depend on everything.
+/// Of the libraries of the product.
 #[test]
 fn an_overview_says_what_its_crate_must_never_depend_on() {
     let silent = paths(|source| {
         let ours = ["sdk", "node"].iter().any(|home| source.path.starts_with(home));
-        let library =
-            source.path.ends_with("src/lib.rs") && !source.path.starts_with("node/server");
+        let library = source.path.ends_with("src/lib.rs");
         let mut overview = source.text.lines().take_while(|line| line.starts_with("//!"));
         ours && library && !overview.any(|line| line.contains("must never depend on"))
     });
