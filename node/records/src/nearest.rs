@@ -15,28 +15,12 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     }
     let mut close: Vec<_> = known
         .iter()
-        .map(|name| (distance(&text, &name.to_lowercase()), *name))
+        .map(|name| (strsim::levenshtein(&text, &name.to_lowercase()), *name))
         // A third of the letters: more would offer what only happens to be short.
         .filter(|(distance, name)| *distance <= (name.len() / 3).max(1))
         .collect();
     close.sort_by_key(|(distance, _)| *distance);
     close.into_iter().take(MAX_OFFERED).map(|(_, name)| name).collect()
-}
-
-/// Letters to insert, remove or change to make one of the other (Levenshtein).
-fn distance(one: &str, other: &str) -> usize {
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (above, letter) in one.chars().enumerate() {
-        let mut diagonal = above;
-        row[0] = above + 1;
-        for (at, same) in other.iter().map(|c| *c == letter).enumerate() {
-            let cost = diagonal + usize::from(!same);
-            diagonal = row[at + 1];
-            row[at + 1] = cost.min(diagonal + 1).min(row[at] + 1);
-        }
-    }
-    row[other.len()]
 }
 
 #[cfg(test)]
@@ -63,12 +47,5 @@ mod tests {
         assert!(schemes("").is_empty() && schemes("passport").is_empty());
         let actions: Vec<_> = Action::ALL.iter().map(|action| action.name()).collect();
         assert_eq!(nearest("suspnd", &actions), ["suspend"]);
-    }
-
-    #[test]
-    fn distances() {
-        for (one, other, expected) in [("", "abc", 3), ("abc", "", 3), ("kitten", "sitting", 3)] {
-            assert_eq!(distance(one, other), expected);
-        }
     }
 }

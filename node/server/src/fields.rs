@@ -192,26 +192,10 @@ const MISSPELT: usize = 2;
 
 /// The known name that is closest to `name`, if it is close.
 fn closest<'a>(name: &str, known: &'a [String]) -> Option<&'a str> {
-    let distances = known.iter().map(|known| (distance(name, known), known.as_str()));
+    let distances = known.iter().map(|known| (strsim::levenshtein(name, known), known.as_str()));
     let (distance, known) = distances.min()?;
     // Short names are all close to each other.
     (distance <= MISSPELT.min(known.len() / 2)).then_some(known)
-}
-
-/// How many letters must be put in, left out or replaced to make one of the other (Levenshtein).
-fn distance(one: &str, other: &str) -> usize {
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (i, a) in one.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, b) in other.iter().enumerate() {
-            let replaced = diagonal + usize::from(a != *b);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[other.len()]
 }
 
 /// Configurations as nobody should write them.
@@ -294,7 +278,6 @@ mod tests {
 
     #[test]
     fn a_misspelt_name_is_recognized_and_another_one_is_not() {
-        assert_eq!(distance("kitten", "sitting"), 3);
         let known = ["genesis", "data", "p2p", "api"].map(str::to_owned);
         assert_eq!(closest("genessis", &known), Some("genesis"));
         assert_eq!(closest("date", &known), Some("data"));
