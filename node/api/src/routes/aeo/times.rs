@@ -4,6 +4,9 @@
 //! stands for a whole UTC day: a change made "on" a day takes effect with its first millisecond, a
 //! question about a day is about its last.
 
+use std::time::Duration;
+
+use jiff::{civil::date, fmt::temporal::Pieces, tz::Offset};
 use precinto_protocol::aeo::{self, Date};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -12,7 +15,7 @@ use super::fields::{Wrong, bounded};
 use crate::error::ApiError;
 
 const EXPECTED: &str =
-    "expected a date (2026-11-22), a time (2026-11-22T10:00:00Z) or milliseconds since 1970";
+    "expected a date (2026-11-22), a time (2026-11-22T10:00:00Z) or Unix time in milliseconds";
 
 /// A time in a request body.
 #[derive(Deserialize, ToSchema)]
@@ -106,51 +109,24 @@ fn in_range(name: &'static str, time_ms: u64) -> Result<u64, Wrong> {
     }
 }
 
-/// A time of RFC 3339 from 1970 on, milliseconds since 1970; finer fractions are cut off, a leap second
-/// is the last millisecond before it.
+/// Parses an RFC 3339 time from 1970 on, as Unix time in milliseconds. Finer fractions are truncated, and a leap
+/// second is the last millisecond before it.
 fn rfc_3339(text: &str) -> Option<u64> {
-    let (day, rest) = text.split_at_checked(10)?;
-    let day = Date::parse(day)?;
-    let (time, rest) = rest.strip_prefix(['T', 't', ' '])?.split_at_checked(8)?;
-    let (fraction, offset) = match rest.strip_prefix('.') {
-        None => (0, rest),
-        Some(rest) => {
-            let end = rest.find(|c: char| !c.is_ascii_digit())?;
-            (milliseconds(&rest[..end])?, &rest[end..])
-        }
-    };
-    let (hour, minute) = clock(time.get(..5)?)?;
-    let second = two_digits(time.get(5..)?.strip_prefix(':')?, 60)?;
-    let of_minute = if second == 60 { 59_999 } else { second * 1_000 + fraction };
-    let local_ms = day.start_ms() + (hour * 60 + minute) * 60_000 + of_minute;
-    if matches!(offset, "Z" | "z") {
-        return Some(local_ms);
+    // RFC 3339 allows any number of fractional digits; jiff reads nine.
+    let mut text = text.to_owned();
+    if let Some(start) = text.find('.').map(|dot| dot + 1) {
+        let digits = text[start..].bytes().take_while(u8::is_ascii_digit).count();
+        text.replace_range(start + digits.min(9)..start + digits, "");
     }
-    let (hour, minute) = clock(offset.get(1..)?)?;
-    let ahead_ms = (hour * 60 + minute) * 60_000;
-    match offset.as_bytes()[0] {
-        b'+' => local_ms.checked_sub(ahead_ms),
-        b'-' => local_ms.checked_add(ahead_ms),
-        _ => None,
+    // `jiff::Timestamp` ends before 9999-12-31, which many databases use for "no end".
+    let pieces = Pieces::parse(&text).ok().filter(|it| it.time_zone_annotation().is_none())?;
+    let mut time = pieces.time()?;
+    if text.get(16..19) == Some(":60") {
+        time = time.with().millisecond(999).build().ok()?;
     }
-}
-
-/// `HH:MM`.
-fn clock(text: &str) -> Option<(u64, u64)> {
-    let (hour, minute) = text.split_once(':')?;
-    Some((two_digits(hour, 23)?, two_digits(minute, 59)?))
-}
-
-fn two_digits(text: &str, max: u64) -> Option<u64> {
-    let digits = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
-    text.parse().ok().filter(|number| digits && *number <= max)
-}
-
-/// The first three digits of a fraction of a second.
-fn milliseconds(digits: &str) -> Option<u64> {
-    (!digits.is_empty()).then_some(())?;
-    let three: String = digits.chars().chain("00".chars()).take(3).collect();
-    three.parse().ok()
+    let local = pieces.date().to_datetime(time).duration_since(date(1970, 1, 1).into());
+    let utc = local - pieces.to_numeric_offset()?.duration_since(Offset::UTC);
+    Duration::try_from(utc).ok()?.as_millis().try_into().ok()
 }
 
 #[cfg(test)]
@@ -165,13 +141,16 @@ mod tests {
             ("2026-11-22T00:00:00Z", 0),
             ("2026-11-22t10:20:30.5z", 37_230_500),
             ("2026-11-22 10:20:30.123999Z", 37_230_123),
+            ("2026-11-22T10:20:30.123456789012Z", 37_230_123),
             ("2026-11-22T03:00:00+03:00", 0),
+            ("2026-11-22T03:00:00+0300", 0),
             ("2026-11-21T21:00:00-03:00", 0),
             ("2026-11-21T23:59:60Z", 0),
         ] {
             let expected = if text.contains(":60Z") { DAY_MS - 1 } else { DAY_MS + ms };
             assert_eq!(rfc_3339(text), Some(expected), "{text}");
         }
+        assert_eq!(rfc_3339("9999-12-31T23:59:59.999Z"), Some(Date::LAST.end_ms() - 1));
         for bad in [
             "2026-11-22T00:00:00",
             "2026-11-22T24:00:00Z",
@@ -179,7 +158,7 @@ mod tests {
             "2026-11-22T00:00:61Z",
             "2026-02-29T00:00:00Z",
             "2026-11-22T00:00:00.Z",
-            "2026-11-22T00:00:00+0300",
+            "2026-11-22T00:00:00+03:00[America/Lima]",
             "2026-11-22T00:00:00é3:00",
             "1970-01-01T00:00:00+01:00",
             "2026-11-22T+1:00:00Z",
