@@ -142,7 +142,6 @@ impl House {
             self.metrics.raft.observe(&self.raft.status(), ledger.synced().index);
             self.metrics.pending.set(self.pending.unfinished() as i64);
             self.metrics.network.observe(&self.network);
-            self.metrics.process.observe();
             self.metrics.storage.store("ledger", ledger.figures());
             self.metrics.storage.store("raft-log", self.raft_log.figures());
             if let Some(head) = ledger.head() {

@@ -4,7 +4,6 @@
 mod clock;
 mod ledger;
 mod network;
-mod process;
 mod raft;
 mod register;
 mod storage;
@@ -16,8 +15,8 @@ use precinto_protocol::{identity::NodeId, registry::Identity};
 use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
 use self::{
-    clock::ClockMetrics, ledger::LedgerMetrics, network::NetworkMetrics, process::ProcessMetrics,
-    raft::RaftMetrics, register::Registrar, storage::StorageMetrics,
+    clock::ClockMetrics, ledger::LedgerMetrics, network::NetworkMetrics, raft::RaftMetrics,
+    register::Registrar, storage::StorageMetrics,
 };
 
 /// Kinds of alarms, there from the start so that the first one is seen as an increase.
@@ -78,8 +77,6 @@ pub(super) struct Metrics {
     pub storage: StorageMetrics,
     /// Clocks.
     pub clock: ClockMetrics,
-    /// The process.
-    pub process: ProcessMetrics,
     outstanding: IntGaugeVec,
     outstanding_since: IntGaugeVec,
     identity_days_left: GaugeVec,
@@ -108,6 +105,8 @@ impl Metrics {
         // There from the start, so that the first one is seen as an increase.
         endorsements.with_label_values(&["endorsed"]);
         received.with_label_values(&["verified"]);
+        #[cfg(target_os = "linux")]
+        to.0.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
         Ok(Arc::new(Metrics {
             alarms,
             checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed.")?,
@@ -149,7 +148,6 @@ impl Metrics {
             network: NetworkMetrics::register(&to)?,
             storage: StorageMetrics::register(&to)?,
             clock: ClockMetrics::register(&to)?,
-            process: ProcessMetrics::register(&to)?,
             outstanding: to.gauges(
                 "precinto_outstanding_records",
                 "Private records that are owed to a partner, or lacking of it.",

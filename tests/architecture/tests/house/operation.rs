@@ -65,7 +65,9 @@ fn the_table_of_metrics_names_what_the_sources_register() {
         }
     }
     assert!(registered.len() > 40, "the metrics are not where this test looks");
-    assert_eq!(registered, documented());
+    // The Prometheus library registers the `process_` metrics; a cluster test checks those.
+    let ours = documented().into_iter().filter(|name| !name.starts_with("process_"));
+    assert_eq!(registered, ours.collect());
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Making figures and registering them in one step.
 
 use prometheus::{
-    Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec,
-    Opts, Registry, Result, core::Collector,
+    GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
+    Registry, Result, core::Collector,
 };
 
 /// Where figures go.
@@ -28,10 +28,6 @@ impl Registrar<'_> {
 
     pub(super) fn gauges(&self, name: &str, help: &str, by: &[&str]) -> Result<IntGaugeVec> {
         self.add(IntGaugeVec::new(Opts::new(name, help), by)?)
-    }
-
-    pub(super) fn float_gauge(&self, name: &str, help: &str) -> Result<Gauge> {
-        self.add(Gauge::new(name, help)?)
     }
 
     pub(super) fn float_gauges(&self, name: &str, help: &str, by: &[&str]) -> Result<GaugeVec> {
