@@ -11,7 +11,7 @@ pub fn hint(word: &str, known: &[&str]) -> String {
     if near.is_empty() {
         let listed = known[..known.len().min(MAX_LISTED)].join(", ");
         let more = if known.len() > MAX_LISTED { ", ..." } else { "" };
-        return format!("there are: {listed}{more}");
+        return format!("expected one of: {listed}{more}");
     }
     let quoted: Vec<String> = near.iter().map(|name| format!("{name:?}")).collect();
     format!("did you mean {}?", quoted.join(" or "))
@@ -26,7 +26,7 @@ mod tests {
         let schemes = ["uy-rut", "cl-rut", "pe-ruc", "eori", "br-cnpj"];
         assert_eq!(hint("eory", &schemes), "did you mean \"eori\"?");
         assert_eq!(hint("rut", &schemes), "did you mean \"uy-rut\" or \"cl-rut\"?");
-        assert_eq!(hint("passport", &["a", "b"]), "there are: a, b");
+        assert_eq!(hint("passport", &["a", "b"]), "expected one of: a, b");
         let many = ["far-away"; 30];
         assert!(hint("x", &many).ends_with("far-away, ..."));
     }
