@@ -161,10 +161,10 @@ impl Propose {
         ];
         for (option, values, limited) in limits {
             if values > 0 && !limited.iter().any(|it| self.shared.contains(it)) {
-                let hint = format!("it is for --share {}", names(limited).join(" or "));
+                let hint = format!("this option applies only to --share {}", names(limited).join(" or "));
                 return Err(Failure::usage(
                     "idle-limit",
-                    format!("{option} would limit nothing"),
+                    format!("{option} does not apply to any of the shared record types"),
                     hint,
                 ));
             }
@@ -244,11 +244,11 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row("shared", in_words(share));
     }
     row("purposes", terms.purposes.join(", "));
-    row("passed on", terms.onward.unwrap_or_else(|| "to nobody".into()));
+    row("onward transfer", terms.onward.unwrap_or_else(|| "not allowed".into()));
     row("from", terms.valid_from);
     row("until", terms.valid_until.unwrap_or_else(|| "-".into()));
     if let Some(days) = terms.keep_days {
-        row("kept for", format!("{days} days"));
+        row("retention", format!("{days} days"));
     }
     if let Some(text) = terms.text {
         row("legal text", text);
@@ -257,7 +257,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         row("replaces", replaced);
     }
     if terms.two_persons {
-        row("signed by", "two persons of each party".into());
+        row("approval", "four-eyes approval by each party".into());
     }
     for party in &parties {
         row(&format!("party {}", party.member), stands(party));
@@ -271,12 +271,12 @@ fn stands(party: &Party) -> String {
     match party {
         Party { left_ms: Some(at), .. } => format!("left {} UTC", output::time(*at)),
         Party { suspended_ms: Some(at), .. } => {
-            format!("suspends it since {} UTC", output::time(*at))
+            format!("suspended since {} UTC", output::time(*at))
         }
         Party { signed_ms: Some(at), .. } => format!("signed {} UTC", output::time(*at)),
         Party { initialled_ms: Some(at), .. } => {
             format!(
-                "initialled {} UTC, for a second person to sign within seven days",
+                "initialled {} UTC; another supervisor must sign within seven days",
                 output::time(*at)
             )
         }
@@ -289,16 +289,16 @@ fn in_words(share: &Share) -> String {
     let mut words = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
-        words += &format!(", of HS chapter {}", chapters.join(" or "));
+        words += &format!(", in HS chapter {}", chapters.join(" or "));
     }
     if !share.categories.is_empty() {
-        words += &format!(", with {}", share.categories.join(" or "));
+        words += &format!(", with category {}", share.categories.join(" or "));
     }
     if !share.aeo_types.is_empty() {
-        words += &format!(", of {}", share.aeo_types.join(" or "));
+        words += &format!(", with authorization type {}", share.aeo_types.join(" or "));
     }
     if !share.aeo_roles.is_empty() {
-        words += &format!(", of any {}", share.aeo_roles.join(" or "));
+        words += &format!(", with role {}", share.aeo_roles.join(" or "));
     }
     if !share.withheld.is_empty() {
         words += &format!(", without {}", share.withheld.join(" "));
@@ -316,7 +316,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     for Agreement { id, terms, parties } in answer.agreements {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
-            Party { suspended_ms: Some(_), .. } => format!("{} (suspends)", it.member),
+            Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
             Party { signed_ms: None, .. } => format!("{} (not signed)", it.member),
             _ => it.member.clone(),
         };
@@ -344,7 +344,7 @@ async fn check(
         output::json(&answer);
         return Ok(());
     }
-    let mut table = Table::new(["RECORDS", "GIVEN", "AGREEMENT"]);
+    let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
     for Grant { record_type, reason, agreement, share } in answer.grants {
         let records = share.as_ref().map_or(record_type, in_words);
         let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };

@@ -66,7 +66,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
     match command {
         ChannelCommand::List => list(&Target::from_args(target)?, json).await,
         ChannelCommand::Draft { name, node_dir, members, nodes, to } => {
-            anyhow::ensure!(!to.exists(), "{} exists already", to.display());
+            anyhow::ensure!(!to.exists(), "{} already exists", to.display());
             let main = ChannelFiles::read(&node_dir)?.genesis;
             Draft::new(&name, &members, nodes, &main)?.write(&to)?;
             let to = to.display();
@@ -74,7 +74,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
                 json,
                 &json!({ "name": name, "draft": to.to_string() }),
                 format_args!(
-                    "Drafted channel {name} in {to}. Next, each member for its node:\n\n  \
+                    "Drafted channel {name} in {to}. Next, each member runs this command for its node:\n\n  \
                  precinto channel join {to} NODE_DIR --p2p ADDRESS:PORT --admin-key FILE\n"
                 ),
             );
@@ -94,11 +94,11 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
                     output::json(&json!({ "left": name, "moved_to": moved_to }));
                 }
                 None => output::line(format_args!(
-                    "The node has left channel {name}; its data is deleted"
+                    "The node has left channel {name}; the channel's data was deleted"
                 )),
                 Some(left) => output::line(format_args!(
-                    "The node has left channel {name}. Its data is in {}:\n\
-                     renamed to {name} again, it lets the node go on where it was",
+                    "The node has left channel {name}. The channel's data was moved to {}.\n\
+                     To rejoin the channel and resume, rename that directory back to {name}.",
                     left.display()
                 )),
             }
@@ -117,16 +117,17 @@ fn tell(joined: &Joined, genesis: &Genesis, file: &dyn std::fmt::Display, json: 
             output::json(&json!({ "name": name, "awaiting": [], "channel": hash.to_hex() }));
         }
         Joined::Awaiting(members) => output::line(format_args!(
-            "The node is in the draft of channel {name}. Nodes of these members are still to join: {}.\n\
-             Pass {file} on to them as you would a key: it holds the channel's lookup key.",
+            "Added the node to the draft of channel {name}. Waiting for nodes of these members: {}.\n\
+             Send {file} to these members securely: the file contains the channel's secret lookup key.",
             members.join(", ")
         )),
         Joined::Open(hash) => {
             let members: Vec<&str> = genesis.members.iter().map(|it| it.id.as_str()).collect();
             output::line(format_args!(
-                "Channel {name} of {} is at this node:\n\n  {hash}\n\n\
-                 Compare this with the other members, by telephone for example, before you use it. Who joined before\n\
-                 the draft was whole does so again, with this {file}; then delete the file.",
+                "Created channel {name} of {} on this node. Genesis hash:\n\n  {hash}\n\n\
+                 Before you use the channel, compare this hash with the other members, for example by telephone.\n\
+                 Members that joined before the draft was complete must run `precinto channel join` again with\n\
+                 this version of {file}. Then delete the file.",
                 members.join(" and ")
             ));
         }
@@ -143,7 +144,7 @@ async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
     let mut table = Table::new(["CHANNEL", "GENESIS"]);
     table.row([MAIN_CHANNEL.to_owned(), main.channel.to_string()]);
     for it in further.channels {
-        let problem = it.problem.map(|problem| format!("did not start: {problem}"));
+        let problem = it.problem.map(|problem| format!("failed to start: {problem}"));
         table.row([it.name, it.channel.or(problem).unwrap_or_default()]);
     }
     output::table(&table);

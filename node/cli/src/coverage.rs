@@ -64,6 +64,6 @@ impl Needed<'_> {
 /// Says how many records of which member are missing; `None` if none is.
 pub fn describe_missing(coverage: &Coverage) -> Option<String> {
     let missing = coverage.sources.iter().filter(|it| it.missing > 0);
-    let missing: Vec<_> = missing.map(|it| format!("{} of {}", it.missing, it.member)).collect();
+    let missing: Vec<_> = missing.map(|it| format!("{} from {}", it.missing, it.member)).collect();
     (!missing.is_empty()).then(|| format!("Records have not arrived yet: {}", missing.join(", ")))
 }

@@ -58,7 +58,7 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     if is_new {
         init::init(&args.config, &args.contracts, dir)?;
         output::line(format_args!(
-            "Made the network of {} in {}",
+            "Created the network from {} in {}",
             args.config.display(),
             dir.display()
         ));
@@ -201,7 +201,7 @@ async fn stop(nodes: &mut [(u64, Child)]) {
     }
     for (node, child) in nodes {
         if timeout(STOP_WITHIN, child.wait()).await.is_err() {
-            output::line(format_args!("Node {node} does not stop; it is killed"));
+            output::line(format_args!("Node {node} did not stop in time; killing it"));
             let _ = child.kill().await;
         }
     }
@@ -255,30 +255,30 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
         false => String::new(),
         true => format!(
             "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
-             \n      train a risk model on the pooled results, and see what pooling gains\
+             \n      train a risk model on the pooled results, and compare it with a model without pooling\
              \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
-             \n      a second person approves the model\
+             \n      approve the model (four-eyes approval)\
              \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\
-             \n      the three riskiest declarations, with reasons",
+             \n      show the three riskiest declarations, with reasons",
             sample = sample.display()
         ),
     };
     format!(
-        "\nThe network runs. In another terminal, try:\n\
+        "\nThe network is running. In another terminal, try:\n\
          \n  alias precinto={me}\n\
          \n  precinto {at}--at {other} aeo show {operator}\
-         \n      another administration asks its own node whether this operator is an AEO\
+         \n      as another administration, check whether this operator is an AEO\
          \n  precinto {at}--at {other} aeo history {operator}\
-         \n      who asserted what, when\
+         \n      show which member recorded each change, and when\
          \n  precinto {at}--at {owner} aeo suspend {operator} {number} --reason examination\
-         \n      only the member that granted it can\
+         \n      suspend the authorization (only the issuer can do this)\
          \n  precinto {at}--at {other} events follow --from 0\
-         \n      news as they are committed\
+         \n      print events as they are committed\
          \n  precinto {at}--at {owner} record find control-result --finding discrepancy\
-         \n      what controls found, here and at partners that share their results\
+         \n      find discrepancies in this member's control results and in those that partners share\
          {analytics}\
          \n  precinto {at}status\
-         \n      all nodes, and what each one signed\n\
-         \nCtrl-C stops the network; started again, it goes on with the same ledger."
+         \n      show all nodes, and how much of the log each node has signed\n\
+         \nPress Ctrl-C to stop the network. After a restart, the network continues with the same ledger."
     )
 }

@@ -59,7 +59,7 @@ async fn known_contract(client: &Client, contract: &str) -> anyhow::Result<()> {
     if known.contains(&contract) {
         return Ok(());
     }
-    let message = format!("there is no contract {contract:?}");
+    let message = format!("unknown contract {contract:?}");
     Err(Failure::usage("unknown-contract", message, suggest::hint(contract, &known)).into())
 }
 

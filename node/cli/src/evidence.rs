@@ -29,7 +29,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         let name = file.display();
         std::fs::write(&file, &evidence).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!(
-            "{name}: {} bytes; see precinto verify {name}",
+            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}",
             evidence.len()
         ));
         if json {
@@ -47,7 +47,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         return Ok(());
     }
     let mut table =
-        Table::new(["NUMBER", "MEMBER", "NODE", "MISCONDUCT", "NOTICED (UTC)", "ON THE LEDGER"]);
+        Table::new(["NUMBER", "MEMBER", "NODE", "MISCONDUCT", "DETECTED (UTC)", "ON THE LEDGER"]);
     for it in &answer.evidence {
         let misconduct = it.misconduct.as_deref();
         let height = it.notarized_height.map(|height| format!("at height {height}"));
@@ -55,7 +55,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
             it.number.to_string(),
             it.member.clone(),
             it.node.to_string(),
-            misconduct.unwrap_or("not proven: it contradicts this node alone").into(),
+            misconduct.unwrap_or("not proven: contradicts only this node").into(),
             output::time(it.noticed_ms),
             height.unwrap_or_else(|| "-".into()),
         ]);

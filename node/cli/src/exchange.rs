@@ -31,18 +31,18 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
 fn print_status(partners: &[Partner]) {
     if partners.iter().all(|it| it.agreements.is_empty()) {
         return output::line(format_args!(
-            "No agreement in force covers a record: see `precinto agreement list`"
+            "No agreement in force covers any records: see `precinto agreement list`"
         ));
     }
     let mut table = Table::new([
         "MEMBER",
         "AGREEMENT",
-        "GIVEN",
-        "OWED",
+        "DELIVERED",
+        "PENDING",
         "SENT",
         "REFUSED",
-        "HELD",
-        "LACKING",
+        "RECEIVED",
+        "MISSING",
         "OLDEST (UTC)",
     ]);
     for Partner { member, agreements, .. } in partners {
@@ -64,7 +64,7 @@ fn print_status(partners: &[Partner]) {
 }
 
 fn print_reading(partners: &[Partner]) {
-    let mut table = Table::new(["MEMBER", "TOLD UNTIL (UTC)", "PERIODS UNTOLD"]);
+    let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
     for it in partners {
         table.row([it.member.clone(), time(it.told_ms), it.untold.to_string()]);
     }

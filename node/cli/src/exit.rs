@@ -61,12 +61,12 @@ impl Failure {
 
 /// The answer to `--check` is no. It was printed; there is nothing to add.
 #[derive(Debug, thiserror::Error)]
-#[error("the answer is no")]
+#[error("the checked condition is not met")]
 pub struct Negative;
 
 /// Something is wrong with what was to be checked. It was printed; there is nothing to add.
 #[derive(Debug, thiserror::Error)]
-#[error("there are findings")]
+#[error("the check found problems")]
 pub struct Found;
 
 /// What is told of an error.
@@ -128,13 +128,13 @@ fn tell(error: &anyhow::Error) -> Told {
             of(problem.detail.clone(), &problem.code, &problem.hint, exit)
         }
         Some(transport @ ClientError::Transport(_)) => {
-            let hint = "is the node running, and is this its address? A command that changes \
-                        something may have taken effect all the same: look before you repeat it";
+            let hint = "check that the node is running and that the address is correct. A command that changes \
+                        data may still have taken effect: check before you repeat it";
             of(transport.summary(), "no-answer", hint, Exit::Retry)
         }
         Some(other) => {
             let exit = if other.retryable() { Exit::Retry } else { Exit::Failed };
-            of(other.to_string(), "bad-answer", "is this the address of a Precinto node?", exit)
+            of(other.to_string(), "bad-answer", "check that this is the address of a Precinto node", exit)
         }
         None => of(format!("{error:#}"), "failed", "", Exit::Failed),
     }

@@ -73,7 +73,7 @@ fn all_checked(report: &Report) -> anyhow::Result<()> {
 /// Repairs what is safe to repair, if it is agreed to; gives where the damaged ledger is now.
 fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
     if worst == Severity::Promise {
-        return Err(refused(args, "the Raft log, or what this node signed, is damaged".into()));
+        return Err(refused(args, "the Raft log or the record of what this node signed is damaged".into()));
     }
     agree(args, worst)?;
     if worst == Severity::Vault {
@@ -91,12 +91,12 @@ fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Op
 
 fn not_checked(error: anyhow::Error) -> anyhow::Error {
     let (code, hint) = match error.downcast_ref::<StorageError>() {
-        Some(StorageError::InUse { .. }) => ("node-running", "stop the node, then check it"),
+        Some(StorageError::InUse { .. }) => ("node-running", "stop the node, then run fsck again"),
         Some(StorageError::Missing { .. }) => (
             "no-storage",
-            "a node that lost its data joins as a new one: `precinto node prepare`, `node replace`",
+            "replace a node that lost its data: run `precinto node prepare`, then `precinto node replace`",
         ),
-        _ => ("not-checked", "nothing is known of the node's data"),
+        _ => ("not-checked", "the node's data was not checked"),
     };
     Failure::usage(code, format!("{error:#}"), hint).into()
 }
@@ -105,8 +105,8 @@ fn not_checked(error: anyhow::Error) -> anyhow::Error {
 fn refused(args: &FsckArgs, reason: String) -> anyhow::Error {
     let dir = args.node_dir.display();
     let hint = format!(
-        "nothing was changed. The node must not run again under its number; a new one takes its \
-         place and fetches the ledger from its peers:\n  \
+        "nothing was changed. Do not run this node again under its number. Replace it with a new node, \
+         which fetches the ledger from its peers:\n  \
          precinto node prepare NEW_DIR --from {dir} --node NUMBER\n  \
          precinto node replace --request NEW_DIR/replace-node.cbor --admin-key ADMIN_KEY"
     );
@@ -119,16 +119,16 @@ fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     }
     let what = match worst {
         Severity::Vault => {
-            "If the vault's write-ahead log is damaged, every write from the damage on is discarded for good. \
-             Copy the vault first, and prefer a backup."
+            "If the vault's write-ahead log is damaged, all writes from the damaged point onward will be permanently \
+             discarded. Copy the vault first. If you have a backup, restore the backup instead."
         }
-        Severity::Derived => "Index and log nodes are computed anew, in place.",
+        Severity::Derived => "The index and the log's tree nodes will be recomputed in place.",
         _ => {
-            "The ledger is made anew by executing its blocks; the damaged one is set aside, the \
-             Raft log and what was signed stay."
+            "The ledger will be rebuilt by re-executing its blocks, and the damaged ledger will be moved aside. \
+             The Raft log and the record of what this node signed will not change."
         }
     };
-    output::notice(format_args!("{what} Type yes to do it in {}:", args.node_dir.display()));
+    output::notice(format_args!("{what} Type yes to repair {}:", args.node_dir.display()));
     let mut answer = String::new();
     if io::stdin().is_terminal() {
         io::stdin().read_line(&mut answer)?;
@@ -136,7 +136,7 @@ fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     if answer.trim() == "yes" {
         return Ok(());
     }
-    Err(Failure::failed("not-agreed", "nothing was repaired", "type yes, or give --yes").into())
+    Err(Failure::failed("not-agreed", "nothing was repaired", "type yes to confirm, or pass --yes").into())
 }
 
 /// A check, for machines.
@@ -227,8 +227,7 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
     if let Some(aside) = set_aside {
         let aside = aside.display();
         output::line(format_args!(
-            "The ledger was made anew. The damaged one is in {aside}: remove it when nobody needs \
-             it.\n"
+            "The ledger was rebuilt. The damaged ledger is in {aside}; delete it when it is no longer needed.\n"
         ));
     }
     let mut table = Table::new(["CHECK", "ROWS", "ROWS/S", "FINDINGS", ""]);
@@ -245,7 +244,7 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
     output::table(&table);
     let findings = findings(report);
     if !findings.is_empty() {
-        let mut table = Table::new(["CODE", "SEVERITY", "TABLE", "KEY", "WHAT"]);
+        let mut table = Table::new(["CODE", "SEVERITY", "TABLE", "KEY", "DETAIL"]);
         for finding in &findings {
             let cells = [finding.code, finding.severity, finding.table, finding.key];
             let [code, severity, name, key] = cells.map(str::to_owned);
@@ -267,18 +266,18 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
     let (node, height) = (report.node, height.unwrap_or_default());
     let verdict = match (report.worst(), &report.vault_unchecked) {
         (Some(_), _) => "damaged",
-        (None, Some(_)) => "the ledger is whole, the vault was not checked",
-        (None, None) => "whole",
+        (None, Some(_)) => "the ledger is intact; the vault was not checked",
+        (None, None) => "intact",
     };
     output::line(format_args!("\nNode {node}{height}: {verdict}"));
     if let Some(begin) = report.heights.0.filter(|begin| *begin > 0) {
         output::line(format_args!(
-            "Its ledger began with a snapshot of block {begin}: nothing from before it is here"
+            "The ledger starts from a snapshot at block {begin}; this node has no earlier history"
         ));
     }
     if let Some(reason) = &report.halted {
         output::line(format_args!(
-            "It halted: {reason}\nCompare its roots with the other members' before you remove HALTED"
+            "The node halted: {reason}\nCompare its roots with those of the other members before you remove HALTED"
         ));
     }
 }

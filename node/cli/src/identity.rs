@@ -259,8 +259,8 @@ impl NewKey {
 fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; N]> {
     let (text, mut bytes) = (text.unwrap_or_default(), [0; N]);
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
-        let hint = format!("write its {N} bytes as hex; `precinto identity prove` prints them");
-        Failure::usage("invalid-key", format!("{text:?} is no {what}"), hint)
+        let hint = format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
+        Failure::usage("invalid-key", format!("{text:?} is not a valid {what}"), hint)
     })?;
     Ok(bytes)
 }
@@ -279,8 +279,8 @@ impl Admin {
         match self.admin_key.clone().or_else(|| target.admin_key(member)) {
             Some(file) => keyfile::read_signing_key(&file),
             None => {
-                let message = "the key of an admin must sign this";
-                let hint = "name its file with --admin-key";
+                let message = "this change must be signed with an admin key";
+                let hint = "specify the key file with --admin-key";
                 Err(Failure::usage("no-admin-key", message, hint).into())
             }
         }
@@ -305,7 +305,7 @@ pub async fn known_member(client: &Client, member: &str) -> anyhow::Result<()> {
     }
     let known: Vec<&str> = members.iter().map(|known| known.id.as_str()).collect();
     let hint = suggest::hint(member, &known);
-    Err(Failure::usage("unknown-member", format!("there is no member {member:?}"), hint).into())
+    Err(Failure::usage("unknown-member", format!("unknown member {member:?}"), hint).into())
 }
 
 /// All keys of a member, by id.
@@ -328,18 +328,18 @@ async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identit
 /// The key of this id, or whose id alone begins so.
 async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
     let failure = |what: &str| {
-        let hint = format!("precinto identity list --member {member} shows all");
-        Failure::failed("unknown-identity", format!("{what} key {key:?} of {member}"), hint)
+        let hint = format!("run `precinto identity list --member {member}` to see all keys");
+        Failure::failed("unknown-identity", format!("key id {key:?} of {member} {what}"), hint)
     };
     if key.len() < MIN_PREFIX {
-        return Err(failure("too short to name a").into());
+        return Err(failure("is too short").into());
     }
     let mut found = identities(client, member).await?;
     found.retain(|it| KeyId::of(&it.public_key).to_string().starts_with(&key.to_lowercase()));
     match found.len() {
         1 => Ok(found.remove(0)),
-        0 => Err(failure("there is no").into()),
-        _ => Err(failure("there is more than one").into()),
+        0 => Err(failure("was not found").into()),
+        _ => Err(failure("matches more than one key").into()),
     }
 }
 
@@ -351,7 +351,7 @@ async fn list(client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "member": member, "identities": shown }));
         return Ok(());
     }
-    let mut table = Table::new(["KEY", "ROLES", "FROM (UTC)", "UNTIL (UTC)", "STANDS"]);
+    let mut table = Table::new(["KEY", "ROLES", "FROM (UTC)", "UNTIL (UTC)", "STATUS"]);
     for identity in &identities {
         let shown = shown(identity);
         table.row([
@@ -379,7 +379,7 @@ fn show(identity: &Identity, now_ms: u64, json: bool) {
         ("public key", shown.public_key),
         ("from (UTC)", output::time(identity.valid_from_ms)),
         ("until (UTC)", output::time(identity.valid_until_ms)),
-        ("stands", stands(identity, now_ms)),
+        ("status", stands(identity, now_ms)),
     ];
     for (name, value) in rows {
         table.row([name.to_owned(), value]);
@@ -415,7 +415,7 @@ fn stands(identity: &Identity, now_ms: u64) -> String {
         _ if now_ms < identity.valid_from_ms => {
             format!("begins in {} days", days(now_ms, identity.valid_from_ms))
         }
-        _ if identity.valid_until_ms == NO_END_MS => "valid, without end".into(),
+        _ if identity.valid_until_ms == NO_END_MS => "valid, no expiry".into(),
         _ => format!("valid, {} days left", days(now_ms, identity.valid_until_ms)),
     }
 }

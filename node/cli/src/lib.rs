@@ -197,7 +197,7 @@ impl Cli {
                 output::result(
                     json,
                     &made,
-                    format_args!("Made network {name} in {dir}: {channel}"),
+                    format_args!("Created network {name} in {dir}: {channel}"),
                 );
                 Ok(())
             }

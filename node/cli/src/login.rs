@@ -48,7 +48,7 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
 pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let url = target.url();
     let client = Client::anonymous(url)?;
-    let password = password(&format!("Password of {} at {url}", args.name), args.password_stdin)?;
+    let password = password(&format!("Password for {} at {url}", args.name), args.password_stdin)?;
     let session = client.log_in(&args.name, &password).await?;
     let file = session_file(url)?;
     if let Some(directory) = file.parent() {
@@ -95,7 +95,7 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
 pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     if !from_stdin {
         let typed = rpassword::prompt_password(format!("{prompt}: "));
-        let typed = typed.context("no terminal to ask for a password: use --password-stdin")?;
+        let typed = typed.context("cannot prompt for a password without a terminal: use --password-stdin")?;
         return Ok(Zeroizing::new(typed));
     }
     let mut line = Zeroizing::new(String::new());
@@ -108,8 +108,8 @@ pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<Stri
 /// The same for a new password, which is asked for twice.
 pub fn new_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     let first = password(prompt, from_stdin)?;
-    if !from_stdin && *password("The same again", false)? != *first {
-        bail!("the passwords differ: nothing was changed");
+    if !from_stdin && *password("Repeat the password", false)? != *first {
+        bail!("the passwords do not match; nothing was changed");
     }
     Ok(first)
 }

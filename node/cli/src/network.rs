@@ -99,13 +99,13 @@ impl NodeState {
         }
         if self.integrity.disputed {
             output::line(format_args!(
-                "SPLIT: half of the members, or the leader, have another history than this node; compare the log roots \
-                 with every member"
+                "SPLIT: half of the members, or the leader, have a different history from this node; compare the log \
+                 roots with every member"
             ));
         }
         for node in &self.integrity.convicted {
             output::line(format_args!(
-                "CONVICTED: misconduct of node {node} is proven (see `precinto evidence`); its member must replace it"
+                "MISCONDUCT: proven for node {node} (see `precinto evidence`); its member must replace the node"
             ));
         }
     }

@@ -126,7 +126,7 @@ pub async fn run(
             output::result(
                 json,
                 &json!({ "rotated": true }),
-                format_args!("The vault has a new key: save it, and a new copy of the vault"),
+                format_args!("Rotated the vault key. Back up the new key and a new copy of the vault"),
             );
             Ok(())
         }
@@ -137,7 +137,7 @@ pub async fn run(
             output::result(
                 json,
                 &json!({ "node": node, "file": to.to_string() }),
-                format_args!("Saved node {node} to {to}. It holds secrets: keep it safe"),
+                format_args!("Backed up node {node} to {to}. The file contains secrets: store it securely"),
             );
             Ok(())
         }
@@ -170,7 +170,7 @@ fn make(backup: &Backup, new: &NewNode, dir: &Path, json: bool) -> anyhow::Resul
         json,
         &made,
         format_args!(
-            "Made node {} in place of node {} in {}. Next, as the member's admin:\n\n  \
+            "Created node {} (the replacement for node {}) in {}. Next, the member's admin runs:\n\n  \
          precinto node replace --request {} --admin-key FILE\n",
             new.node,
             backup.node,
@@ -190,7 +190,7 @@ async fn replace(
     let bytes = precinto_server::files::read_small(request)
         .with_context(|| format!("cannot read {}", request.display()))?;
     let args: ReplaceNode = cbor::decode(&bytes)
-        .with_context(|| format!("{} is no registration of a node", request.display()))?;
+        .with_context(|| format!("{} is not a valid node replacement request", request.display()))?;
     // Repeated after an interruption, all that is left to do is the list.
     if !nodes(client).await?.iter().any(|node| node.storage_id == args.successor.storage_id) {
         govern(client, "replace-node", bytes, admin_key).await?;
@@ -204,7 +204,7 @@ async fn replace(
         json,
         &json!({ "node": new, "replaces": old }),
         format_args!(
-            "Node {old} is retired, node {new} registered in its place. Next:\n\n  \
+            "Node {old} is retired, and node {new} is registered as its replacement. Next:\n\n  \
          precinto node run {place}\n  \
          precinto node promote {new} --admin-key FILE   (if it replaces a voter)\n"
         ),

@@ -37,7 +37,7 @@ impl ProofArgs {
         let bundle = fetch(client, of).await?;
         let name = file.display();
         std::fs::write(file, &bundle).with_context(|| format!("cannot write {name}"))?;
-        output::notice(format_args!("{name}: {} bytes; see precinto verify {name}", bundle.len()));
+        output::notice(format_args!("Wrote {name} ({} bytes). To check it, run: precinto verify {name}", bundle.len()));
         self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
     }
 }
@@ -55,8 +55,8 @@ pub async fn fetch(client: &Client, of: ProofOf<'_>) -> anyhow::Result<Vec<u8>> 
         }
         if asked.elapsed() > SIGNED_WITHIN {
             output::notice(format_args!(
-                "This file proves how things stood at height {proven}, not {answered}: too few members have signed what \
-                 came since"
+                "This file proves the state at height {proven}, not {answered}: too few members have signed the \
+                 later blocks"
             ));
             return Ok(bundle);
         }

@@ -20,8 +20,8 @@ const SIDE: u32 = 600;
 pub fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     let text = format!("{PREFIX}{}", base45::encode(proof));
     let code = QrCode::with_error_correction_level(text, EcLevel::L).map_err(|_| {
-        let message = format!("a proof of {} bytes does not fit a QR code", proof.len());
-        Failure::failed("too-large-for-qr", message, "pass the file on instead")
+        let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
+        Failure::failed("too-large-for-qr", message, "send the proof file instead")
     })?;
     let image = code.render::<svg::Color<'_>>().min_dimensions(SIDE, SIDE).build();
     std::fs::write(file, image).with_context(|| format!("cannot write {}", file.display()))

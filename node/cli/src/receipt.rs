@@ -54,7 +54,7 @@ pub async fn collect(
         Failure::failed(
             "bad-receipt",
             what,
-            "the node that collected the receipts is wrong: ask another one",
+            "the node that collected the receipts is faulty: try another node",
         )
     };
     let whole =
@@ -62,12 +62,12 @@ pub async fn collect(
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
     let (signed, unknown) = check(&whole, &signers).map_err(|it| bad(it.to_string()))?;
     if whole.statement.id() != id || unknown > 0 {
-        return Err(bad("a receipt is for another transaction, or by an unknown key".into()).into());
+        return Err(bad("a receipt is for another transaction, or is signed by an unknown key".into()).into());
     }
     let active = nodes.iter().filter(|node| node.retired_ms.is_none());
     for node in active.filter(|node| signed.iter().all(|it| it.node != node.id)) {
         output::notice(format_args!(
-            "no receipt of node {} of {}: it is offline or behind",
+            "no receipt from node {} of {}: the node is offline or behind",
             node.id, node.member
         ));
     }

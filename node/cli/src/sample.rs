@@ -81,10 +81,10 @@ impl SampleArgs {
         }
         let folder = self.folder.display();
         output::line(format_args!(
-            "{folder}: {} operators, {} declarations, {} control results, {} images; manifest.json says what a model \
-             should find\n\
-             Put them on record with: precinto aeo import {folder}/operators.jsonl\n\
-             \x20                    precinto record file control-result {folder}/control-results.jsonl",
+            "{folder}: {} operators, {} declarations, {} control results, {} images; manifest.json describes what \
+             a model should find\n\
+             To load the data, run: precinto aeo import {folder}/operators.jsonl\n\
+             \x20                      precinto record file control-result {folder}/control-results.jsonl",
             manifest.operators, manifest.declarations, manifest.control_results, manifest.images
         ));
         Ok(())
@@ -172,7 +172,7 @@ pub async fn pool_results(supervisors: &[(String, Target)]) -> anyhow::Result<()
     for (_, signer) in signers {
         tx::check_final(&signer.client()?.change_agreement(POOL, "sign", Some(WAIT)).await?)?;
     }
-    output::line(format_args!("The members share control results for training: agreement {POOL}"));
+    output::line(format_args!("The members share control results for training under the agreement \"{POOL}\""));
     Ok(())
 }
 

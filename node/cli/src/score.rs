@@ -200,7 +200,7 @@ fn print(Outcome { input_line, model, score }: &Outcome) {
         return;
     };
     let model = model.as_ref().map_or_else(String::new, |name| format!(" by {name}"));
-    let random = if score.random { ", drawn for a random control" } else { "" };
+    let random = if score.random { ", selected for a random control" } else { "" };
     output::line(format_args!("{reference}: score {value:.3}{model}, line {line}{random}"));
     for reason in &score.reasons {
         output::line(format_args!("  {:+.2}  {}", reason.contribution, reason.text));

@@ -43,7 +43,7 @@ fn channel_name(text: &str) -> Result<String, &'static str> {
     let can_be = text == MAIN_CHANNEL || is_channel_name(text);
     can_be
         .then(|| text.to_owned())
-        .ok_or("names have 1 to 16 lower-case letters, digits and hyphens")
+        .ok_or("a channel name has 1 to 16 lower-case letters, digits and hyphens")
 }
 
 impl TargetArgs {
@@ -158,8 +158,8 @@ fn nodes(dir: &Path) -> anyhow::Result<Vec<Node>> {
 }
 
 fn no_network(dir: &Path) -> anyhow::Error {
-    let message = format!("there is no network in {}", dir.display());
-    let hint = "make one (`make run`), or name one with --dir or --url";
+    let message = format!("no network found in {}", dir.display());
+    let hint = "create a network with `make run`, or specify one with --dir or --url";
     Failure::usage("no-network", message, hint).into()
 }
 
@@ -174,7 +174,7 @@ fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
     known.extend(nodes.iter().map(|node| node.id.to_string()));
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
     let hint = suggest::hint(at, &known);
-    let message = format!("no member {at:?} has a node here, and no node has this number");
+    let message = format!("{at:?} matches no member or node number in the network directory");
     Err(Failure::usage("unknown-node", message, hint).into())
 }
 
@@ -186,6 +186,6 @@ fn unknown_account(token_file: &Path, account: &str, node: NodeId) -> anyhow::Er
     known.sort_unstable();
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
     let hint = suggest::hint(account, &known);
-    let message = format!("node {node} has no token of an account {account:?} here");
+    let message = format!("no token file found for account {account:?} of node {node}");
     Failure::usage("unknown-account", message, hint).into()
 }

@@ -91,7 +91,7 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
             committed(&answer)?;
             if attested && answer.attested != Some(true) {
                 let message = format!("too few members have signed transaction {id} yet");
-                let hint = "ask again, or see who signs: precinto status";
+                let hint = "try again, or run `precinto status` to see which nodes are signing";
                 return Err(Failure::retry("not-attested", message, hint).into());
             }
             Ok(())
@@ -105,9 +105,9 @@ const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
 fn read(file: &Path) -> anyhow::Result<Transaction> {
     let (name, bytes) = (file.display(), input::read(file, MAX_FILE_BYTES)?);
-    let hint = "write the bytes of a signed transaction (docs/FORMATS.md), not its hex text";
+    let hint = "the file must contain a signed transaction in binary (docs/FORMATS.md), not in hexadecimal";
     Transaction::decode(&bytes).map_err(|error| {
-        Failure::failed("malformed", format!("{name} holds no transaction: {error}"), hint).into()
+        Failure::failed("malformed", format!("{name} is not a valid transaction: {error}"), hint).into()
     })
 }
 
@@ -123,12 +123,12 @@ pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
             let why = answer.code.as_deref().unwrap_or_default();
             let message = answer.message.as_deref().unwrap_or_default();
             let message = format!("transaction {id} was rejected with {why}: {message}");
-            Err(Failure::failed("rejected", message, "correct what was refused and sign anew")
+            Err(Failure::failed("rejected", message, "fix the cause, then sign a new transaction")
                 .into())
         }
         Status::Expired => {
             let message = format!("transaction {id} expired before it was executed");
-            Err(Failure::failed("expired", message, "sign it anew with a later expiry").into())
+            Err(Failure::failed("expired", message, "sign it again with a later expiry").into())
         }
         Status::Unknown | Status::Pending => Err(pending(id, status).into()),
     }
@@ -167,7 +167,7 @@ pub fn report(done: &TransactionAnswer, json: bool) -> anyhow::Result<()> {
 /// A transaction that is not final in time.
 pub fn pending(id: TransactionId, status: Status) -> Failure {
     let message = format!("transaction {id} is {status}");
-    Failure::retry("not-final", message, format!("ask again: precinto tx wait {id}"))
+    Failure::retry("not-final", message, format!("to keep waiting, run: precinto tx wait {id}"))
 }
 
 /// Prints what is known of a transaction.

@@ -104,7 +104,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         UserCommand::Add { name, roles, no_password, from } => {
             let password = match no_password {
                 true => None,
-                false => Some(new_password(&format!("Password of {name}"), from.password_stdin)?),
+                false => Some(new_password(&format!("Password for {name}"), from.password_stdin)?),
             };
             client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).await?
         }
@@ -112,14 +112,14 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         UserCommand::Disable { name } => client.set_user_disabled(&name, true).await?,
         UserCommand::Enable { name } => client.set_user_disabled(&name, false).await?,
         UserCommand::Passwd { name: Some(name), from } => {
-            let password = new_password(&format!("Password of {name}"), from.password_stdin)?;
+            let password = new_password(&format!("Password for {name}"), from.password_stdin)?;
             client.reset_user_password(&name, &password).await?
         }
         UserCommand::Passwd { name: None, from } => {
-            let current = password("Password in force", from.password_stdin)?;
+            let current = password("Current password", from.password_stdin)?;
             let new = new_password("New password", from.password_stdin)?;
             client.change_password(&current, &new).await?;
-            let text = format_args!("The password is changed; your other sessions have ended");
+            let text = format_args!("Password changed; your other sessions have ended");
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
             return Ok(());
         }
@@ -144,7 +144,7 @@ fn show(users: &[User], json: bool) -> anyhow::Result<()> {
         output::json(&users);
         return Ok(());
     }
-    let mut table = Table::new(["NAME", "ROLES", "STATE", "PASSWORD", "TOKENS"]);
+    let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS"]);
     for user in users {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
         table.row([

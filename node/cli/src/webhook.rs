@@ -47,11 +47,11 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 return Ok(());
             }
             output::line(format_args!(
-                "added webhook {}, from event {} on",
+                "added webhook {}, starting at event {}",
                 added.id, added.cursor
             ));
             output::line(format_args!("secret: {}", added.secret));
-            output::notice(format_args!("The secret is not shown again: give it to the receiver."));
+            output::notice(format_args!("The secret is shown only once. Configure it in the receiving application."));
         }
         WebhookCommand::List => {
             let answer = client.webhooks().await?;

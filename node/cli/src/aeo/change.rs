@@ -137,9 +137,10 @@ impl Amend {
             return Ok(request);
         }
         let begins = output::time(begins_ms);
-        let message = format!("the amendment that begins at {begins} UTC would be lost");
+        let message = format!("this change would overwrite the amendment that takes effect at {begins} UTC");
         let hint = format!(
-            "name what that one changed, too (`aeo history`), or amend from then on: --effective {begins_ms}"
+            "also specify the terms that the later amendment changed (see `precinto aeo history`), or amend from \
+             that time onward with --effective {begins_ms}"
         );
         Err(Failure::failed("later-amendment", message, hint))
     }
@@ -224,8 +225,8 @@ impl Change {
 
 fn explain_proposal(request: &ChangeRequest, proposal: &TransactionAnswer) {
     output::line(format_args!(
-        "This is a proposal. Another person of your member approves it with:\n  precinto --account \
-         supervisor aeo approve {} --proposal {}",
+        "This is a proposal. Another person in your administration must approve it with:\n  precinto \
+         --account supervisor aeo approve {} --proposal {}",
         request.number, proposal.id
     ));
 }
@@ -268,7 +269,7 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "pending": all, "as_of": as_of }));
         return Ok(());
     }
-    let headings = ["NUMBER", "ACTION", "WHY", "PROPOSED (UTC)", "UNTIL (UTC)", "PROPOSAL"];
+    let headings = ["AUTHORIZATION NO.", "ACTION", "REASON", "PROPOSED (UTC)", "EXPIRES (UTC)", "PROPOSAL"];
     let mut table = Table::new(headings);
     for action in all {
         let until = output::time(action.expires_ms);

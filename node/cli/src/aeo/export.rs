@@ -113,14 +113,14 @@ impl Export {
                 }
             }
         }
-        out.flush().context("cannot write the list")
+        out.flush().context("cannot write the export")
     }
 }
 
 fn unfinished(file: &Path) -> anyhow::Result<PathBuf> {
     let Some(name) = file.file_name() else {
-        let message = format!("{} is no file's name", file.display());
-        return Err(Failure::usage("bad-file", message, "name a file to write").into());
+        let message = format!("{} is not a valid file name", file.display());
+        return Err(Failure::usage("bad-file", message, "specify a file name with --output").into());
     };
     let mut name = name.to_owned();
     name.push(".unfinished");
@@ -131,7 +131,7 @@ fn csv_row(out: &mut dyn Write, fields: &[String]) -> anyhow::Result<()> {
     let mut writer = csv::Writer::from_writer(Vec::new());
     writer.write_record(fields)?;
     let row = writer.into_inner().context("cannot write a row")?;
-    out.write_all(&row).context("cannot write the list")
+    out.write_all(&row).context("cannot write the export")
 }
 
 /// The columns of an authorization.

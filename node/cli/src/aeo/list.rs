@@ -84,7 +84,7 @@ impl List {
             return Ok(());
         }
         output::table(&standings(found.iter()));
-        let rest = if more { "; there are more: see --limit and --all" } else { "" };
+        let rest = if more { "; more are available: use --limit or --all" } else { "" };
         output::line(format_args!("{} authorizations{rest}", found.len()));
         if let Some(as_of) = &as_of {
             print_as_known(as_of);

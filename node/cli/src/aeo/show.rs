@@ -50,14 +50,14 @@ impl Show {
 fn print_found(answer: &FoundAnswer) {
     if answer.authorizations().next().is_none() {
         let (scheme, identifier) = (&answer.scheme, &answer.identifier);
-        output::line(format_args!("{scheme} {identifier} has no authorization by any member"));
+        output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
     } else {
         output::table(&standings(answer.authorizations()));
     }
     for operator in &answer.operators {
         for via in &operator.via {
             let (member, mode, tag) = (&via.member, &via.mode, short(&operator.operator));
-            output::line(format_args!("Operator {tag} was found by an alias of {member} ({mode})"));
+            output::line(format_args!("Operator {tag} was found through an alias declared by {member} ({mode})"));
         }
     }
     print_as_known(&answer.as_of);
@@ -66,12 +66,12 @@ fn print_found(answer: &FoundAnswer) {
 /// Authorizations as a table.
 pub fn standings<'a>(all: impl Iterator<Item = &'a StandingAuthorization>) -> Table {
     let headings = [
-        "MEMBER",
-        "NUMBER",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
         "OPERATOR",
         "TYPES",
         "ROLES",
-        "STANDS",
+        "STATUS",
         "SINCE (UTC)",
         "FROM",
         "UNTIL",
@@ -104,7 +104,7 @@ pub fn print_as_known(as_of: &AsKnown) {
     let now_ms = as_of.state.time_ms;
     if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
         let (effective, known) = (output::time(as_of.effective_ms), output::time(as_of.known_ms));
-        output::line(format_args!("As it was at {effective} UTC, as known at {known} UTC"));
+        output::line(format_args!("Status at {effective} UTC, according to data recorded by {known} UTC"));
     }
     print_as_of(&as_of.state);
 }
@@ -170,13 +170,13 @@ impl History {
 fn print_history(entries: &[HistoryEntry]) {
     let mut table = Table::new([
         "RECORDED (UTC)",
-        "MEMBER",
-        "NUMBER",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
         "ACTION",
-        "WHY",
+        "REASON",
         "REFERENCE",
         "EFFECTIVE (UTC)",
-        "PERSONS",
+        "APPROVERS",
         "HEIGHT",
         "TRANSACTION",
     ]);

@@ -87,10 +87,10 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         Verdict::Differs => Err(Found.into()),
         Verdict::Unconfirmed => {
             let message = format!(
-                "no majority of the members signed the blocks from {} on, as far as {from} tells",
+                "the blocks from height {} onward are not signed by a majority of the members, according to {from}",
                 summary.confirmed + 1
             );
-            let hint = "audit again, or another member's node, into the same directory";
+            let hint = "repeat the audit with the same directory, either later or from another member's node";
             Err(Failure::retry("unconfirmed", message, hint).into())
         }
     }
@@ -112,21 +112,21 @@ fn explained(error: anyhow::Error) -> anyhow::Error {
     if let Some(unusable) = error.downcast_ref() {
         return match unusable {
             Unusable::OtherNetwork { .. } => {
-                Failure::usage("other-network", message, "give the genesis of that network").into()
+                Failure::usage("other-network", message, "specify that network's genesis with --genesis").into()
             }
             Unusable::BlocksElsewhere { .. } => {
-                let hint = "it came by a snapshot: audit the node of another member";
+                let hint = "this node started from a snapshot: audit another member's node";
                 Failure::failed("history-not-held", message, hint).into()
             }
         };
     }
     match error.downcast_ref() {
         Some(StorageError::InUse { .. }) => {
-            let hint = "audit a running node by its address; two audits need two directories";
+            let hint = "to audit a running node, specify its address; concurrent audits need separate directories";
             Failure::usage("in-use", message, hint).into()
         }
         Some(StorageError::Foreign { .. }) => {
-            Failure::usage("other-network", message, "give each network a directory").into()
+            Failure::usage("other-network", message, "use a separate directory for each network").into()
         }
         _ => error,
     }
@@ -140,7 +140,7 @@ fn print(summary: &Summary, json: bool) {
     if json {
         return output::json(summary);
     }
-    let mut table = Table::new(["NODE", "MEMBER", "SIGNED THE SAME UP TO"]);
+    let mut table = Table::new(["NODE", "MEMBER", "SIGNATURES MATCH UP TO"]);
     for signer in &summary.signers {
         let height = signer.height.map(|height| format!("block {height}"));
         let height = height.unwrap_or_else(|| "-".into());
@@ -148,7 +148,7 @@ fn print(summary: &Summary, json: bool) {
     }
     output::table(&table);
     if !summary.findings.is_empty() {
-        let mut table = Table::new(["BLOCK", "FINDING", "FROM", "WHAT"]);
+        let mut table = Table::new(["BLOCK", "FINDING", "SOURCE", "DETAIL"]);
         for finding in summary.findings.iter().cloned() {
             table.row([finding.height.to_string(), finding.code, finding.source, finding.detail]);
         }
@@ -159,22 +159,22 @@ fn print(summary: &Summary, json: bool) {
         summary;
     let time = output::time(summary.time_ms);
     output::line(format_args!(
-        "\nNetwork {network}, genesis {channel}, from {source}\n{transactions} transactions in {height} \
-         blocks, up to {time}, were executed again\n{majority} members or more signed the same up to \
+        "\nNetwork {network}, genesis {channel}, from {source}\nRe-executed {transactions} transactions in {height} \
+         blocks, up to {time}\nAt least {majority} members signed the same history up to \
          block {confirmed}"
     ));
     let verdict = match summary.verdict {
-        Verdict::Clean => "Nothing differs",
-        Verdict::Unconfirmed => "Nothing differs, but the newest blocks are not confirmed",
+        Verdict::Clean => "No differences found",
+        Verdict::Unconfirmed => "No differences found, but the newest blocks are not confirmed",
         Verdict::Differs => {
-            "Something differs: the evidence is in findings/ in the audit's directory"
+            "Differences found: the evidence is in findings/ in the audit's directory"
         }
     };
     output::line(format_args!("{verdict}"));
     if let Some(key) = summary.auditor_key() {
         let key = key.key_id();
         output::line(format_args!(
-            "Signed by the key {key} (`precinto identity list` tells whose it is)"
+            "Signed by key {key} (run `precinto identity list` to find its owner)"
         ));
     }
 }

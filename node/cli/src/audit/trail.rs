@@ -70,7 +70,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         output::json(&entries);
         return Ok(());
     }
-    let mut table = Table::new(["TIME (UTC)", "ACCOUNT", "ROUTE", "ASKED", "HEIGHT", "RESULTS"]);
+    let mut table = Table::new(["TIME (UTC)", "ACCOUNT", "ROUTE", "REQUEST", "HEIGHT", "RESULTS"]);
     for entry in entries {
         table.row([
             output::time(entry.time_ms),
@@ -94,14 +94,14 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
         let name = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {name}"))?;
         let checked = audit::verify(BufReader::new(file), &mut head);
-        lines += checked.with_context(|| format!("{name} is not as the node wrote it"))?;
+        lines += checked.with_context(|| format!("{name} failed verification"))?;
     }
-    let Some(Head { seq, hash }) = head else { bail!("there is no line in these files") };
+    let Some(Head { seq, hash }) = head else { bail!("these files contain no audit trail entries") };
     let (first, hash) = (seq + 1 - lines, hash.to_string());
     output::result(
         json,
         &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash }),
-        format_args!("{lines} lines are whole, from {first} to {seq}; the last hash is {hash}"),
+        format_args!("{lines} lines are intact, from {first} to {seq}; the last hash is {hash}"),
     );
     Ok(())
 }

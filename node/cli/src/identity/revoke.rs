@@ -44,7 +44,7 @@ pub(super) async fn revoke(
         }
     }
     if revoked.is_empty() && failed.is_empty() {
-        let message = format!("key {key_id} is revoked already");
+        let message = format!("key {key_id} is already revoked");
         return Err(Failure::failed("already-revoked", message, "nothing to do").into());
     }
     if json {
@@ -60,7 +60,7 @@ pub(super) async fn revoke(
             failed
                 .iter()
                 .for_each(|error| output::notice(format_args!("NOT revoked in {error:#}")));
-            Err(last.context("NOT revoked everywhere: try again until it is"))
+            Err(last.context("the key was NOT revoked in all channels; repeat the command until it succeeds"))
         }
     }
 }
