@@ -66,7 +66,7 @@ impl List {
         }
         output::table(&table(&found));
         if page.next.is_some() {
-            output::line(format_args!("There are more: see --limit"));
+            output::line(format_args!("Increase --limit to see more"));
         }
         print_as_of(&page.as_of);
         Ok(())
@@ -77,8 +77,8 @@ fn table(found: &[DocumentAnswer]) -> Table {
     let mut table = Table::new([
         "DOCUMENT",
         "KIND",
-        "ISSUER",
-        "STANDS",
+        "ISSUED BY",
+        "STATUS",
         "FROM",
         "UNTIL",
         "HOLDER",

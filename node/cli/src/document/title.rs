@@ -101,8 +101,8 @@ async fn next(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<H
     let channel = client.status().await?.channel;
     let known = client.document(document, None, Consistency::Linearizable).await?;
     let title = known.title.ok_or_else(|| {
-        let hint = "only what was issued with --holder-key can be handed over";
-        Failure::failed("no-title", "the document belongs to nobody", hint)
+        let hint = "only a document that was issued with --holder-key can be transferred";
+        Failure::failed("no-title", "the document is not a title and has no holder", hint)
     })?;
     let holder = title.holder.as_deref().map(public_key).transpose();
     let from = holder.map_err(anyhow::Error::msg)?.unwrap_or(ISSUER);
@@ -148,7 +148,7 @@ pub struct Offer {
 fn public_key(text: &str) -> Result<[u8; 32], String> {
     let mut key = [0; 32];
     let sound = hex::decode_to_slice(text, &mut key).is_ok() && PublicKey::from_bytes(&key).is_ok();
-    if sound { Ok(key) } else { Err("no public key: 64 hexadecimal characters".into()) }
+    if sound { Ok(key) } else { Err("not a valid public key: expected 64 hexadecimal characters".into()) }
 }
 
 impl Offer {
@@ -188,7 +188,7 @@ impl Accept {
 fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffer> {
     let name = file.display();
     let offer: SignedOffer = serde_json::from_slice(&input::whole(file, MAX_OFFER_BYTES)?)
-        .with_context(|| format!("{name} holds no offer"))?;
+        .with_context(|| format!("{name} is not a valid offer"))?;
     ensure!(offer.document == document.to_hex(), "{name} offers another document");
     ensure!(offer.to == hex::encode(to), "{name} offers the document to another key");
     Ok(offer)

@@ -52,8 +52,8 @@ impl Verify {
 }
 
 fn print_unknown(digest: Hash) {
-    output::line(format_args!("existence  NOT ON RECORD: no member issued this file by then"));
-    output::line(format_args!("integrity  unknown: perhaps the file was changed, or saved anew"));
+    output::line(format_args!("existence  NOT ON RECORD: no member had issued this file by that time"));
+    output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
     output::line(format_args!("           SHA-256 {digest}"));
     output::notice(format_args!(
         "This command checks trade documents. For a control result or another record, use `precinto verify` on the file \
@@ -80,22 +80,22 @@ fn origin(document: &DocumentAnswer) -> String {
     let until = document.valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
     let why = [&document.reason, &document.replaced_by].into_iter().flatten().next();
     let why = why.map(|it| format!(" ({it})")).unwrap_or_default();
-    format!("{kind} of {issuer}, valid from {valid_from}{until}; it is {standing}{why}")
+    format!("{kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}{why}")
 }
 
 fn ownership(document: &DocumentAnswer) -> String {
     let Some(title) = &document.title else {
-        return "nobody's: it cannot be handed over".into();
+        return "no holder: the document is not transferable".into();
     };
     let since = output::time(title.since_ms);
     match &title.holder {
-        Some(key) => format!("of who has the key {key}, since {since} UTC"),
-        None => format!("given up to {} at {since} UTC", document.issuer),
+        Some(key) => format!("held by the owner of key {key}, since {since} UTC"),
+        None => format!("surrendered to {} at {since} UTC", document.issuer),
     }
 }
 
 fn placed(goods: &PlacedGoods) -> String {
-    let place = goods.place.as_ref().map_or("on their way".into(), |place| format!("in {place}"));
+    let place = goods.place.as_ref().map_or("in transit".into(), |place| format!("in {place}"));
     let items = goods.pieces.iter().enumerate().filter(|(_, pieces)| **pieces > 0);
     let items: Vec<String> =
         items.map(|(at, pieces)| format!("{pieces} of item {}", at + 1)).collect();
@@ -112,6 +112,6 @@ mod tests {
             placed(&PlacedGoods { place: place.map(Into::into), pieces: pieces.into() })
         };
         assert_eq!(goods(Some("br-rfb"), &[3, 0, 1]), "in br-rfb: 3 of item 1, 1 of item 3");
-        assert_eq!(goods(None, &[0, 0]), "on their way: none");
+        assert_eq!(goods(None, &[0, 0]), "in transit: none");
     }
 }

@@ -26,7 +26,7 @@ pub fn places(headings: &[&str]) -> Result<(Places, Vec<String>), Vec<String>> {
         // `Valid from` is `valid_from`.
         match place(&heading.to_lowercase().replace([' ', '-'], "_")) {
             Some(place) if places[place].is_some() => {
-                twice.push(format!("column {heading:?} is there twice"));
+                twice.push(format!("column {heading:?} appears twice"));
             }
             Some(place) => places[place] = Some(at),
             // Spreadsheets write columns that were emptied.
@@ -81,7 +81,7 @@ mod tests {
         let problems = places(&headings).unwrap_err().join("\n");
         assert!(problems.contains("\"shceme\" is unknown: did you mean \"scheme\"?"), "{problems}");
         assert!(problems.contains("\"scheme\" is missing"), "{problems}");
-        assert!(problems.contains("\"consent\" is there twice"), "{problems}");
+        assert!(problems.contains("\"consent\" appears twice"), "{problems}");
         assert!(problems.contains("\"publish\" is missing"), "{problems}");
     }
 }

@@ -59,8 +59,8 @@ pub fn parse(text: &str, delimiter: u8, ignored: &[String]) -> anyhow::Result<Pa
             let status = status.map(|(at, heading)| (heading.to_owned(), record[at].to_owned()));
             rows.push(RawRow { status, ..row(line, &record, &places) });
         } else {
-            let reason = format!("{} fields instead of {}", record.len(), names.len());
-            let hint = "write every field, empty ones too; put quotes around a field that holds \
+            let reason = format!("the row has {} fields instead of {}", record.len(), names.len());
+            let hint = "write every field, empty ones too; put quotes around a field that contains \
                         the delimiter";
             bad.push(RowError::of_row(line, reason, hint));
         }
@@ -119,7 +119,7 @@ mod tests {
         assert_eq!((rows.len(), rows[0].line), (1, 3));
         assert_eq!(rows[0].values[..9], GOOD);
         assert_eq!(bad.iter().map(|error| error.line).collect::<Vec<_>>(), [4, 6]);
-        assert_eq!(bad[0].reason, "2 fields instead of 9");
+        assert_eq!(bad[0].reason, "the row has 2 fields instead of 9");
     }
 
     #[test]

@@ -71,8 +71,8 @@ impl Verdict {
     pub fn of(row: &Row, tag: Option<Hash>, ledger: &Ledger) -> Verdict {
         let operator = match (tag, row.operator) {
             (Some(tag), Some(written)) if tag != written => {
-                let hint = "correct one of the two, or leave the operator column empty";
-                return Verdict::conflict("identifier and operator belong to different ones", hint);
+                let hint = "correct the identifier or the lookup tag, or leave the operator column empty";
+                return Verdict::conflict("identifier and lookup tag refer to different operators", hint);
             }
             (tag, written) => tag.or(written),
         };
@@ -80,11 +80,11 @@ impl Verdict {
             if row.identifier.is_some() {
                 return Verdict::New;
             }
-            let hint = "add scheme and identifier: a lookup tag alone cannot be granted anything";
-            return Verdict::conflict("not on the ledger", hint);
+            let hint = "add scheme and identifier: a lookup tag is not enough to grant an authorization";
+            return Verdict::conflict("the authorization is not on the ledger", hint);
         };
         if operator != Some(recorded.operator) {
-            let hint = "a number is used once: choose another";
+            let hint = "authorization numbers must be unique: choose another number";
             return Verdict::conflict("another operator has this number", hint);
         }
         Self::of_known(row, recorded)
@@ -99,12 +99,12 @@ impl Verdict {
                 Verdict::Unchanged
             }
             Standing::Revoked | Standing::Withdrawn | Standing::Annulled => {
-                let hint = "what ended never begins again: grant it under a new number";
-                Verdict::conflict(format!("it is {}", recorded.standing), hint)
+                let hint = "an ended authorization cannot be reinstated: grant one with a new number";
+                Verdict::conflict(format!("the authorization is {}", recorded.standing), hint)
             }
             _ if begins_otherwise => {
-                let reason = format!("its first day is {}", recorded.valid_from);
-                let hint = "the first day cannot be amended: correct the list, or annul the \
+                let reason = format!("valid_from on the ledger is {}", recorded.valid_from);
+                let hint = "valid_from cannot be amended: correct the file, or annul the \
                             authorization and grant it under a new number";
                 Verdict::conflict(reason, hint)
             }
@@ -112,17 +112,17 @@ impl Verdict {
                 Verdict::Unchanged
             }
             Standing::Expired => {
-                let hint = "what expired cannot be amended: grant it under a new number";
-                Verdict::conflict("it is expired", hint)
+                let hint = "an expired authorization cannot be amended: grant one with a new number";
+                Verdict::conflict("the authorization has expired", hint)
             }
             _ if row.identifier.is_none() => {
-                let hint = "add scheme and identifier to amend it";
-                Verdict::conflict(format!("{} differs", fields(&changes)), hint)
+                let hint = "add scheme and identifier to amend the authorization";
+                Verdict::conflict(format!("the ledger has different values for {}", fields(&changes)), hint)
             }
             // From now on an amendment would count in its place: a renewal would be lost.
             _ if recorded.later.is_some() => {
-                let hint = "see `aeo history`; correct the list, or amend it with `aeo amend`";
-                Verdict::conflict("other terms are recorded that are still to begin", hint)
+                let hint = "see `aeo history`; correct the file, or use `aeo amend`";
+                Verdict::conflict("an amendment with different terms takes effect later", hint)
             }
             _ => Verdict::Amend(changes),
         }
@@ -226,13 +226,13 @@ mod tests {
         let there = |standing| recorded(&row, standing);
         let (valid, revoked, expired) =
             (there(Standing::Valid), there(Standing::Revoked), there(Standing::Expired));
-        assert_eq!(reason(&row, revoked), "it is revoked");
+        assert_eq!(reason(&row, revoked), "the authorization is revoked");
         let other = Recorded { operator: Hash([8; 32]), ..valid.clone() };
         assert_eq!(reason(&row, other), "another operator has this number");
         let earlier = Recorded { valid_from: Date(0), ..valid.clone() };
-        assert_eq!(reason(&row, earlier), "its first day is 1970-01-01");
+        assert_eq!(reason(&row, earlier), "valid_from on the ledger is 1970-01-01");
         row.terms.consent = false;
-        assert_eq!(reason(&row, expired), "it is expired");
+        assert_eq!(reason(&row, expired), "the authorization has expired");
         row.operator = Some(Hash([9; 32]));
         assert!(reason(&row, valid).contains("different"));
     }

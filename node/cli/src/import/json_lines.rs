@@ -45,8 +45,8 @@ pub fn parse(text: &str, ignored: &[String]) -> Parsed {
                 Err(errors) => bad.extend(errors),
             },
             Err(error) => {
-                let hint = "write one JSON object per line, with the columns as names";
-                bad.push(RowError::of_row(line, format!("no JSON object: {error}"), hint));
+                let hint = "write one JSON object per line, with the column names as field names";
+                bad.push(RowError::of_row(line, format!("not a valid JSON object: {error}"), hint));
             }
         }
     }
@@ -71,9 +71,9 @@ fn row(
                 Ok(text) => status = Some((name, text)),
                 Err((reason, hint)) => wrong(&name, reason.into(), hint),
             },
-            None => wrong(&name, columns::unknown(&name), "correct or remove the name"),
+            None => wrong(&name, columns::unknown(&name), "correct or remove the field"),
             Some(at) if values[at].is_some() => {
-                wrong(&name, format!("{name:?} is there twice"), "remove one of them");
+                wrong(&name, format!("{name:?} appears twice"), "remove the duplicate");
             }
             Some(at) => match text_of(value) {
                 Ok(text) => values[at] = Some(text),
@@ -85,7 +85,7 @@ fn row(
         // An absent last day is written as no name at all by many programs.
         let optional = ["valid_until", "scheme", "identifier"].contains(name);
         if value.is_none() && !optional && errors.iter().all(|error| error.field != *name) {
-            let row = RowError::of_row(line, "is missing", "add it");
+            let row = RowError::of_row(line, "is missing", "add the field");
             errors.push(RowError { field: (*name).into(), ..row });
         }
     }
@@ -106,13 +106,13 @@ fn text_of(value: Value) -> Result<String, (&'static str, &'static str)> {
         Value::Null => Ok(String::new()),
         Value::Bool(yes) => Ok(if yes { "yes" } else { "no" }.into()),
         Value::Number(_) => {
-            Err(("is a number", "put it in quotes: numbers lose zeros, and some have letters"))
+            Err(("is a number", "put the value in quotes: JSON numbers cannot have leading zeros or letters"))
         }
         Value::Array(items) => {
             let texts: Option<Vec<&str>> = items.iter().map(Value::as_str).collect();
-            texts.map(|texts| texts.join("+")).ok_or(("is no array of texts", "write texts only"))
+            texts.map(|texts| texts.join("+")).ok_or(("is not an array of strings", "use only strings"))
         }
-        Value::Object(_) => Err(("is an object", "write a text")),
+        Value::Object(_) => Err(("is an object", "use a string")),
     }
 }
 

@@ -57,7 +57,7 @@ async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Led
             let number = &standing.authorization.number;
             let recorded = Recorded::of(standing).ok_or_else(|| ClientError::Unexpected {
                 status: 200,
-                reason: format!("{number} has what this program does not know: update it"),
+                reason: format!("authorization {number} has a value that this release does not know; upgrade precinto"),
             })?;
             ledger.insert(number.clone(), recorded);
         }

@@ -45,7 +45,7 @@ impl List {
             Format::JsonLines => json_lines::parse(text, ignored),
         };
         if raw.is_empty() && errors.is_empty() {
-            bail!("it has no rows");
+            bail!("the file has no rows");
         }
         let mut rows: Vec<Row> = Vec::with_capacity(raw.len());
         let mut numbers: HashMap<String, u64> = HashMap::with_capacity(raw.len());
@@ -94,8 +94,8 @@ fn repeated(row: &Row, first: u64) -> RowError {
         value: row.number.clone(),
         ..RowError::of_row(
             row.line,
-            format!("the number is on line {first} already"),
-            "remove one of the two rows; a number is used once",
+            format!("is already used on line {first}"),
+            "remove one of the two rows; authorization numbers must be unique",
         )
     }
 }

@@ -122,8 +122,8 @@ pub async fn import(
     report::print_errors(&name, &list.errors);
     if list.bad() > 0 && !options.skip_bad {
         let (bad, all) = (list.bad(), list.bad() + list.rows.len());
-        let message = format!("nothing was imported: {bad} of {all} rows are bad");
-        let hint = "correct them, or import the others with --skip-bad";
+        let message = format!("nothing was imported: {bad} of {all} rows are invalid");
+        let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
     let List { rows, errors, unread } = list;
@@ -140,15 +140,15 @@ pub async fn import(
 
 /// Whether all of the list is on the ledger.
 fn conclude(report: &Report) -> anyhow::Result<()> {
-    let again = "run the same import again: it goes on where it stopped";
+    let again = "run the same import again: it resumes where it stopped";
     if report.unfinished > 0 {
-        let message = format!("{} rows are not finished", report.unfinished);
+        let message = format!("the import of {} rows is not confirmed", report.unfinished);
         return Err(Failure::retry("unfinished", message, again).into());
     }
     let (refused, conflicts) = (report.refused.len(), report.conflicts.len());
     if refused + conflicts > 0 {
         let message = format!("{refused} rows were refused and {conflicts} are in conflict");
-        let hint = "the others are done; the reasons are above";
+        let hint = "see the reasons above; the other rows were processed";
         return Err(Failure::failed("rows-refused", message, hint).into());
     }
     Ok(())

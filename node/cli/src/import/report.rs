@@ -107,7 +107,7 @@ impl Report {
         if let Some(missing) = &self.missing {
             shown(
                 missing,
-                |number| format!("{number}: on the ledger, not in the list"),
+                |number| format!("{number}: on the ledger, but not in the file"),
                 output::line,
             );
         }
@@ -125,7 +125,7 @@ impl Report {
 /// Prints which columns mean nothing here.
 pub fn print_unread(file: &str, columns: &[String]) {
     if !columns.is_empty() {
-        output::notice(format_args!("{file}: not read: {}", columns.join(", ")));
+        output::notice(format_args!("{file}: ignored columns: {}", columns.join(", ")));
     }
 }
 

@@ -166,7 +166,7 @@ impl<'a> Fields<'a> {
         }
         let mut hint = hint.into();
         if value.contains(['\n', '\r']) {
-            hint = "the field goes on over the end of its line: is a quote not closed?".into();
+            hint = "the field contains a line break: check for a missing closing quote".into();
         }
         self.errors.push(RowError {
             line: self.raw.line,
@@ -207,7 +207,7 @@ impl<'a> Fields<'a> {
         }
         let tag = value.parse().ok();
         if tag.is_none() {
-            self.wrong(OPERATOR, "is no lookup tag", "leave it empty, or write 64 hex digits");
+            self.wrong(OPERATOR, "is not a valid lookup tag", "leave it empty, or write 64 hex digits");
         }
         tag
     }
@@ -225,9 +225,9 @@ impl<'a> Fields<'a> {
             Ok(identifier) => scheme.map(|scheme| (scheme, identifier)),
             Err(error) => {
                 let hint = if written.contains("E+") || written.contains("e+") {
-                    "a spreadsheet rounded it: format the column as text and fill it in again"
+                    "a spreadsheet rounded the value: format the column as text and enter the value again"
                 } else {
-                    "correct it; identifiers are never guessed"
+                    "correct the identifier; the import never guesses one"
                 };
                 // The value stands before it.
                 let reason = error.to_string();
@@ -239,13 +239,13 @@ impl<'a> Fields<'a> {
     }
 
     fn number(&mut self) -> Option<String> {
-        let number = self.required("number", "write the authorization's number")?;
+        let number = self.required("number", "write the authorization number")?;
         let fits = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'-';
         if number.len() <= MAX_NUMBER_BYTES && number.bytes().all(fits) {
             return Some(number.into());
         }
         let hint = format!("write 1 to {MAX_NUMBER_BYTES} capital letters, digits and hyphens");
-        self.wrong("number", "is no authorization number", hint);
+        self.wrong("number", "is not a valid authorization number", hint);
         None
     }
 
@@ -284,13 +284,13 @@ impl<'a> Fields<'a> {
         if date.is_none() {
             let hint = match self.days {
                 DayOrder::YearFirst => {
-                    "write a day that exists as YYYY-MM-DD, or say with --days which part comes first"
+                    "write an existing date as YYYY-MM-DD, or specify the date order with --days"
                 }
                 _ => {
-                    "write a day that exists in the order that --days says, the year with four digits"
+                    "write an existing date in the order specified by --days, with a four-digit year"
                 }
             };
-            self.wrong(column, "is no date", hint);
+            self.wrong(column, "is not a valid date", hint);
         }
         date
     }
@@ -302,7 +302,7 @@ impl<'a> Fields<'a> {
         }
         let until = self.date("valid_until")?;
         if valid_from.is_some_and(|from| until < from) {
-            let hint = "the last day of validity is not before the first";
+            let hint = "the last day of validity must not be before the first day";
             self.wrong("valid_until", "is before valid_from", hint);
         }
         Some(Some(until))
@@ -313,7 +313,7 @@ impl<'a> Fields<'a> {
             "yes" | "true" => Some(true),
             "no" | "false" => Some(false),
             _ => {
-                self.wrong(column, "is neither yes nor no", "write yes or no");
+                self.wrong(column, "is not yes or no", "write yes or no");
                 None
             }
         }

@@ -105,8 +105,8 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
         | (Listed::Ended, Some(Revoked | Withdrawn | Annulled))
         | (Listed::Expired, Some(Expired)) => return None,
         (Listed::Expired, None | Some(Valid | Suspended)) if is_over => return None,
-        (_, Some(Revoked | Withdrawn | Annulled)) => "correct the status, or grant a new number",
-        (Listed::Expired, _) => "write its last day in valid_until",
+        (_, Some(Revoked | Withdrawn | Annulled)) => "correct the status, or grant an authorization with a new number",
+        (Listed::Expired, _) => "write the last day of validity in valid_until",
         (Listed::Valid, _) => "run `precinto aeo reinstate`, or correct the status",
         (Listed::Suspended, None) => {
             "remove the row, or run `precinto aeo certify` and `aeo suspend`"

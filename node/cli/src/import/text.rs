@@ -59,14 +59,14 @@ fn text_of(bytes: &[u8]) -> String {
 /// If they are no UTF-8: how to make it so.
 pub fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
     if bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]) {
-        bail!("it is UTF-16: save it as UTF-8, or run `iconv -f utf-16 -t utf-8`");
+        bail!("the file is UTF-16: save it as UTF-8, or run `iconv -f utf-16 -t utf-8`");
     }
     let mut text = String::from_utf8(bytes).map_err(|error| {
         let good = error.utf8_error().valid_up_to();
         let bytes = error.as_bytes();
         let line = 1 + bytes[..good].iter().filter(|byte| **byte == b'\n').count();
         anyhow::anyhow!(
-            "line {line} is no UTF-8 (byte 0x{:02X}), but perhaps Latin-1: save it as UTF-8, or run \
+            "line {line} is not valid UTF-8 (byte 0x{:02X}) and may be Latin-1: save the file as UTF-8, or run \
              `iconv -f latin1 -t utf-8`",
             bytes[good]
         )
@@ -85,7 +85,7 @@ impl Format {
     pub fn of(text: &str) -> anyhow::Result<Format> {
         let start = text.trim_start();
         if start.starts_with('[') {
-            bail!("it is a JSON array: write one object per line (`jq -c '.[]'` does)");
+            bail!("the file is a JSON array: write one object per line, for example with `jq -c '.[]'`");
         }
         if start.starts_with('{') {
             return Ok(Format::JsonLines);

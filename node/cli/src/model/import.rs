@@ -49,13 +49,13 @@ pub struct Import {
 impl Import {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (file, _) = read_model(&self.file)?;
-        let altered = format!("{} does not have the given SHA-256", self.file.display());
+        let altered = format!("{} does not have the specified SHA-256", self.file.display());
         ensure!(
             self.sha256.is_none_or(|it| it == sha256(&[&file])),
             Failure::failed(
                 "invalid-model",
                 altered,
-                "copy the file again from where it was trained"
+                "copy the file again from the machine that trained the model"
             )
         );
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
@@ -63,13 +63,13 @@ impl Import {
         registry::check_can_register(client).await?;
         let member = client.status().await?.member;
         let mut own = lineage.data.sources.iter().filter(|it| it.agreement.is_none());
-        let foreign = format!("the table was written by another member than {member}");
+        let foreign = format!("the table was written by a member other than {member}");
         ensure!(
             own.all(|it| it.member == member),
             Failure::failed(
                 "invalid-table",
                 foreign,
-                "import the model where the table was written"
+                "import the model at the member that wrote the table"
             )
         );
         data::check_agreements(client, data::agreements(&lineage.data.sources)).await?;
@@ -79,7 +79,7 @@ impl Import {
         let changes = Changes::of(client, &manifest.records, json).await?;
         if changes != Changes::default() {
             let message =
-                format!("The table was out of date at the import. {}", changes.describe());
+                format!("The table was out of date when the model was imported. {}", changes.describe());
             warnings.push(Warning::new("stale-table", message));
         }
         let evaluation = match holdout {

@@ -207,16 +207,16 @@ pub(super) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<
     let known: Vec<&str> = models.iter().map(|it| it.card.reference.as_str()).collect();
     Err(match name {
         _ if known.is_empty() => {
-            let hint = "train one with `precinto model train`";
+            let hint = "train a model with `precinto model train`";
             Failure::failed("unknown-model", "your administration has no models", hint)
         }
         Some(name) => Failure::failed(
             "unknown-model",
-            format!("there is no model {name:?}"),
+            format!("model {name:?} not found"),
             suggest::hint(name, &known),
         ),
         None => {
-            let hint = format!("name a model, such as {}", known[0]);
+            let hint = format!("specify a model, such as {}", known[0]);
             Failure::failed("no-active-model", "no model is active", hint)
         }
     }

@@ -58,7 +58,7 @@ pub(super) async fn write(
     let is_free = fs::read_dir(directory).map_or(!directory.exists(), |mut it| it.next().is_none());
     ensure!(
         is_free,
-        Failure::failed("not-empty", format!("{name} is not empty"), "name a new directory")
+        Failure::failed("not-empty", format!("{name} is not empty"), "specify a new directory")
     );
     let coverage = NEEDED.wait(client, incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
@@ -91,7 +91,8 @@ pub(super) async fn write(
     } else {
         output::line(format_args!(
             "{name}: {rows} rows of {} control results\n\
-             The table is not encrypted, and erasure does not reach it. Delete it after the import.",
+             The table is not encrypted, and erasing a record does not remove its rows. \
+             Delete the table after the import.",
             manifest.records.len()
         ));
     }
@@ -130,7 +131,7 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
     };
     let lineage = serde_json::from_slice(&input::whole(&directory.join(LINEAGE), MAX_BYTES)?);
     let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
-    let other_features = "the table has features of another version";
+    let other_features = "the table uses a different feature version";
     ensure!(lineage.feature_version == FEATURE_VERSION, invalid(LINEAGE, &other_features));
     let altered = format!("the file does not match its digest in {LINEAGE}");
     let manifest = cbor::decode(&input::whole(&directory.join(MANIFEST), MAX_BYTES)?);

@@ -79,7 +79,7 @@ impl Trace {
         let filter = RecordFilter { member, reference, ..RecordFilter::default() };
         let found = client.find_records(RESULT, &filter, None, None).await?.records;
         let message = format!("this node has no control result {:?} of {owner}", self.record);
-        let hint = "name a partner's result with --member, and an erased one by its id";
+        let hint = "for a partner's result, add --member; for an erased result, specify its id";
         ensure!(!found.is_empty(), Failure::failed("unknown-record", message, hint));
         Ok(found[0].id.parse()?)
     }

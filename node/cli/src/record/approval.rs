@@ -116,12 +116,12 @@ fn choose<'w>(
         match (fitting.next(), fitting.next()) {
             (Some(only), None) => Ok(only),
             (None, _) => {
-                let hint = "see `precinto record pending`: it may have been replaced or decided";
-                Err(Failure::failed("unknown-proposal", format!("no {begin} waits"), hint).into())
+                let hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined";
+                Err(Failure::failed("unknown-proposal", format!("no pending proposal begins with {begin}"), hint).into())
             }
             (Some(_), Some(_)) => {
                 let message = format!("several proposals begin with {begin}");
-                Err(Failure::usage("ambiguous", message, "write more of it").into())
+                Err(Failure::usage("ambiguous", message, "specify a longer prefix").into())
             }
         }
     };
@@ -129,13 +129,13 @@ fn choose<'w>(
 }
 
 fn table(waiting: &[PendingRecord]) -> Table {
-    let mut table = Table::new(["PROPOSAL", "REFERENCE", "TO BE", "BY", "PROPOSED (UTC)"]);
+    let mut table = Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
     for it in waiting {
-        let what = it.withdrawal.as_ref().map(|reason| format!("withdrawn: {reason}"));
+        let what = it.withdrawal.as_ref().map(|reason| format!("withdraw: {reason}"));
         table.row([
             output::short(&it.proposal).to_owned(),
             reference(it.record.as_deref()),
-            what.unwrap_or_else(|| "filed".into()),
+            what.unwrap_or_else(|| "file".into()),
             format!("{} {}", it.role, output::short(&it.proposed_by)),
             output::time(it.proposed_ms),
         ]);
@@ -165,6 +165,6 @@ mod tests {
         assert_eq!(chosen("c"), Ok("id of c"));
         assert_eq!(chosen("ab2"), Ok("id of ab2"));
         assert!(chosen("ab").unwrap_err().contains("several"));
-        assert!(chosen("d").unwrap_err().contains("waits"));
+        assert!(chosen("d").unwrap_err().contains("no pending proposal"));
     }
 }

@@ -15,7 +15,7 @@ pub(super) fn show(list: Option<&str>, json: bool) {
         }
         None if json => output::json(&serde_json::json!({ "lists": CodeList::NAMES })),
         None => {
-            let mut table = Table::new(["LIST", "CODES OF"]);
+            let mut table = Table::new(["LIST", "DESCRIPTION"]);
             for name in CodeList::NAMES {
                 table.row([(*name).into(), CodeList::named(name).title]);
             }

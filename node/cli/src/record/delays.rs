@@ -56,7 +56,7 @@ impl Delays {
         } else {
             output::table(&table(&steps));
             let silent = count - delays.len();
-            let silent = if silent > 0 { format!("; {silent} do not tell") } else { String::new() };
+            let silent = if silent > 0 { format!("; {silent} without delay data") } else { String::new() };
             output::line(format_args!("{count} records{silent}"));
         }
         Ok(())
@@ -91,7 +91,7 @@ fn steps(delays: &[Delay]) -> Vec<Step> {
 }
 
 fn table(steps: &[Step]) -> Table {
-    let mut table = Table::new(["", "HALF WITHIN", "9 OF 10 WITHIN", "ALL WITHIN"]);
+    let mut table = Table::new(["", "MEDIAN", "90TH PERCENTILE", "MAXIMUM"]);
     for Step { step, half_ms, nine_of_ten_ms, all_ms } in steps {
         let [half, nine_of_ten, all] =
             [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));

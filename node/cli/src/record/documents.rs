@@ -36,8 +36,8 @@ pub(crate) struct Document {
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
     let table = || {
-        let hint = "its rows are filed with `python -m precinto.records import` (docs/RECORDS.md)";
-        Failure::failed("is-a-table", format!("{name} is a table, and no JSON"), hint)
+        let hint = "file the rows of a table with `python -m precinto.records import` (docs/RECORDS.md)";
+        Failure::failed("is-a-table", format!("{name} is a table, not JSON"), hint)
     };
     let bytes = input::lines(file, MAX_FILE_BYTES, MAX_LINE_BYTES)?;
     ensure!(!bytes.starts_with(PARQUET), table());
@@ -51,7 +51,7 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
         let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
         lines.map(|(at, line)| Document { line: at + 1, text: line.trim().into() }).collect()
     };
-    ensure!(!documents.is_empty(), "{name} holds no document");
+    ensure!(!documents.is_empty(), "{name} contains no documents");
     Ok(documents)
 }
 
@@ -62,7 +62,8 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
 pub(super) fn of(record: &KeptRecord) -> Result<&str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
         let message = format!("this node does not have the document of record {}", record.id);
-        let hint = "`precinto agreement check` tells whether it may, `precinto exchange status` what it still lacks";
+        let hint = "run `precinto agreement check` to see whether this node may receive the record, and \
+                    `precinto exchange status` to see which records are still missing";
         Failure::retry("no-document", message, hint)
     })
 }
@@ -92,7 +93,7 @@ mod tests {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), table).unwrap();
             let error = read(file.path()).err().unwrap().to_string();
-            assert!(error.ends_with("is a table, and no JSON"), "{error}");
+            assert!(error.ends_with("is a table, not JSON"), "{error}");
         }
     }
 }

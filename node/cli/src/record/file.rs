@@ -93,7 +93,7 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     } else {
         print(&refused);
         output::line(format_args!(
-            "{} good, {} bad",
+            "{} valid, {} invalid",
             documents.len() - refused.len(),
             refused.len()
         ));
@@ -137,12 +137,12 @@ impl File {
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);
             let example =
-                format!("`precinto record example {}` prints a good one", self.record_type);
+                format!("`precinto record example {}` prints a valid record", self.record_type);
             let (what, hint) = match count {
-                1 => ("the record is bad".into(), example),
+                1 => ("the record is invalid".into(), example),
                 _ => (
-                    format!("{} of {count} records are bad", refused.len()),
-                    format!("correct them, or file the others with --skip-bad; {example}"),
+                    format!("{} of {count} records are invalid", refused.len()),
+                    format!("correct the invalid records, or file only the valid records with --skip-bad; {example}"),
                 ),
             };
             let message = format!("nothing was filed: {what}");
@@ -234,14 +234,14 @@ impl Report {
             }
             if self.proposed > 0 {
                 output::line(format_args!(
-                    "{} wait for a supervisor: see precinto record pending",
+                    "{} waiting for approval by a supervisor: see precinto record pending",
                     self.proposed
                 ));
             }
         }
         if self.pending > 0 {
             let message = format!("{} records are not final yet", self.pending);
-            let hint = "file them again: what is on the ledger by then stays as it is";
+            let hint = "run the same command again: records that are already on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
         if self.refused.is_empty() { Ok(()) } else { Err(Found.into()) }

@@ -57,7 +57,7 @@ pub(crate) async fn upload(
         }
         state => state?,
     };
-    let mut progress = Progress::new("Sending", Some(chunks as usize), !quiet);
+    let mut progress = Progress::new("Uploading", Some(chunks as usize), !quiet);
     progress.add(state.chunks as usize);
     file.seek(SeekFrom::Start(u64::from(state.chunks) * CHUNK_BYTES as u64))?;
     while !state.complete {
@@ -126,7 +126,7 @@ pub(super) async fn fetch(
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).await?;
     let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record)?)?;
-    fs::create_dir_all(to).with_context(|| format!("cannot make {}", to.display()))?;
+    fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();
     for file in images.iter().chain(&spectra).chain(&file) {
         let target = to.join(&file.sha256).with_extension(file.extension());
@@ -177,7 +177,7 @@ pub(crate) async fn download(
 ) -> anyhow::Result<()> {
     let digest: Hash = sha256.parse()?;
     let chunks = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
-    let mut progress = Progress::new("Fetching", Some(chunks as usize), !json);
+    let mut progress = Progress::new("Downloading", Some(chunks as usize), !json);
     let mut found = Sha256::new();
     for index in 0..chunks {
         let content: Result<_, ClientError> =
@@ -188,8 +188,8 @@ pub(crate) async fn download(
         progress.add(1);
     }
     if found.finalize()[..] != digest.as_bytes()[..] {
-        let message = format!("what came is not the file {digest}");
-        return Err(Failure::failed("wrong-digest", message, "tell the record's owner").into());
+        let message = format!("the downloaded file does not match its SHA-256 digest {digest}");
+        return Err(Failure::failed("wrong-digest", message, "notify the record's owner").into());
     }
     Ok(())
 }

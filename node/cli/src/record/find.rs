@@ -158,7 +158,7 @@ impl Find {
             output::json(&serde_json::json!({ "records": found, "complete": cursor.is_none() }));
         } else {
             output::table(&table(&found));
-            let rest = if cursor.is_some() { "; there are more: see --limit" } else { "" };
+            let rest = if cursor.is_some() { "; increase --limit to see more" } else { "" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{rest}"));
         }
@@ -191,9 +191,9 @@ fn table(found: &[KeptRecord]) -> Table {
         "RECORD",
         "REFERENCE",
         "VERSION",
-        "FACTS",
-        "ON RECORD (UTC)",
-        "AFTER",
+        "SUMMARY",
+        "RECORDED AT (UTC)",
+        "REPORTING DELAY",
     ]);
     for record in found {
         table.row([
@@ -235,20 +235,20 @@ pub(super) fn print(record: &KeptRecord) {
     let withdrawn = record.withdrawn.as_ref();
     let withdrawn = withdrawn.map(|it| format!(", withdrawn: {it}")).unwrap_or_default();
     output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
-    output::line(format_args!("of          {}", record.member));
-    output::line(format_args!("on record   {} UTC", output::time(record.recorded_ms)));
+    output::line(format_args!("owner       {}", record.member));
+    output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));
     if let Some(Delay { entry_ms, recording_ms }) = record.delay {
         let [entry, recording] = [entry_ms, recording_ms].map(output::span);
-        output::line(format_args!("entered     after {entry}; on record {recording} later"));
+        output::line(format_args!("delay       entered after {entry}; recorded {recording} later"));
     }
     output::line(format_args!("transaction {}", record.transaction));
     output::line(format_args!("commitment  {}", record.public.commitment));
-    output::line(format_args!("all may see {}", facts(&record.public.facts)));
+    output::line(format_args!("public data {}", facts(&record.public.facts)));
     if let Some(approver) = &record.public.approved_by {
         output::line(format_args!("approved by {approver}"));
     }
     if !record.public.endorsed_by.is_empty() {
-        output::line(format_args!("agreed with {}", record.public.endorsed_by.join(", ")));
+        output::line(format_args!("endorsed by {}", record.public.endorsed_by.join(", ")));
     }
     if let Some(sharing) = &record.sharing {
         let terms = match &sharing.agreements[..] {
@@ -264,6 +264,6 @@ pub(super) fn print(record: &KeptRecord) {
         None => output::line(format_args!("\nThis node does not have the document.")),
     }
     if record.partial {
-        output::line(format_args!("\nIts owner does not share the other fields."));
+        output::line(format_args!("\nThe record's owner does not share the other fields."));
     }
 }

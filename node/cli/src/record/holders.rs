@@ -7,9 +7,9 @@ use crate::output::{self, Table};
 /// Shows people who has a record, and who has read it.
 pub(super) fn print(holders: &[Holder]) {
     let mut table =
-        Table::new(["MEMBER", "NODE", "AGREEMENT", "GIVEN (UTC)", "VERIFIED", "DESTROYED (UTC)"]);
+        Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
     let mut readers =
-        Table::new(["READ AT", "BY", "WHAT", "FOR", "TIMES", "BEFORE (UTC)", "NOTARIZED IN"]);
+        Table::new(["MEMBER", "READ BY", "CONTENT", "PURPOSES", "READS", "PERIOD END (UTC)", "NOTARIZED IN"]);
     for it in holders {
         table.row([
             it.member.clone(),
@@ -36,8 +36,10 @@ pub(super) fn print(holders: &[Holder]) {
 pub(super) fn print_reading(told: &ToldReading) {
     let ToldReading { member, node, until_ms, reads, root, .. } = told;
     let until = output::time(*until_ms);
-    output::line(format_args!("read at node {node} of {member} before {until} UTC; root {root}"));
-    let mut table = Table::new(["TYPE", "RECORD", "BY", "WHAT", "FOR", "TIMES"]);
+    output::line(format_args!(
+        "Access report of node {node} of {member} for the period ending {until} UTC; root {root}"
+    ));
+    let mut table = Table::new(["TYPE", "RECORD", "READ BY", "CONTENT", "PURPOSES", "READS"]);
     for it in reads {
         let [by, what, purposes, times] = cells(&it.reads);
         table.row([it.record_type.clone(), it.id.clone(), by, what, purposes, times]);
@@ -47,7 +49,7 @@ pub(super) fn print_reading(told: &ToldReading) {
 
 fn cells(reads: &Reads) -> [String; 4] {
     let purposes = match &reads.purposes[..] {
-        [] => "nothing agreed".into(),
+        [] => "none agreed".into(),
         purposes => purposes.join(", "),
     };
     let by = if reads.training { "model training".into() } else { reads.roles.join(", ") };

@@ -66,7 +66,7 @@ impl Correlate {
         for (code, became) in found {
             let codes = became.map(|it| it.iter().map(String::as_str).collect::<Vec<_>>());
             let became = match codes.as_deref() {
-                None => format!("{code} (not listed: it did not change)"),
+                None => format!("{code} (not listed: unchanged)"),
                 Some([]) => "(none)".into(),
                 Some(codes) => codes.join(" "),
             };
@@ -83,8 +83,8 @@ fn explained(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::
     if code != Some("unknown-table") {
         return error;
     }
-    let message = format!("nobody has published {owner}/{name}, which would tell");
-    let hint = "publish it (docs/RECORDS.md says how), or name another table with --table";
+    let message = format!("the correlation table {owner}/{name} has not been published");
+    let hint = "publish the table (see docs/RECORDS.md), or specify another table with --table";
     Failure::failed("unknown-table", message, hint).into()
 }
 
@@ -100,7 +100,7 @@ fn correlation(
 ) -> anyhow::Result<BTreeMap<String, BTreeSet<String>>> {
     let place = |name: &str| {
         let place = rows.columns.iter().position(|it| it == name);
-        place.with_context(|| format!("the table has no column {name:?}: it correlates nothing"))
+        place.with_context(|| format!("not a correlation table: the column {name:?} is missing"))
     };
     let (from, to) = (place(columns[0])?, place(columns[1])?);
     let mut became: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();

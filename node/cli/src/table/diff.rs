@@ -125,7 +125,7 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
     let found = new.columns.iter().find(does);
     found
         .map(|column| vec![column.clone()])
-        .context("no column tells rows apart: name some with --key")
+        .context("no column has unique values: specify the key columns with --key")
 }
 
 impl Rows {
@@ -133,7 +133,7 @@ impl Rows {
     fn by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
         let place = |column: &String| {
             let place = self.columns.iter().position(|it| it == column);
-            place.with_context(|| format!("there is no column {column:?} in both files"))
+            place.with_context(|| format!("column {column:?} is missing from one or both versions"))
         };
         let places: Vec<usize> = key.iter().map(place).collect::<anyhow::Result<_>>()?;
         let mut rows = BTreeMap::new();
@@ -141,7 +141,7 @@ impl Rows {
             let fields: Vec<&str> = places.iter().map(|at| row[*at].as_str()).collect();
             if rows.insert(fields.clone(), row.as_slice()).is_some() {
                 let (key, fields) = (key.join(","), fields.join(","));
-                bail!("more than one row has the {key} {fields}: name more columns with --key");
+                bail!("more than one row has {key} = {fields}: specify more columns with --key");
             }
         }
         Ok(rows)
@@ -154,7 +154,7 @@ impl Rows {
 
 fn print(difference: &Difference) {
     let Difference { key, added_columns, removed_columns, added, removed, changed } = difference;
-    for (what, columns) in [("new", added_columns), ("no more", removed_columns)] {
+    for (what, columns) in [("added", added_columns), ("removed", removed_columns)] {
         if !columns.is_empty() {
             output::line(format_args!("{what} columns: {}", columns.join(", ")));
         }
@@ -204,8 +204,8 @@ mod tests {
     fn a_key_that_does_not_tell_rows_apart_is_refused() {
         let table = "from,to,rate\nUYU,USD,1\nUYU,EUR,1\nBRL,USD,1\n";
         let refused = |key: &[&str]| difference(table, table, key).unwrap_err().to_string();
-        assert!(refused(&["from"]).contains("more than one row has the from UYU"));
-        assert!(refused(&["form"]).contains("no column \"form\""));
+        assert!(refused(&["from"]).contains("more than one row has from = UYU"));
+        assert!(refused(&["form"]).contains("column \"form\" is missing"));
         assert!(refused(&[]).contains("--key"));
         let same = difference(table, table, &["from", "to"]).unwrap();
         assert!(same.added.is_empty() && same.removed.is_empty() && same.changed.is_empty());

@@ -162,8 +162,8 @@ impl Publish {
         let checked_by =
             self.kind == TableKind::Labels || Tables::PUBLISHED.contains(&self.name.as_str());
         if let Some(error) = file.codes().err().filter(|_| checked_by) {
-            let message = format!("records are checked by such a table, but {error}");
-            let hint = "call the column with the codes `code`";
+            let message = format!("this table is used to validate records, but its codes cannot be read: {error}");
+            let hint = "put the codes in a column named `code`";
             return Err(Failure::failed("no-codes", message, hint).into());
         }
         // First the file: from its first day on, records are checked by it.
@@ -243,6 +243,6 @@ fn print(version: &TableVersion) {
         output::line(format_args!("source     {source}"));
     }
     if let Some(reason) = &version.withdrawn {
-        output::line(format_args!("withdrawn  since: {reason}"));
+        output::line(format_args!("withdrawn  later, reason: {reason}"));
     }
 }

@@ -84,7 +84,7 @@ impl File {
     /// If it is no CSV, or a row has another number of fields than the first.
     pub(super) fn rows(&self) -> anyhow::Result<Rows> {
         let Format::Delimited(delimiter) = Format::of(&self.text)? else {
-            bail!("it is JSON, not CSV: it has no rows")
+            bail!("the table is JSON, not CSV, so it has no rows")
         };
         let mut reader = csv::ReaderBuilder::new();
         let mut reader = reader.delimiter(delimiter).from_reader(self.text.as_bytes());

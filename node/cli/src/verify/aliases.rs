@@ -52,9 +52,9 @@ pub(super) fn shown(tag: String, records: &[Record], as_of: AsOf) -> Option<Show
 pub(super) fn print(aliases: &ShownAliases, name: Option<&str>) {
     let name =
         name.map_or_else(|| format!("the identifier {}", short(&aliases.tag)), str::to_owned);
-    output::line(format_args!("Who declared that {name} means another operator:"));
+    output::line(format_args!("Members that declared {name} an alias of another operator:"));
     if aliases.declarations.is_empty() {
-        output::line(format_args!("  no member"));
+        output::line(format_args!("  none"));
     }
     for ShownDeclaration { member, operator, mode, from_ms, until_ms } in &aliases.declarations {
         let (operator, from) = (short(operator), output::time(*from_ms));

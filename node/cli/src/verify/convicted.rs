@@ -45,9 +45,9 @@ pub(super) fn show(
         shows: shows(&evidence.misconduct),
         does_not_show: match evidence.misconduct {
             Misconduct::Outvoted { .. } => {
-                "whether it lied, has a defect, or was given other blocks by its leader"
+                "whether the node is malicious, has a defect, or received different blocks from its leader"
             }
-            _ => "whether it lied, has a defect, or somebody else has its key",
+            _ => "whether the node is malicious, has a defect, or has a compromised key",
         },
     };
     if json {
@@ -56,10 +56,10 @@ pub(super) fn show(
     }
     let Report { node, member, key, shows, does_not_show, .. } = report;
     let who = match member {
-        Some(member) => format!("Node {node} of {member} is convicted: it"),
+        Some(member) => format!("Misconduct proven: node {node} of {member}"),
         None => format!(
-            "Node {node}, which came after the genesis (ask the ledger whose it is and whether its key is \
-             {key}), is convicted: it"
+            "Misconduct proven: node {node} (added after the genesis; check on the ledger which member \
+             owns the node and that its key is {key})"
         ),
     };
     output::line(format_args!("{who} {shows}."));
@@ -79,18 +79,18 @@ fn shows(misconduct: &Misconduct) -> String {
                 );
             }
             format!(
-                "signed a history of {} entries, and one of {} that does not begin with it",
+                "signed a history of {} entries, and a history of {} entries that does not extend the first",
                 first.size, second.size
             )
         }
         Misconduct::TwoBlocks { first, .. } => format!(
-            "signed two blocks for one place, as leader of term {} at raft index {}",
+            "signed two blocks for the same position, as leader of term {} at raft index {}",
             first.header.term, first.header.raft_index
         ),
         Misconduct::BadItem { block, item, author } => {
             let what = match author {
                 Some(_) => "that its author did not sign",
-                None => "that is no transaction of this channel",
+                None => "that is not a valid transaction of this channel",
             };
             let index = Block::decode(block).map_or(0, |block| block.header.raft_index);
             format!(
@@ -100,7 +100,7 @@ fn shows(misconduct: &Misconduct) -> String {
         Misconduct::Outvoted { checkpoint, other, cosignatures, .. } => {
             let nodes: Vec<String> = cosignatures.iter().map(|it| it.node.to_string()).collect();
             format!(
-                "signed a history of {} entries that contradicts the one of {} that more than half of the \
+                "signed a history of {} entries that contradicts the history of {} entries that more than half of the \
                  members signed (nodes {})",
                 checkpoint.checkpoint.size,
                 other.size,

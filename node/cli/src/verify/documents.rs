@@ -97,13 +97,13 @@ fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
 /// Prints it for people.
 pub(super) fn print(shown: &ShownDocument) {
     let ShownDocument { document, stood, changes } = shown;
-    output::line(format_args!("Of the file with the SHA-256 {document}:"));
+    output::line(format_args!("Document with SHA-256 {document}:"));
     match stood {
-        None => output::line(format_args!("  no member had issued it")),
+        None => output::line(format_args!("  not issued by any member at that time")),
         Some(Stood { document_kind, issuer, valid_from, valid_until, standing }) => {
             let until = valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
             output::line(format_args!(
-                "  {document_kind} of {issuer}, valid from {valid_from}{until}; it is {standing}"
+                "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"
             ));
         }
     }

@@ -124,7 +124,7 @@ impl Verify {
             {
                 let hint = "with receipts, use only --genesis, --trust and --members";
                 return Err(
-                    Failure::failed("no-proof", "receipts prove only a commit", hint).into()
+                    Failure::failed("no-proof", "receipts prove only that a transaction was committed", hint).into()
                 );
             }
             return Ok(receipts::verify(&receipts, &trusted.trust()?, json)?);
@@ -137,7 +137,7 @@ impl Verify {
             Err(ProofError::UnknownFormat) => {}
             _ if self.check || self.operator.is_some() || self.document.is_some() => {
                 let message = "the file is evidence against a node, and proves nothing else";
-                return Err(Failure::failed("no-proof", message, "name a proof").into());
+                return Err(Failure::failed("no-proof", message, "specify a proof file, or leave out --check, --operator and --document").into());
             }
             evidence => return convicted::show(evidence, &genesis, json),
         }
@@ -175,7 +175,7 @@ impl Verify {
                 shown::print(shown, subject.and_then(|subject| subject.name(shown)));
             }
             output::line(format_args!(
-                "Not proven: what happened afterwards; that what members recorded is true."
+                "Not proven: later changes; that the data recorded by members is true."
             ));
         }
         unaltered?;
@@ -216,13 +216,13 @@ impl Verify {
             return Ok(Some(Subject::Document { digest, file }));
         }
         let Some([scheme, identifier]) = self.operator.as_deref() else { return Ok(None) };
-        let bad = |message: String| Failure::usage("invalid-operator", message, "as in `aeo show`");
+        let bad = |message: String| Failure::usage("invalid-operator", message, "specify a scheme and an identifier, as for `aeo show`");
         let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
         let identifier = scheme.normalize(identifier).map_err(|error| bad(error.to_string()))?;
         let key = match &self.lookup_key {
             Some(file) => keyfile::read(file)?,
             None => keyfile::read(&keys.join("lookup.key"))
-                .context("name the channel's lookup key with --lookup-key")?,
+                .context("cannot read the channel's lookup key; specify its file with --lookup-key")?,
         };
         let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
         Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}") }))
@@ -232,15 +232,15 @@ impl Verify {
     fn as_of(&self, proven_ms: u64) -> anyhow::Result<AsOf> {
         let time = |text: &Option<String>| {
             let read = text.as_deref().map(precinto_api::read_time).transpose();
-            read.map_err(|error| Failure::usage("invalid-time", error, "as in `aeo show`"))
+            read.map_err(|error| Failure::usage("invalid-time", error, "specify a date or a time, such as 2026-11-22T10:00:00Z"))
         };
         let (effective, known) = (time(&self.effective)?, time(&self.known)?);
         if let Some(known) = known.filter(|known| *known > proven_ms) {
             let (known, proven) = (output::time(known), output::time(proven_ms));
             let message =
-                format!("the proof ends at {proven} UTC: it cannot tell what was known at {known}");
+                format!("the proof ends at {proven} UTC: it does not cover data recorded up to {known}");
             return Err(
-                Failure::failed("after-the-proof", message, "ask a node for a new one").into()
+                Failure::failed("after-the-proof", message, "request a new proof from a node").into()
             );
         }
         Ok(AsOf {
@@ -259,16 +259,17 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
 fn refused(error: &ProofError) -> Failure {
     let hint = match error {
         ProofError::TooFewMembers { .. } => {
-            "ask a node for a new proof when more members are connected, or demand fewer (--members)"
+            "request a new proof when more members are connected, or require fewer members (--members)"
         }
         ProofError::WeakSeal { .. } => {
-            "no later proof can have more there: demand fewer (--members)"
+            "a new proof cannot add signatures to that seal: require fewer members (--members)"
         }
-        ProofError::WrongChannel(_) => "name the genesis of the channel that the proof is about",
+        ProofError::WrongChannel(_) => "specify the genesis of the channel that the proof is about",
         ProofError::BehindPin => {
-            "ask a node for a new proof; if that is refused too, keep both: one of them lies"
+            "request a new proof; if that proof is also refused, keep it and the earlier proof: \
+             one of the two is false"
         }
-        _ => "it proves nothing: ask a node, or another one, for a new proof",
+        _ => "do not rely on this file: request a new proof from the same node or another node",
     };
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
@@ -287,7 +288,7 @@ fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
     if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
         let (effective, known) =
             (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));
-        output::line(format_args!("As it was at {effective} UTC, as known at {known} UTC"));
+        output::line(format_args!("Status on {effective} UTC, according to data recorded by {known} UTC"));
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) fn verify(
         Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), bundle_hint)
     };
     if trust.pin.is_some_and(|pin| pin.version > trust.signers.version) {
-        return Err(invalid("the signers have changed, and receipts do not show how".into()));
+        return Err(invalid("the signers have changed, and receipts cannot prove a change of signers".into()));
     }
     if let Some(other) = file.receipts.iter().find(|it| it.genesis != trust.channel) {
         return Err(refused(&ProofError::WrongChannel(other.genesis)));
@@ -56,7 +56,7 @@ pub(super) fn verify(
         format_args!(
             "Proven by {count} of {all} members ({names})\n\
              {}.{} was committed: transaction {id}\n\
-             Not proven: when it was committed; what happened afterwards; that what members recorded is true.",
+             Not proven: when it was committed; later changes; that the data recorded by members is true.",
             call.contract, call.method
         ),
     );

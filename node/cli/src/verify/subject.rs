@@ -62,13 +62,13 @@ impl Subject {
         }
         let (code, name, hint) = match self {
             Subject::Operator { name, .. } => {
-                ("another-operator", name.clone(), "ask a node for the right one")
+                ("another-operator", name.clone(), "request a proof about this operator from a node")
             }
             Subject::Document { file, .. } => {
-                let hint = "the file was changed, or the proof is another document's";
+                let hint = "the file was changed, or the proof is about another document";
                 ("another-document", format!("the file {file}"), hint)
             }
         };
-        Err(Failure::failed(code, format!("the proof is good, but not about {name}"), hint))
+        Err(Failure::failed(code, format!("the proof is valid, but is not about {name}"), hint))
     }
 }

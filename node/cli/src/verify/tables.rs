@@ -81,7 +81,7 @@ fn shown_version(version: TableVersion) -> ShownVersion {
 pub(super) fn print(table: &ShownTable) {
     let ShownTable { owner, name, day, in_force, versions } = table;
     let counted = versions.iter().find(|it| Some(it.number) == *in_force);
-    let counted = counted.map_or("none".into(), |it| format!("version {}", it.label));
+    let counted = counted.map_or("no version".into(), |it| format!("version {}", it.label));
     output::line(format_args!("Table {owner}/{name}: {counted} was in force on {day}"));
     for ShownVersion { label, effective, digest, published_ms, withdrawn, .. } in versions {
         let published = output::time(*published_ms);

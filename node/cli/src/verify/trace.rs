@@ -57,7 +57,7 @@ pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Trac
             let listed = (leaf.version, leaf.commitment.to_hex());
             if !record_versions.iter().any(|it| (it.number, it.commitment.clone()) == listed) {
                 return Err(ProofError::Mismatch(
-                    "the manifest lists a version that the ledger lacks",
+                    "the manifest lists a version that is not on the ledger",
                 ));
             }
         }

@@ -75,7 +75,7 @@ impl TrustFile {
         let name = file.display();
         let text = precinto_server::files::read_small_text(file)
             .with_context(|| format!("cannot read {name}"))?;
-        serde_json::from_str(&text).with_context(|| format!("{name} is no trust file"))
+        serde_json::from_str(&text).with_context(|| format!("{name} is not a valid trust file"))
     }
 
     /// Writes it, with what was proven now.
