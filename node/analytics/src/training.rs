@@ -30,7 +30,7 @@ pub struct Input {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DataError {
     /// No result has a label.
-    #[error("there are no usable control results ({0} were read; none has a label)")]
+    #[error("no usable control results were found ({0} were read; none has a label)")]
     NoResults(u64),
     /// All rows have this label.
     #[error("{} of the usable control results has a finding; training needs both outcomes", if *.0 { "each" } else { "none" })]
@@ -142,7 +142,7 @@ impl TrainingSet {
     /// If the part has one class only, or the parameters are invalid.
     pub fn fit(&self, part: Part, parameters: Parameters) -> Result<Vec<u8>, ModelError> {
         if !self.can_fit(part) {
-            return Err(ModelError("the results before the test period lack one outcome".into()));
+            return Err(ModelError("the results before the test period must include controls with and without a finding".into()));
         }
         let rows: Vec<_> = self.part(part).map(|row| (row.features, row.label)).collect();
         Model::fit(&rows, parameters)

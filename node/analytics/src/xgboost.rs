@@ -149,11 +149,11 @@ impl Nodes {
                 format!("node {at} has a value that is out of range")
             })?;
             let feature = if is_leaf { 0 } else { self.split_indices[at] };
-            ensure(feature < FEATURES.len(), || format!("node {at} has no feature {feature}"))?;
+            ensure(feature < FEATURES.len(), || format!("node {at} refers to the unknown feature {feature}"))?;
             ensure(self.split_type[at] == 0, || format!("node {at} has a categorical split"))?;
             for child in children.into_iter().filter(|_| !is_leaf) {
                 let index = usize::try_from(child).ok().filter(|it| *it < count);
-                let wrong = || ModelError(format!("node {at} has the wrong child index {child}"));
+                let wrong = || ModelError(format!("node {at} has the invalid child index {child}"));
                 queue.push((index.ok_or_else(wrong)?, depth + 1, cover));
             }
             nodes.push(json!({

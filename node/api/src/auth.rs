@@ -114,7 +114,7 @@ fn log_in(state: &AppState, headers: &HeaderMap) -> Result<Caller, ApiError> {
         .map(|(_, token)| token.trim())
         .ok_or_else(|| missing("the Authorization header is not `Bearer <token>`"))?;
     let login = state.accounts.authenticate(token);
-    login.map(Caller).ok_or_else(|| missing("the token is no account's, or it has expired"))
+    login.map(Caller).ok_or_else(|| missing("the token is unknown or has expired"))
 }
 
 /// The address that a request comes from, for throttling alone: a proxy's word is taken only from

@@ -76,6 +76,6 @@ impl Channels {
 
 /// The interface of a channel that did not start. Why is for the node's own people.
 fn closed(name: &str) -> Router {
-    let detail = format!("channel {name} did not start");
+    let detail = format!("channel {name} failed to start");
     Router::new().fallback(move || async move { ApiError::new(codes::CHANNEL_CLOSED, detail) })
 }

@@ -76,15 +76,15 @@ impl ApiError {
 
     /// What an answer of the node's contracts could not be decoded as: a defect, not the client's.
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
-        tracing::error!(%error, "the contract's answer is not {what}");
-        ApiError::new(codes::INTERNAL, format!("the contract's answer is not {what}"))
+        tracing::error!(%error, "failed to decode {what} from the contract's response");
+        ApiError::new(codes::INTERNAL, format!("failed to decode {what} from the contract's response"))
     }
 
     /// The problem of a transaction that was executed and refused, or expired; `None` while it may
     /// still commit.
     pub(crate) fn of_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {
-            (Status::Expired, _) => ApiError::new("expired", "the transaction expired unexecuted"),
+            (Status::Expired, _) => ApiError::new("expired", "the transaction expired before it was executed"),
             (Status::Rejected, Some(record)) => match &record.outcome {
                 Outcome::Rejected { code } => ApiError::new(code.clone(), record.message.clone()),
                 Outcome::Committed => return None,
@@ -144,8 +144,8 @@ impl From<AccountError> for ApiError {
             }
             AccountError::Busy => ApiError::new(codes::OVERLOADED, detail).retryable(),
             AccountError::File(error) => {
-                tracing::error!(%error, "the accounts file could not be written");
-                let detail = "the accounts file could not be written; the node's log says why";
+                tracing::error!(%error, "failed to write the accounts file");
+                let detail = "failed to write the accounts file; see the node's log for the cause";
                 ApiError::new(codes::INTERNAL, detail)
             }
         }

@@ -6,7 +6,7 @@ use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, IntGauge, Opts, Reg
 
 /// The interface's metrics could not be registered.
 #[derive(Debug, thiserror::Error)]
-#[error("metrics of the HTTP interface: {0}")]
+#[error("failed to register the HTTP API metrics: {0}")]
 pub struct MetricsError(#[from] prometheus::Error);
 
 /// Requests by route and status, and how long they took.

@@ -45,12 +45,12 @@ pub(crate) async fn observe(
 /// counts until it begins.
 pub(crate) async fn bound(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let Ok(_permit) = state.requests.try_acquire() else {
-        return overloaded("the node serves as many requests as it may");
+        return overloaded("too many concurrent requests");
     };
     match timeout(REQUEST_TIMEOUT, next.run(request)).await {
         Ok(response) => response,
         Err(_) => {
-            let detail = format!("no answer within {} s", REQUEST_TIMEOUT.as_secs());
+            let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
             ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable().into_response()
         }
     }
@@ -64,7 +64,7 @@ pub(crate) async fn bound_strangers(
     next: Next,
 ) -> Response {
     let Ok(permit) = state.strangers.clone().try_acquire_owned() else {
-        return overloaded("the node serves as many requests without an account as it may");
+        return overloaded("too many concurrent unauthenticated requests");
     };
     next.run(request).await.map(|body| {
         Body::from_stream(body.into_data_stream().inspect(move |_| {

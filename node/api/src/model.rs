@@ -183,11 +183,11 @@ impl WaitParams {
         let limit = self.timeout_ms.map_or(DEFAULT_WAIT, Duration::from_millis);
         match self.wait {
             _ if limit > MAX_WAIT => {
-                let rule = format!("at most {}", MAX_WAIT.as_millis());
+                let rule = format!("must be at most {}", MAX_WAIT.as_millis());
                 Err(ApiError::parameter("timeout_ms", rule))
             }
             None if self.timeout_ms.is_some() => {
-                Err(ApiError::parameter("timeout_ms", "only with wait"))
+                Err(ApiError::parameter("timeout_ms", "requires the parameter `wait`"))
             }
             None => Ok(None),
             Some(until) => Ok(Some(Wait { attested: until == WaitFor::Attested, within: limit })),

@@ -158,6 +158,6 @@ pub(crate) async fn require_reading(mut request: Request, next: Next) -> Respons
 }
 
 fn unaudited() -> ApiError {
-    tracing::error!("an endpoint that reads records does not record it");
-    ApiError::new(codes::INTERNAL, "the read was not recorded, so it is not answered")
+    tracing::error!("an endpoint read records without writing an audit trail entry");
+    ApiError::new(codes::INTERNAL, "the response is withheld because the read was not recorded in the audit trail")
 }

@@ -59,7 +59,7 @@ pub async fn serve(listener: TcpListener, router: Router, shutdown: impl Future<
 }
 
 async fn pause_after(error: &io::Error) {
-    tracing::warn!(%error, "cannot accept an HTTP connection");
+    tracing::warn!(%error, "failed to accept an HTTP connection");
     sleep(ACCEPT_PAUSE).await;
 }
 

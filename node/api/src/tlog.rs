@@ -80,7 +80,7 @@ impl fmt::Display for Tile {
 
 /// The text is no path of a tile.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("expected <level>/<index> or entries/<index>, as C2SP tlog-tiles writes them")]
+#[error("expected <level>/<index> or entries/<index>, in the format of C2SP tlog-tiles")]
 pub struct ParseTileError;
 
 impl FromStr for Tile {

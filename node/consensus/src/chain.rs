@@ -44,13 +44,13 @@ pub enum BlockRefusal {
     #[error(transparent)]
     Invalid(#[from] BlockError),
     /// Signed for another ledger, term or index than where it stands.
-    #[error("signed for another place in the log")]
+    #[error("signed for a different ledger, term or log index")]
     WrongPlace,
     /// It does not name the block before it.
-    #[error("does not follow the block before it")]
+    #[error("does not link to the previous block")]
     BrokenChain,
     /// Its time is not above that of the block before.
-    #[error("time does not increase")]
+    #[error("time is not later than the previous block's time")]
     TimeNotIncreasing,
     /// Its time is too far above this node's clock: one of the two clocks is wrong.
     #[error("time is {ahead_ms} ms ahead of this node's clock")]
@@ -59,7 +59,7 @@ pub enum BlockRefusal {
         ahead_ms: u64,
     },
     /// Not signed by the key of a voter.
-    #[error("signed by {0}, which is no voter's key")]
+    #[error("signed by {0}, which is not a voter's key")]
     UnknownLeader(KeyId),
 }
 

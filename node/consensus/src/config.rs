@@ -98,13 +98,14 @@ pub enum StartError {
         error: BlockError,
     },
     /// The group has no voter or a node in two roles, or this node is not registered.
-    #[error("node {0} and the group do not fit: no voters, a node in two roles, or not registered")]
+    #[error("node {0} cannot start in this Raft group: the group has no voters, a node has two roles, \
+         or this node is not registered")]
     Group(NodeId),
     /// The signing key is not the one the other nodes know.
     #[error("the signing key is not the one registered for node {0}")]
     WrongKey(NodeId),
     /// The log cannot be read.
-    #[error("the raft log cannot be read: {0}")]
+    #[error("failed to read the raft log: {0}")]
     Read(#[from] LogError),
     /// raft-rs refused the state.
     #[error(transparent)]

@@ -128,7 +128,7 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::NotFromLeader)
             }
             MessageType::MsgReadIndex if !is_context_of(&message.entries[0].data, message.from) => {
-                Err(MessageRefusal::Malformed("read of another node"))
+                Err(MessageRefusal::Malformed("read request on behalf of another node"))
             }
             MessageType::MsgSnapshot
                 if !membership_of(message.get_snapshot().get_metadata().get_conf_state())

@@ -35,18 +35,18 @@ pub enum MessageRefusal {
     #[error("the sender is not in the group")]
     UnknownPeer,
     /// Its term cannot have been reached.
-    #[error("term {0} cannot have been reached")]
+    #[error("term {0} is implausibly high")]
     ImpossibleTerm(u64),
     /// It leads, or wants to, and never can: it is registered as a learner, or this node leads in the
     /// same term.
-    #[error("the sender cannot lead")]
+    #[error("the sender cannot be the leader")]
     CannotLead,
     /// Only the leader may send it.
     #[error("the sender is not the leader")]
     NotFromLeader,
     /// The leader counts on an entry this node acknowledged and does not have: its log was lost or
     /// replaced. It must rejoin as a new node.
-    #[error("the leader counts on index {claimed}, but the log ends at {last_index}: log lost")]
+    #[error("the leader expects index {claimed}, but the log ends at {last_index}: log lost")]
     LogLost {
         /// Index the leader counts on.
         claimed: u64,
@@ -54,7 +54,7 @@ pub enum MessageRefusal {
         last_index: u64,
     },
     /// A replica acknowledges an entry this leader does not have.
-    #[error("acknowledges index {claimed}, but the log ends at {last_index}")]
+    #[error("the sender acknowledges index {claimed}, but the log ends at {last_index}")]
     BeyondTheLog {
         /// Index acknowledged.
         claimed: u64,
@@ -63,10 +63,10 @@ pub enum MessageRefusal {
     },
     /// The leader's log differs at or below this index, up to which everything is committed here:
     /// one of the two histories is false.
-    #[error("the leader's log differs from what is committed up to index {0}")]
+    #[error("the leader's log conflicts with the entries committed up to index {0}")]
     CommittedConflict(u64),
     /// The snapshot is for a group that this node is not in.
-    #[error("snapshot for a group without this node")]
+    #[error("the snapshot is for a group that does not include this node")]
     OtherGroup,
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn decode(
     if bytes.len() > MAX_MESSAGE_BYTES {
         return Err(MessageRefusal::TooLarge(bytes.len()));
     }
-    let message = Message::decode(bytes).map_err(|_| MessageRefusal::Malformed("not protobuf"))?;
+    let message = Message::decode(bytes).map_err(|_| MessageRefusal::Malformed("invalid protobuf encoding"))?;
     if message.from != peer || message.from == node {
         return Err(MessageRefusal::WrongSender(message.from));
     }
@@ -101,14 +101,14 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
         return Err("number out of range");
     }
     if message.context.len() > READ_CONTEXT_BYTES {
-        return Err("long context");
+        return Err("context is too long");
     }
     if message.request_snapshot != 0 {
         return Err("requests a snapshot");
     }
     // raft-rs takes a message without a term for one of its own.
     if (message.term == 0) != (kind == MessageType::MsgReadIndex) {
-        return Err("term is missing or out of place");
+        return Err("missing or unexpected term");
     }
     match kind {
         MessageType::MsgAppend => append_is_well_formed(message)?,
@@ -123,14 +123,14 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
         | MessageType::MsgHeartbeatResponse
         | MessageType::MsgTimeoutNow => {}
         // Local messages, and what this replica never forwards.
-        _ => return Err("of a type that is not sent between nodes"),
+        _ => return Err("message type is not allowed between nodes"),
     }
     let carries_entries = matches!(
         kind,
         MessageType::MsgAppend | MessageType::MsgReadIndex | MessageType::MsgReadIndexResp
     );
     if !carries_entries && !message.entries.is_empty() {
-        return Err("entries out of place");
+        return Err("unexpected entries");
     }
     Ok(kind)
 }
@@ -149,27 +149,27 @@ fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
             return Err("entry of an unknown kind");
         }
         if entry.entry_type == EntryType::EntryConfChange as i32 && change_in(entry).is_none() {
-            return Err("change of the group that no replica proposes");
+            return Err("invalid membership change");
         }
         (index, term) = (entry.index, entry.term);
     }
-    if term > message.term { Err("entry of a later term") } else { Ok(()) }
+    if term > message.term { Err("entry has a later term than the message") } else { Ok(()) }
 }
 
 fn snapshot_is_well_formed(message: &Message) -> Result<(), &'static str> {
     let snapshot = message.get_snapshot();
     let metadata = snapshot.get_metadata();
     if metadata.index == 0 || metadata.index > MAX_INDEX {
-        return Err("snapshot of nothing");
+        return Err("invalid snapshot index");
     }
     if metadata.term == 0 || metadata.term > message.term {
-        return Err("snapshot of a later term");
+        return Err("invalid snapshot term");
     }
     if membership_of(metadata.get_conf_state()).is_none() {
-        return Err("snapshot for no group");
+        return Err("invalid snapshot membership");
     }
     if snapshot.data.len() > MAX_MANIFEST_BYTES {
-        return Err("long snapshot manifest");
+        return Err("snapshot manifest is too long");
     }
     Ok(())
 }
@@ -177,7 +177,7 @@ fn snapshot_is_well_formed(message: &Message) -> Result<(), &'static str> {
 fn read_is_well_formed(message: &Message) -> Result<(), &'static str> {
     match &message.entries[..] {
         [entry] if entry.data.len() == READ_CONTEXT_BYTES => Ok(()),
-        _ => Err("read without its context"),
+        _ => Err("read message without a valid context"),
     }
 }
 
@@ -272,7 +272,7 @@ mod tests {
     #[test]
     fn bytes_that_are_no_message_are_refused() {
         let garbage = decode(&[0xff; 40], 2, 1);
-        assert_eq!(garbage, Err(MessageRefusal::Malformed("not protobuf")));
+        assert_eq!(garbage, Err(MessageRefusal::Malformed("invalid protobuf encoding")));
         let large = decode(&vec![0; MAX_MESSAGE_BYTES + 1], 2, 1);
         assert_eq!(large, Err(MessageRefusal::TooLarge(MAX_MESSAGE_BYTES + 1)));
     }

@@ -70,7 +70,7 @@ pub fn prepare(entry: Committed, check: impl FnOnce(&[ByteVec]) -> Vec<Prechecke
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     /// Execution cannot go on.
-    #[error("entry {index} cannot be executed: {error}")]
+    #[error("failed to execute entry {index}: {error}")]
     Execution {
         /// Raft index.
         index: u64,
@@ -78,10 +78,10 @@ pub enum ApplyError {
         error: Fatal,
     },
     /// The ledger takes no writes.
-    #[error("the ledger cannot be written: {0}")]
+    #[error("failed to write the ledger: {0}")]
     Storage(#[from] StorageError),
     /// What was just written cannot be read.
-    #[error("the registry cannot be read: {0}")]
+    #[error("failed to read the registry: {0}")]
     Registry(#[from] ViewError),
 }
 

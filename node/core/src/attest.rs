@@ -208,7 +208,7 @@ impl Attestation {
         saved: Result<Saved, StorageError>,
     ) -> Result<Option<SignedCheckpoint>, StorageError> {
         if let Err(error @ StorageError::ContradictsSigned { .. }) = saved {
-            self.halt(format!("this node's own inconsistency: {error}"));
+            self.halt(format!("this node contradicts its own earlier checkpoint: {error}"));
             return Ok(None);
         }
         let Some(Saved(signed)) = written(saved)? else { return Ok(None) };

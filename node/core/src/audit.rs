@@ -35,10 +35,10 @@ pub enum Refusal {
     #[error(transparent)]
     Invalid(#[from] BlockError),
     /// No node with this key is registered.
-    #[error("signed by {0}, which is no registered node's key")]
+    #[error("signed by {0}, which is not the key of a registered node")]
     UnknownLeader(KeyId),
     /// Raft orders otherwise.
-    #[error("its place in the Raft log is not after the last block's")]
+    #[error("the block's position in the Raft log is not after the previous block's")]
     OutOfOrder,
     /// It does not follow the last block.
     #[error("{0}")]

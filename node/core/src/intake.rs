@@ -47,13 +47,14 @@ pub enum IntakeError {
     ExpiredByClock,
     /// It has expired, and may have been executed in a block that this node does not hold, because its
     /// ledger began with a snapshot.
-    #[error("the transaction has expired; whether it was executed before, this node cannot tell")]
+    #[error("the transaction has expired; this node started from a snapshot and cannot determine \
+         whether the transaction was executed earlier")]
     BeforeSnapshot,
     /// Too many transactions are unfinished at this node.
-    #[error("too many transactions wait at this node")]
+    #[error("too many transactions are pending at this node")]
     Busy,
     /// The author's member has used up its share.
-    #[error("{0} submits more than its share")]
+    #[error("{0} has exceeded its rate limit")]
     OverBudget(MemberId),
     /// The state that says so cannot be read.
     #[error(transparent)]

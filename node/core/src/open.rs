@@ -36,7 +36,7 @@ pub enum OpenError {
     #[error("the ledger has no head")]
     Empty,
     /// The head does not say who is in the Raft group.
-    #[error("the ledger does not tell who is in the raft group: {0}")]
+    #[error("failed to decode the Raft group membership in the ledger: {0}")]
     Membership(cbor::CborError),
 }
 

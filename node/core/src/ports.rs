@@ -71,12 +71,12 @@ impl StateView for StatePort {
 
 /// A key that storage holds.
 pub(crate) fn state_key(bytes: &[u8]) -> Result<StateKey, ViewError> {
-    StateKey::from_bytes(bytes).map_err(|error| ViewError::Io(format!("a stored key: {error}")))
+    StateKey::from_bytes(bytes).map_err(|error| ViewError::Io(format!("invalid stored key: {error}")))
 }
 
 /// A frontier that storage holds.
 pub(crate) fn frontier(bytes: &[u8]) -> Result<Frontier, ViewError> {
-    cbor::decode(bytes).map_err(|error| ViewError::Io(format!("a stored frontier: {error}")))
+    cbor::decode(bytes).map_err(|error| ViewError::Io(format!("invalid stored frontier: {error}")))
 }
 
 fn view_error(error: StorageError) -> ViewError {

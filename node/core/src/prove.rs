@@ -39,7 +39,7 @@ pub enum Question {
 #[derive(Debug, thiserror::Error)]
 pub enum ProveError {
     /// The transaction is unknown at the signed version: perhaps it is newer.
-    #[error("no transaction {0} is in the history that members have signed so far")]
+    #[error("transaction {0} is not in the history that members have signed so far")]
     NotCovered(TransactionId),
     /// This node came by a snapshot and lacks what happened before.
     #[error("this node does not hold the history before height {0}")]
@@ -51,7 +51,7 @@ pub enum ProveError {
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The ledger holds something else than it should.
-    #[error("the ledger holds what cannot be read: {0}")]
+    #[error("failed to decode ledger data: {0}")]
     Unreadable(#[from] CborError),
 }
 

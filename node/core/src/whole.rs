@@ -46,7 +46,7 @@ fn executed(view: &LedgerView, height: u64) -> Result<ExecutedBlock, StorageErro
         _ => Err(StorageError::Corrupt {
             table: "blocks",
             key: height.to_string(),
-            reason: "a block in between is missing".into(),
+            reason: "an intermediate block is missing".into(),
         }),
     }
 }

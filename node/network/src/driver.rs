@@ -225,10 +225,10 @@ impl Driver {
                 self.incoming_failed(peer_id, &error, &send_back_addr);
             }
             SwarmEvent::ListenerError { error, .. } => {
-                tracing::error!("the listener reports: {error}");
+                tracing::error!("the peer listener failed: {error}");
             }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
-                tracing::error!(?addresses, ?reason, "the listener closed");
+                tracing::error!(?addresses, ?reason, "the peer listener closed");
             }
             _ => {}
         }
@@ -318,7 +318,7 @@ impl Driver {
         };
         self.shared.stats.strangers.add(1);
         if self.strangers.is_news(id) {
-            tracing::warn!(peer = %id, %from, "a stranger was turned away");
+            tracing::warn!(peer = %id, %from, "refused a connection from an unknown peer");
         }
     }
 

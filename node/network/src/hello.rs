@@ -34,20 +34,20 @@ pub struct Hello {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// The first frame was not a hello.
-    #[error("its first frame is not a hello")]
+    #[error("the peer's first frame is not a hello message")]
     Malformed,
     /// It belongs to another ledger.
-    #[error("its genesis is {0}")]
+    #[error("the peer has a different genesis, {0}")]
     Genesis(Hash),
     /// It speaks another protocol version.
-    #[error("its protocol version is {0}")]
+    #[error("the peer uses a different protocol version, {0}")]
     ProtocolVersion(u32),
     /// The node id it claims is not the one its key belongs to.
-    #[error("it claims to be node {0}")]
+    #[error("the peer claims to be node {0}, but its key belongs to another node")]
     Node(NodeId),
     /// Its storage is not the one known for this node: wiped, restored or copied. Such a node
     /// joins as a new one.
-    #[error("its storage id is not the one known for this node")]
+    #[error("the peer's storage id differs from the one known for that node")]
     Storage,
 }
 

@@ -50,7 +50,7 @@ impl Shared {
 
     pub(crate) fn event(&self, event: PeerEvent) {
         if self.inbox.events.try_send(event).is_err() && self.stats.dropped_events.first() {
-            tracing::warn!("nobody reads the peer events: some are dropped");
+            tracing::warn!("the peer event queue is not being read; dropping events");
         }
     }
 }
@@ -126,7 +126,7 @@ impl PeerState {
             Ok(hello) => {
                 let differs = hello.engine_fingerprint != ours.engine_fingerprint;
                 if differs && !link.engine_differs {
-                    tracing::warn!(node = self.node, "the peer runs another contract engine");
+                    tracing::warn!(node = self.node, "the peer runs a different contract engine");
                 }
                 link.engine_differs = differs;
                 link.storage_id = Some(hello.storage_id);

@@ -130,12 +130,12 @@ impl Reader {
             End::Refused => self.tell(Signal::Refused { peer, connection }).await,
             End::Oversized(length) => {
                 if stats.oversized.first() {
-                    tracing::warn!(node, lane, length, "frame above the limit: stream closed");
+                    tracing::warn!(node, lane, length, "frame exceeds the size limit; closed the stream");
                 }
             }
             End::Malformed => {
                 if stats.malformed.first() {
-                    tracing::warn!(node, lane, "malformed frame: stream closed");
+                    tracing::warn!(node, lane, "malformed frame; closed the stream");
                 }
             }
         }

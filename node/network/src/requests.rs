@@ -26,16 +26,16 @@ const MAX_PENDING: usize = 256;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RequestError {
     /// No answer before the deadline. Whether the peer acted on it is unknown.
-    #[error("no answer in time: the outcome is unknown")]
+    #[error("the request timed out: the outcome is unknown")]
     Timeout,
     /// The stream broke while the answer was awaited. Whether the peer acted on it is unknown.
-    #[error("the connection broke: the outcome is unknown")]
+    #[error("the connection was lost: the outcome is unknown")]
     ConnectionLost,
     /// The node is no peer, or is not connected now. Nothing was sent.
     #[error("the node is not connected")]
     NotConnected,
     /// Too many requests or bytes are under way to the peer. Nothing was sent.
-    #[error("too many requests to the node are under way")]
+    #[error("too many requests to the node are in progress")]
     QueueFull,
     /// The body exceeds what the lane carries. Nothing was sent.
     #[error("the body exceeds the limit of its lane")]
@@ -245,7 +245,7 @@ fn refuse(peer: &PeerState, lane: Lane, id: u64) {
 fn note_refusal(peer: &PeerState, lane: Lane) {
     if peer.lane(lane).stats.refused_requests.first() {
         let lane = lane.name();
-        tracing::warn!(node = peer.node, lane, "a request was refused for want of room");
+        tracing::warn!(node = peer.node, lane, "refused a peer's request: the queue is full");
     }
 }
 

@@ -119,7 +119,7 @@ impl Writer {
             && self.peer.lane(self.lane).stats.malformed.first()
         {
             let lane = self.lane.name();
-            tracing::warn!(node = self.peer.node, lane, "the peer wrote to a stream it reads");
+            tracing::warn!(node = self.peer.node, lane, "the peer wrote to a read-only stream");
         }
     }
 

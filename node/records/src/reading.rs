@@ -25,7 +25,7 @@ const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 /// finding more of them. `None` if it is no JSON at all.
 pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     if text.len() > MAX_RECORD_BYTES {
-        let hint = format!("a record has at most {MAX_RECORD_BYTES} bytes; files stay outside");
+        let hint = format!("a record can have at most {MAX_RECORD_BYTES} bytes; attach files separately");
         problems.add("", Fault::TooLarge, hint);
         return None;
     }
@@ -38,9 +38,9 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     match read {
         Ok(value) => return Some(value),
         Err(_) if values > MAX_VALUES => {
-            problems.add("", Fault::TooLarge, format!("a record has at most {MAX_VALUES} values"));
+            problems.add("", Fault::TooLarge, format!("a record can have at most {MAX_VALUES} values"));
         }
-        Err(error) => problems.add("", Fault::NotJson, format!("no JSON: {error}")),
+        Err(error) => problems.add("", Fault::NotJson, format!("is not valid JSON: {error}")),
     }
     None
 }
@@ -64,7 +64,7 @@ impl Reader<'_> {
 
     fn integer(mut self, size: u64, number: serde_json::Number) -> Value {
         if size > MAX_INTEGER {
-            self.add(Fault::NotInteger, format!("is too large: integers go up to {MAX_INTEGER}"));
+            self.add(Fault::NotInteger, format!("is too large: the maximum integer is {MAX_INTEGER}"));
         }
         Value::Number(number)
     }
@@ -106,17 +106,17 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 
     fn visit_f64<E: Error>(mut self, _: f64) -> Result<Value, E> {
-        self.add(Fault::NotInteger, "is no integer: decimals are written as text, like \"12.50\"");
+        self.add(Fault::NotInteger, "is not an integer: write decimals as text, like \"12.50\"");
         Ok(Value::Null)
     }
 
     fn visit_str<E: Error>(mut self, text: &str) -> Result<Value, E> {
         if let Some(character) = text.chars().find(|c| is_invisible(*c)) {
-            let hint = format!("has the invisible character {character:?}: write it again by hand");
+            let hint = format!("contains the invisible character {character:?}: retype the value");
             self.add(Fault::Invisible, hint);
         }
         if !text.is_empty() && text.trim().is_empty() {
-            self.add(Fault::TooShort, "has nothing but blanks: leave the field out");
+            self.add(Fault::TooShort, "contains only whitespace: omit the field");
         }
         Ok(Value::String(text.into()))
     }
@@ -137,11 +137,11 @@ impl<'de> Visitor<'de> for Reader<'_> {
         while let Some(name) = source.next_key::<String>()? {
             let good = name.len() <= MAX_NAME_BYTES && !name.chars().any(is_invisible);
             if !good {
-                self.add(Fault::BadName, format!("{} is no name of a field", quoted(&name)));
+                self.add(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
             }
             let way = if good { Way::Field(self.way, &name) } else { *self.way };
             if fields.contains_key(&name) {
-                self.problems.add(way.pointer(), Fault::FieldTwice, "is there twice: keep one");
+                self.problems.add(way.pointer(), Fault::FieldTwice, "appears twice: remove one occurrence");
             }
             let value = source.next_value_seed(self.at(&way))?;
             if good {

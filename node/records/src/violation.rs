@@ -25,7 +25,7 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::AdditionalProperties { unexpected } => {
             let fields = node["properties"].as_object().into_iter().flatten();
             let fields: Vec<&str> = fields.map(|(name, _)| name.as_str()).collect();
-            let hint = format!("no such field here; there are {}", fields.join(", "));
+            let hint = format!("is not a known field; allowed fields: {}", fields.join(", "));
             for name in unexpected {
                 problems.add(below(pointer, name), Fault::UnknownField, hint.as_str());
             }
@@ -44,18 +44,18 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
                 options.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
             let why =
                 node["description"].as_str().map(|why| format!("; {why}")).unwrap_or_default();
-            let hint = format!("{} is none of {}{why}", shown(value), options.join(", "));
+            let hint = format!("{} is not one of {}{why}", shown(value), options.join(", "));
             (Fault::UnknownValue, hint)
         }
         Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => {
-            (Fault::TooLong, format!("at most {limit}: {}", expected()))
+            (Fault::TooLong, format!("must be at most {limit}: {}", expected()))
         }
         Kind::MinLength { limit } | Kind::MinItems { limit } | Kind::MinProperties { limit } => {
-            (Fault::TooShort, format!("at least {limit}: {}", expected()))
+            (Fault::TooShort, format!("must be at least {limit}: {}", expected()))
         }
-        Kind::Minimum { limit } => (Fault::OutOfRange, format!("at least {limit}: {}", expected())),
-        Kind::Maximum { limit } => (Fault::OutOfRange, format!("at most {limit}: {}", expected())),
-        Kind::UniqueItems => (Fault::EntryTwice, "an entry is there twice: keep one".into()),
+        Kind::Minimum { limit } => (Fault::OutOfRange, format!("must be at least {limit}: {}", expected())),
+        Kind::Maximum { limit } => (Fault::OutOfRange, format!("must be at most {limit}: {}", expected())),
+        Kind::UniqueItems => (Fault::EntryTwice, "contains a duplicate entry: remove the duplicate".into()),
         // `not`, which only says that a field has no place beside another.
         _ => (Fault::Contradiction, expected()),
     };

@@ -6,13 +6,13 @@ use std::{io, path::PathBuf};
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
     /// There is no storage where one was expected.
-    #[error("no storage at {}", path.display())]
+    #[error("no storage found at {}", path.display())]
     Missing {
         /// Where it was looked for.
         path: PathBuf,
     },
     /// Storage was to be created where there is some already.
-    #[error("there is storage at {} already: it is never overwritten", path.display())]
+    #[error("storage already exists at {} and is never overwritten", path.display())]
     Exists {
         /// The occupied place.
         path: PathBuf,
@@ -66,7 +66,7 @@ pub enum StorageError {
     #[error("disk full: {0}")]
     DiskFull(String),
     /// The operating system or RocksDB failed.
-    #[error("storage I/O: {0}")]
+    #[error("storage I/O failed: {0}")]
     Io(String),
     /// An earlier write failed. What reached the disk is not known, so nothing more is written
     /// until the process starts anew and recovers from the files.
@@ -79,13 +79,13 @@ pub enum StorageError {
         first: u64,
     },
     /// Raft log entries above `last` do not exist.
-    #[error("there are no Raft log entries above {last}")]
+    #[error("the Raft log has no entries above {last}")]
     Unavailable {
         /// The last index.
         last: u64,
     },
     /// A checkpoint below, or beside, one this node has signed already.
-    #[error("a checkpoint of size {signed} was signed: size {requested} may not be signed now")]
+    #[error("cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}")]
     ContradictsSigned {
         /// The size signed last.
         signed: u64,

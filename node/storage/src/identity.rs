@@ -41,7 +41,7 @@ impl StorageIdentity {
         let key = meta::IDENTITY;
         let bytes = store.view().get(table, key)?;
         let bytes = bytes
-            .ok_or_else(|| StorageError::corrupt(table.name(), key, "storage without identity"))?;
+            .ok_or_else(|| StorageError::corrupt(table.name(), key, "the storage identity is missing"))?;
         decode(table, key, &bytes)
     }
 

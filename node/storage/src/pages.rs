@@ -118,7 +118,7 @@ pub(crate) fn decode(table: Table, key: &[u8], page: &[u8]) -> Result<Vec<Vec<u8
 
 fn parse_key(table: Table, key: &[u8]) -> Result<(&[u8], u64), StorageError> {
     keys::parse_page(key)
-        .ok_or_else(|| StorageError::corrupt(table.name(), key, "not a page's key"))
+        .ok_or_else(|| StorageError::corrupt(table.name(), key, "invalid page key"))
 }
 
 fn items<'a>(

@@ -34,7 +34,7 @@ impl ChannelDirectory {
         let (Some(first), Some(head)) = (first, view.head()?) else { return Ok(()) };
         let mut frontier = begin_log_nodes(&store, &view, &first)?;
         for height in first.height + 1..=head.block.height {
-            let summary = view.summary(height)?.ok_or_else(|| damaged(height, "no summary"))?;
+            let summary = view.summary(height)?.ok_or_else(|| damaged(height, "the block summary is missing"))?;
             let mut batch = Batch::default();
             put_log_nodes(&mut batch, grow(&view, &mut frontier, &summary)?);
             put_positions(&mut batch, height, outcomes(&view, &summary)?);
@@ -58,7 +58,7 @@ fn begin_log_nodes(
     // A snapshot brings the leaf of its block.
     let mut frontier = view
         .frontier(first.log_size.saturating_sub(1))?
-        .ok_or_else(|| damaged(first.height, "the nodes the ledger began with are damaged"))?;
+        .ok_or_else(|| damaged(first.height, "the ledger's initial log nodes are damaged"))?;
     let begun = frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash });
     let mut nodes: Vec<LogNode> = begun.collect();
     nodes.extend(grow(view, &mut frontier, first)?);
@@ -89,7 +89,7 @@ fn grow(
         }
     }
     if frontier.root() != summary.log_root {
-        return Err(damaged(summary.height, "its log root is not that of the leaves"));
+        return Err(damaged(summary.height, "the log root does not match the leaves"));
     }
     Ok(nodes)
 }

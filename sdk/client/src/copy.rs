@@ -46,7 +46,7 @@ async fn read(request: RequestBuilder) -> Result<Vec<u8>, ClientError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         if body.len() + chunk.len() > MAX_ANSWER {
-            return Err(unexpected(format!("it has more than {MAX_ANSWER} bytes")));
+            return Err(unexpected(format!("the body exceeds {MAX_ANSWER} bytes")));
         }
         body.extend_from_slice(&chunk);
     }

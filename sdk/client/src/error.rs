@@ -37,19 +37,19 @@ pub struct Problem {
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
     /// The node's address is not an absolute `http` URL.
-    #[error("{0:?} is not an http URL of a node")]
+    #[error("{0:?} is not a valid http URL for a node")]
     BaseUrl(String),
     /// The token has characters that a header cannot carry.
-    #[error("the token has characters that no token has")]
+    #[error("the token contains invalid characters")]
     Token,
     /// The node could not be reached, or the connection broke.
-    #[error("no answer from the node{}: {}", crate::proxy::through(.0.url()), .0)]
+    #[error("no response from the node{}: {}", crate::proxy::through(.0.url()), .0)]
     Transport(#[from] reqwest::Error),
     /// The node refused, with a reason.
     #[error(transparent)]
     Problem(#[from] Box<Problem>),
     /// The answer is not one of a Precinto node.
-    #[error("unexpected answer with HTTP status {status}: {reason}")]
+    #[error("unexpected response with HTTP status {status}: {reason}")]
     Unexpected {
         /// HTTP status.
         status: u16,
@@ -119,7 +119,7 @@ impl ClientError {
         while let Some(source) = cause.source() {
             cause = source;
         }
-        format!("no answer from the node{}: {cause}", crate::proxy::through(error.url()))
+        format!("no response from the node{}: {cause}", crate::proxy::through(error.url()))
     }
 
     /// The node's code, if it gave one.

@@ -151,6 +151,6 @@ impl Follower {
 fn parse<'a, T: Deserialize<'a>>(data: &'a str) -> Result<T, ClientError> {
     serde_json::from_str(data).map_err(|error| ClientError::Unexpected {
         status: 200,
-        reason: format!("event stream: {error}"),
+        reason: format!("invalid message in the event stream: {error}"),
     })
 }

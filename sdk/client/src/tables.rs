@@ -90,7 +90,7 @@ impl Client {
         match sha256(&[&file]) == *digest {
             true => Ok(file),
             false => {
-                let reason = format!("what came is not the file {digest}");
+                let reason = format!("the downloaded file does not match the digest {digest}");
                 Err(ClientError::Unexpected { status: 200, reason })
             }
         }

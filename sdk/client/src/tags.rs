@@ -34,7 +34,7 @@ impl Client {
     ) -> Result<Vec<Hash>, ClientError> {
         let answer: Answer = self.post(&["v1", "aeo", "tags"], None, &Form { identifiers }).await?;
         if answer.tags.len() != identifiers.len() {
-            let reason = "another number of tags than of identifiers".into();
+            let reason = "the number of tags differs from the number of identifiers".into();
             return Err(ClientError::Unexpected { status: 200, reason });
         }
         Ok(answer.tags.into_iter().map(|tag| tag.0).collect())

@@ -24,11 +24,11 @@ fn each_kind_of_invalid_file_is_refused_with_its_cause() {
     Model::read(foreign.to_string().as_bytes()).unwrap();
     let in_tree = |place: &str| format!("{TREE}/{place}");
     for (place, value, cause) in [
-        (in_tree("left_children/0"), json!(99), "tree 0: node 0 has the wrong child index 99"),
-        (in_tree("right_children/0"), json!(-1), "wrong child index -1"),
+        (in_tree("left_children/0"), json!(99), "tree 0: node 0 has the invalid child index 99"),
+        (in_tree("right_children/0"), json!(-1), "invalid child index -1"),
         (in_tree("left_children/0"), json!(0), "cycle"),
         (in_tree("right_children/0"), json!(1), "shared node"),
-        (in_tree("split_indices/0"), json!(FEATURES.len()), "has no feature 20"),
+        (in_tree("split_indices/0"), json!(FEATURES.len()), "refers to the unknown feature 20"),
         (in_tree("split_type/0"), json!(1), "categorical"),
         (in_tree("sum_hessian/1"), json!(0.0), "impossible cover"),
         (in_tree("sum_hessian/1"), json!(1e9), "impossible cover"),

@@ -100,7 +100,7 @@ impl Account {
     /// `account-invalid` if the token's name or roles are not as they must be.
     pub fn add_token(&mut self, token: ApiToken) -> Result<(), AccountError> {
         if self.tokens.iter().any(|other| other.name == token.name) {
-            let detail = format!("the account has a token {:?}: revoke it first", token.name);
+            let detail = format!("the account already has a token {:?}: revoke that token first", token.name);
             return Err(AccountError::Invalid(detail));
         }
         self.tokens.push(token);
@@ -148,7 +148,7 @@ impl Account {
         check_name(name)?;
         check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
         if self.tokens.len() > MAX_TOKENS {
-            return invalid(format!("account {name}: at most {MAX_TOKENS} tokens"));
+            return invalid(format!("account {name}: an account can have at most {MAX_TOKENS} tokens"));
         }
         for token in &self.tokens {
             check_name(&token.name)?;
@@ -191,7 +191,7 @@ fn check_name(name: &str) -> Result<(), AccountError> {
     let only_dots = name.bytes().all(|byte| byte == b'.');
     if name.len() > MAX_NAME_BYTES || only_dots || !name.bytes().all(good) {
         let rule = format!(
-            "a name has 1 to {MAX_NAME_BYTES} letters, digits, dots, hyphens and underscores"
+            "a name must have 1 to {MAX_NAME_BYTES} letters, digits, dots, hyphens and underscores"
         );
         return Err(AccountError::Invalid(rule));
     }
@@ -200,10 +200,10 @@ fn check_name(name: &str) -> Result<(), AccountError> {
 
 fn check_roles(roles: &BTreeSet<Role>) -> Result<(), &'static str> {
     if roles.is_empty() {
-        return Err("at least one role");
+        return Err("at least one role is required");
     }
     if roles.contains(&Role::Node) {
-        return Err("no account is a node");
+        return Err("the role `node` is reserved for nodes");
     }
     Ok(())
 }

@@ -39,10 +39,10 @@ use crate::clock::now_ms;
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
     /// There is no such account.
-    #[error("there is no account {0:?}")]
+    #[error("account {0:?} does not exist")]
     Unknown(String),
     /// The name is taken.
-    #[error("there is an account {0:?} already")]
+    #[error("account {0:?} already exists")]
     Exists(String),
     /// The account has no such token.
     #[error("the account has no token {0:?}")]
@@ -60,13 +60,13 @@ pub enum AccountError {
     #[error("name or password is wrong, or the account is disabled")]
     WrongPassword,
     /// Too many attempts failed: the next one is accepted after this time.
-    #[error("too many attempts failed; wait {} s", .0.as_secs() + 1)]
+    #[error("too many failed login attempts; wait {} s", .0.as_secs() + 1)]
     Throttled(Duration),
     /// Too many logins at once.
-    #[error("too many logins at once")]
+    #[error("too many concurrent logins")]
     Busy,
     /// The accounts file could not be written: nothing changed.
-    #[error("the accounts file could not be written: {0}")]
+    #[error("failed to write the accounts file: {0}")]
     File(#[source] io::Error),
 }
 

@@ -58,7 +58,7 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
     let characters = password.chars().count();
     if characters < MIN_PASSWORD_CHARS || password.len() > MAX_PASSWORD_BYTES {
         return weak(format!(
-            "a password has at least {MIN_PASSWORD_CHARS} characters and at most {MAX_PASSWORD_BYTES} bytes"
+            "a password must have at least {MIN_PASSWORD_CHARS} characters and at most {MAX_PASSWORD_BYTES} bytes"
         ));
     }
     let folded = Zeroizing::new(password.to_lowercase());
@@ -69,7 +69,7 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
     different.sort_unstable();
     different.dedup();
     if COMMONEST.contains(&folded.as_str()) || different.len() < 4 {
-        return weak("this is one of the first passwords that anybody tries".into());
+        return weak("this password is too easy to guess".into());
     }
     Ok(())
 }

@@ -115,15 +115,15 @@ impl Head {
     /// # Errors
     /// What is wrong with the line.
     pub(super) fn follow(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
-        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a line of the trail")?;
+        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
         let hashed = line.len().checked_sub(HASH_MEMBER_BYTES).map(|end| &line[..end]);
         let hash = hashed.map(line_hash).filter(|hash| hash.to_hex() == entry.hash);
-        let hash = hash.ok_or("the line was changed: its hash is another")?;
+        let hash = hash.ok_or("the line was changed: its hash does not match")?;
         if entry.seq != self.seq + 1 {
-            return Err("lines are missing before it, or repeated");
+            return Err("earlier lines are missing or repeated");
         }
         if entry.previous != self.hash.to_hex() {
-            return Err("the line before it was changed");
+            return Err("the previous line was changed");
         }
         *self = Head { seq: entry.seq, hash };
         Ok(entry)
@@ -131,9 +131,9 @@ impl Head {
 
     /// The head after a line that is taken as it is.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
-        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a line of the trail")?;
-        let previous = entry.previous.parse().map_err(|_| "not a line of the trail")?;
-        let seq = entry.seq.checked_sub(1).ok_or("lines are numbered from 1")?;
+        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
+        let previous = entry.previous.parse().map_err(|_| "not a valid audit trail entry")?;
+        let seq = entry.seq.checked_sub(1).ok_or("line numbers must start at 1")?;
         let mut head = Head { seq, hash: previous };
         head.follow(line)?;
         Ok(head)
@@ -175,7 +175,7 @@ pub fn verify(mut file: impl BufRead, head: &mut Option<Head>) -> Result<u64, Br
         match line.pop() {
             None => return Ok(number - 1),
             Some(b'\n') => {}
-            Some(_) => return Err(broken("it has no end")),
+            Some(_) => return Err(broken("the line is incomplete")),
         }
         match head {
             Some(head) => drop(head.follow(&line).map_err(broken)?),

@@ -33,14 +33,14 @@ const MAX_ASKED_CHARS: usize = 256;
 
 /// The trail cannot take an act: what it tells of must not happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the audit trail cannot be written at the moment")]
+#[error("the audit trail is temporarily not writable")]
 pub struct Unavailable;
 
 /// The trail cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum TrailError {
     /// Its directory or newest file cannot be used.
-    #[error("audit trail in {}: {error}", .directory.display())]
+    #[error("failed to open the audit trail in {}: {error}", .directory.display())]
     Io {
         /// The directory.
         directory: PathBuf,
@@ -48,7 +48,8 @@ pub enum TrailError {
         error: io::Error,
     },
     /// The end of the newest file is not what the node wrote.
-    #[error("{}: {reason}; look at it with `precinto audit verify`, and move it away to begin a new trail", .file.display())]
+    #[error("{}: {reason}; check the file with `precinto audit verify`, then move the file away to \
+         start a new audit trail", .file.display())]
     Broken {
         /// The file.
         file: PathBuf,

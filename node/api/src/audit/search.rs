@@ -45,7 +45,7 @@ impl FromStr for Position {
         let parsed = parts.and_then(|(file, byte)| {
             Some(Position { file: file.parse().ok()?, byte: byte.parse().ok()? })
         });
-        parsed.ok_or("not the `next` of a page")
+        parsed.ok_or("must be the `next` value of the previous page")
     }
 }
 

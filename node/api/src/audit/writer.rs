@@ -96,10 +96,10 @@ impl TrailWriter {
         while let Err(error) = self.append(&lines) {
             // Reads are refused until it works again; these were promised and are kept.
             if !self.shared.failing.swap(true, Ordering::Relaxed) {
-                tracing::error!(%error, "the audit trail cannot be written: reads are refused");
+                tracing::error!(%error, "failed to write the audit trail; refusing reads");
             }
             if Arc::strong_count(&self.shared) == 1 {
-                tracing::error!(bytes = lines.len(), "the node stops: these lines are lost");
+                tracing::error!(bytes = lines.len(), "the node is stopping; unwritten audit trail entries are lost");
                 return;
             }
             thread::sleep(RETRY_AFTER);
@@ -168,7 +168,7 @@ fn before(directory: &Path, first: u64) -> Result<Head, TrailError> {
     let broken = |reason| TrailError::Broken { file: path.clone(), reason };
     let mut file = File::open(&path).map_err(unusable)?;
     let (_, line) = last_line(&mut file).map_err(unusable)?;
-    Head::after(&line.ok_or_else(|| broken("it is empty"))?).map_err(broken)
+    Head::after(&line.ok_or_else(|| broken("the file is empty"))?).map_err(broken)
 }
 
 #[cfg(test)]

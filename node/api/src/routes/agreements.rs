@@ -149,13 +149,13 @@ impl ShareForm {
         let record_type = named::<RecordType>("type", &self.record_type)?;
         if !FILED.contains(&record_type) {
             let known = FILED.map(RecordType::name).join(", ");
-            return Err(Wrong::new("type", format!("one of {known}")));
+            return Err(Wrong::new("type", format!("must be one of {known}")));
         }
         // A misspelled one would withhold nothing.
         let schema = Schema::newest(record_type);
         if let Some(unknown) = self.withheld.iter().find(|it| !schema.has(it)) {
             let rule =
-                format!("{unknown:?} is no field of {record_type}, such as /author or /lines/*/hs");
+                format!("{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs");
             return Err(Wrong::new("withheld", rule));
         }
         Ok(Share {
@@ -253,7 +253,7 @@ pub(crate) async fn change(
 ) -> Answer {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     if !["sign", "suspend", "resume", "leave"].contains(&change.as_str()) {
-        return Err(ApiError::parameter("change", "one of sign, suspend, resume, leave"));
+        return Err(ApiError::parameter("change", "must be one of sign, suspend, resume, leave"));
     }
     let id = bounded("id", &id).map_err(Wrong::parameter)?.into();
     run(&*node, supervisor, &wait, call(&change, &Change { id })).await
@@ -362,7 +362,7 @@ pub(crate) async fn show(
     let local = ConsistencyParam::default();
     let (found, _): (Option<Agreement>, _) =
         ask_contract(&*node, (CONTRACT, "agreement"), &query, local).await?;
-    let unknown = || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("no agreement {id:?}"));
+    let unknown = || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
     found.map(|it| Json(it.into())).ok_or_else(unknown)
 }
 

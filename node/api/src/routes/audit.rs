@@ -112,8 +112,8 @@ async fn search(
     let directory = state.trail.directory().to_owned();
     let found = tokio::task::spawn_blocking(move || search.run(&directory, after)).await;
     let found = found.expect("searching does not panic").map_err(|error| {
-        tracing::error!(%error, "the audit trail cannot be read");
-        ApiError::new(codes::INTERNAL, "the audit trail cannot be read; the node's log says why")
+        tracing::error!(%error, "failed to read the audit trail");
+        ApiError::new(codes::INTERNAL, "failed to read the audit trail; see the node's log for the cause")
     })?;
     reading.record(asked, None, found.entries.len())?;
     let head = state.trail.head();

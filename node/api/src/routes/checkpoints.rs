@@ -78,7 +78,7 @@ pub(crate) async fn list(
 pub(crate) async fn own(State(node): State<Arc<dyn NodePort>>) -> Result<Response, ApiError> {
     let this = node.status().await?.node;
     let own = node.checkpoints().await?.into_iter().find(|checkpoint| checkpoint.node == this);
-    let none = || ApiError::new(codes::NO_CHECKPOINT, "this node has signed no checkpoint yet");
+    let none = || ApiError::new(codes::NO_CHECKPOINT, "this node has not signed a checkpoint yet");
     let note = own.ok_or_else(|| none().retryable())?.note;
     Ok(([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], note).into_response())
 }

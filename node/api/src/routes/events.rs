@@ -170,7 +170,7 @@ pub(crate) async fn follow(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let permit = state.event_streams.clone().try_acquire_owned().map_err(|_| {
-        ApiError::new(codes::OVERLOADED, "the node serves as many event streams as it may")
+        ApiError::new(codes::OVERLOADED, "too many open event streams")
             .retryable()
     })?;
     let source = match params.received {

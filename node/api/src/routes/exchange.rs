@@ -247,7 +247,7 @@ pub(crate) async fn told(
 ) -> Result<Json<ToldAnswer>, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let told = keeper.told(id).await?.ok_or_else(|| {
-        let detail = format!("no node has told what it notarized in {id}");
+        let detail = format!("this node has no access report for transaction {id}");
         ApiError::new(codes::UNKNOWN_READING, detail)
     })?;
     reading.record(json!({ "transaction": id.to_string() }), None, told.reads.len())?;

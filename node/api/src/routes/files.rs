@@ -80,7 +80,7 @@ pub(crate) async fn show(
 ) -> Result<Json<FileAnswer>, ApiError> {
     check_author(&caller)?;
     let state = keeper.file_state(digest(&sha256)?).await?;
-    let unknown = || ApiError::new(codes::UNKNOWN_FILE, format!("nothing is here of {sha256}"));
+    let unknown = || ApiError::new(codes::UNKNOWN_FILE, format!("this node has no file {sha256}"));
     state.map(|state| Json(state.into())).ok_or_else(unknown)
 }
 

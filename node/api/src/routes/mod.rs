@@ -257,11 +257,11 @@ async fn unknown_path(uri: Uri) -> ApiError {
         let name = path.split('/').next().unwrap_or_default();
         return ApiError::new(codes::UNKNOWN_CHANNEL, format!("this node has no channel {name:?}"));
     }
-    ApiError::new(codes::UNKNOWN_PATH, format!("nothing is served at {}", uri.path()))
+    ApiError::new(codes::UNKNOWN_PATH, format!("no endpoint exists at {}", uri.path()))
 }
 
 async fn method_not_allowed(method: Method, uri: Uri) -> ApiError {
-    let detail = format!("{} does not take {method}", uri.path());
+    let detail = format!("{} does not support the method {method}", uri.path());
     ApiError::new(codes::METHOD_NOT_ALLOWED, detail)
 }
 

@@ -282,7 +282,7 @@ pub(crate) async fn read(
         ask_contract(&*node, (CONTRACT, "digest"), &query, local).await?;
     let owner_id = read_owner(&owner);
     if !found.items.iter().any(|it| it.owner == owner_id && it.name == name) {
-        let detail = format!("{sha256} is no version of {owner}/{name}");
+        let detail = format!("{sha256} is not a version of {owner}/{name}");
         return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
     }
     let published_ms = found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX);
@@ -309,7 +309,7 @@ impl PageParams {
     fn read(self) -> Result<(Vec<u8>, u32), ApiError> {
         let after = hex::decode(self.cursor.unwrap_or_default());
         let after =
-            after.map_err(|_| ApiError::parameter("cursor", "`next` of the page before"))?;
+            after.map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))?;
         Ok((after, read_limit(self.limit)?))
     }
 }

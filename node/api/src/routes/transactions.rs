@@ -205,7 +205,8 @@ fn read_submission(headers: &HeaderMap, body: &[u8]) -> Result<Submission, ApiEr
         other => Err(ApiError::new(
             codes::UNSUPPORTED_MEDIA_TYPE,
             format!(
-                "{other:?} is none of application/octet-stream, application/cose, application/json, application/cbor"
+                "unsupported content type {other:?}; expected application/octet-stream, \
+                 application/cose, application/json or application/cbor"
             ),
         )),
     }
@@ -219,12 +220,12 @@ fn read_cbor_array(body: &[u8]) -> Result<Vec<Vec<u8>>, ApiError> {
     };
     let mut decoder = Decoder::new(body);
     let length = decoder.array().map_err(|error| malformed(&error))?;
-    let length = length.ok_or_else(|| malformed(&"it has no definite length"))?;
+    let length = length.ok_or_else(|| malformed(&"the array must have a definite length"))?;
     check_count(usize::try_from(length).unwrap_or(usize::MAX))?;
     let items = (0..length).map(|_| decoder.bytes().map(<[u8]>::to_vec));
     let items = items.collect::<Result<_, _>>().map_err(|error| malformed(&error))?;
     if decoder.position() != body.len() {
-        return Err(malformed(&"bytes follow it"));
+        return Err(malformed(&"unexpected bytes after the array"));
     }
     Ok(items)
 }
@@ -239,7 +240,7 @@ pub(crate) fn check_count(count: usize) -> Result<(), ApiError> {
     match count {
         0 => Err(ApiError::new(codes::MALFORMED_BODY, "the request has no items")),
         1..=MAX_BATCH => Ok(()),
-        _ => Err(ApiError::new(codes::TOO_MANY_ITEMS, format!("{count} items in one request"))),
+        _ => Err(ApiError::new(codes::TOO_MANY_ITEMS, format!("too many items in one request: {count}"))),
     }
 }
 
@@ -299,7 +300,7 @@ async fn settle(
 
 /// The node broke its contract to answer every item.
 pub(crate) fn miscounted() -> ApiError {
-    ApiError::new(codes::INTERNAL, "the node did not answer every item")
+    ApiError::new(codes::INTERNAL, "the node did not return a result for every item")
 }
 
 /// Whether to wait, and in which form to answer.

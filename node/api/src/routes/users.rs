@@ -343,7 +343,7 @@ pub(crate) async fn add_token(
     caller.require(Role::Admin)?;
     let roles = read_roles(&form.roles)?;
     if form.days.is_some_and(|days| !(1..=MAX_TOKEN_DAYS).contains(&days)) {
-        return Err(ApiError::field("days", format!("1 to {MAX_TOKEN_DAYS}")));
+        return Err(ApiError::field("days", format!("must be between 1 and {MAX_TOKEN_DAYS}")));
     }
     let lives = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
     let asked = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days });

@@ -170,14 +170,14 @@ async fn blocking<T: Send + 'static>(
 fn read_url(text: &str) -> Result<reqwest::Url, ApiError> {
     let bad = |rule: &str| ApiError::field("url", rule);
     if text.len() > MAX_URL_BYTES {
-        return Err(bad("at most 2048 bytes"));
+        return Err(bad("must have at most 2048 bytes"));
     }
     let url: reqwest::Url = text.parse().map_err(|error| ApiError::field("url", error))?;
     if !matches!(url.scheme(), "http" | "https") || !url.has_host() {
         return Err(bad("expected https://host/path or http://host/path"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(bad("without user and password: receivers check the signature"));
+        return Err(bad("must not contain a user name or password: receivers verify the signature instead"));
     }
     Ok(url)
 }
@@ -187,12 +187,12 @@ fn check_topics(topics: &[String]) -> Result<(), ApiError> {
     let good =
         |topic: &String| (1..=MAX_TOPIC_BYTES).contains(&topic.len()) && topic.bytes().all(allowed);
     if topics.len() > MAX_TOPICS {
-        return Err(ApiError::field("topics", "at most 32"));
+        return Err(ApiError::field("topics", "at most 32 topics are allowed"));
     }
     match topics.iter().find(|topic| !good(topic)) {
         Some(bad) => Err(ApiError::field(
             "topics",
-            format!("{bad:?} is not 1 to 64 lower-case letters, digits, hyphens and full stops"),
+            format!("{bad:?} must have 1 to 64 lower-case letters, digits, hyphens and dots"),
         )),
         None => Ok(()),
     }

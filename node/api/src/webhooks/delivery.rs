@@ -127,7 +127,7 @@ impl Delivery {
     /// Delivers until the node stops or the receiver is gone.
     pub(super) async fn run(mut self) {
         if let Err(Gone) = self.follow().await {
-            tracing::warn!(webhook = self.webhook.id, "disabled a webhook: its receiver is gone");
+            tracing::warn!(webhook = self.webhook.id, "disabled a webhook: the receiver returned 410 Gone");
             self.webhook.gone_ms = Some(now_ms());
             self.save().await;
         }
@@ -239,7 +239,7 @@ impl Delivery {
                 Err(error) => (reason(&error.without_url()), None),
             };
             let (webhook, url) = (&self.webhook.id, &self.webhook.url);
-            tracing::warn!(webhook, url, problem, "a delivery failed, it is repeated");
+            tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
             self.progress.failed(problem);
             sleep(spread(pause).max(requested.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
@@ -276,7 +276,7 @@ impl From<EventView> for BodyEvent {
 }
 
 fn refused(status: StatusCode) -> String {
-    format!("the receiver answered {status}")
+    format!("the receiver returned {status}")
 }
 
 /// An error with what caused it: "connection refused" stands at the end of the chain.

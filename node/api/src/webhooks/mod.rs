@@ -37,7 +37,8 @@ pub(crate) use store::Webhook;
 use store::{Store, StoreError};
 
 /// Problem of a webhook whose receiver has asked for no more deliveries.
-const GONE: &str = "disabled, because the receiver answered 410 Gone; remove the webhook, or add it again from its next event";
+const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
+                    or add it again from its next event";
 
 /// Webhooks cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -46,7 +47,7 @@ pub enum WebhooksError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// No HTTP client can be made.
-    #[error("webhooks: {0}")]
+    #[error("failed to create the HTTP client for webhooks: {0}")]
     Client(#[from] reqwest::Error),
 }
 
@@ -116,7 +117,7 @@ impl Webhooks {
             gone_ms: None,
         };
         if !self.store.add(&webhook, MAX_WEBHOOKS).map_err(failed)? {
-            let detail = format!("this node has {MAX_WEBHOOKS} webhooks, the most it may have");
+            let detail = format!("this node already has the maximum of {MAX_WEBHOOKS} webhooks");
             return Err(ApiError::new(codes::TOO_MANY_WEBHOOKS, detail));
         }
         self.start(&webhook);
@@ -177,6 +178,6 @@ impl Webhooks {
 }
 
 fn failed(error: StoreError) -> ApiError {
-    tracing::error!(%error, "webhooks cannot be stored");
-    ApiError::new(codes::INTERNAL, "the node cannot write its webhooks")
+    tracing::error!(%error, "failed to store the webhooks");
+    ApiError::new(codes::INTERNAL, "the node failed to store its webhooks")
 }

@@ -55,7 +55,7 @@ pub enum StoreError {
         error: io::Error,
     },
     /// Others than its owner may read it.
-    #[error("{0} may be read by others and holds secrets: run `chmod 600` on it")]
+    #[error("{0} contains secrets and is readable by other users: run `chmod 600` on the file")]
     Open(PathBuf),
     /// It does not hold webhooks.
     #[error("{path}: {problem}")]
@@ -148,7 +148,7 @@ fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
     let text = fs::read_to_string(path).map_err(failed)?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
     if let Some(bad) = webhooks.iter().find(|it| !signature::is_secret(&it.secret)) {
-        return Err(damaged(format!("the secret of webhook {} is no secret", bad.id)));
+        return Err(damaged(format!("webhook {} has an invalid secret", bad.id)));
     }
     Ok(webhooks.into_iter().map(|webhook| (webhook.id.clone(), webhook)).collect())
 }

@@ -100,8 +100,8 @@ async fn a_refused_command_is_a_problem_and_an_unfinished_one_is_accepted() {
 async fn mistakes_in_a_form_are_named_before_anything_is_signed() {
     let api = api();
     for (field, value, says) in [
-        ("valid_from", json!("2026-02-29"), "not a date"),
-        ("valid_until", json!("31/12/2028"), "not a date"),
+        ("valid_from", json!("2026-02-29"), "not a valid date"),
+        ("valid_until", json!("31/12/2028"), "not a valid date"),
         ("valid_until", json!("2025-12-31"), "before valid_from"),
         ("number", json!("uy-1"), "capital letters"),
         ("number", json!("A".repeat(25)), "1 to 24"),

@@ -70,7 +70,7 @@ async fn pages_fit_together_by_the_times_and_the_filter_in_the_cursor() {
         assert_eq!(query.filter.member.as_deref(), Some("uy-dna"));
     }
     let other = api.get(&format!("{PATH}?cursor={cursor}&member=br-rfb")).await;
-    assert!(other.problem(400, "invalid-parameter").contains("another filter"));
+    assert!(other.problem(400, "invalid-parameter").contains("a different filter"));
 }
 
 #[tokio::test]

@@ -315,8 +315,8 @@ async fn a_benefit_is_answered_with_a_reason_in_a_sentence() {
     let api = api();
     let due = benefit(&api, BenefitReason::Due, "&date=2026-11-22&member=br-rfb").await;
     assert_eq!((&due["due"], &due["reason"]), (&json!(true), &json!("due")));
-    let text = "A benefit is due since 2026-11-22 00:01 UTC: uy-dna's authorization UY-1 is in force \
-                and br-rfb recognizes it under uy-br.";
+    let text = "Eligible for MRA benefits since 2026-11-22 00:01 UTC: uy-dna's authorization UY-1 \
+                is in force and br-rfb recognizes it under uy-br.";
     assert_eq!(due["explanation"], text);
     let query = last::<BenefitQuery>(&api, "benefit").0;
     assert_eq!((query.tag, query.member.as_str()), (tag(), "br-rfb"));

@@ -124,7 +124,7 @@ impl Vault {
         let ends = entry.keep_until_ms.map(|end_ms| (ENDS, super::end(end_ms, commitment)));
         for (table, key) in tokens.chain(files).chain(ends) {
             if !self.contains(table, &key)? {
-                let detail = format!("the table {table} lacks an entry of {name}");
+                let detail = format!("the table {table} is missing an entry for {name}");
                 return Err(Wrong(DefectKind::Unindexed, detail));
             }
         }

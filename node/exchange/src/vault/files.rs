@@ -116,7 +116,7 @@ impl Vault {
         content: &[u8],
     ) -> Result<FileState, VaultError> {
         if !(1..=MAX_FILE_BYTES).contains(&bytes) {
-            return Err(VaultError::Chunk("a file has 1 byte to 16 GiB"));
+            return Err(VaultError::Chunk("a file's size must be between 1 byte and 16 GiB"));
         }
         if let Some(state) = self.file(digest)?.filter(|state| state.complete) {
             return Ok(state);
@@ -141,7 +141,7 @@ impl Vault {
             let rest = bytes - u64::from(open.chunks) * CHUNK_BYTES as u64;
             if index != open.chunks || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
                 return Err(VaultError::Chunk(
-                    "chunks come in order, all of 262144 bytes but the last",
+                    "chunks must be sent in order, and every chunk except the last must have 262144 bytes",
                 ));
             }
             if let Err(error) = open.add(&key.seal(&name(digest, index), content), content) {

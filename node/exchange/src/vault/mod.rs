@@ -99,13 +99,13 @@ const CONTENTS: &str = "files";
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
     /// The disk, or the database on it.
-    #[error("the vault cannot be read or written: {0}")]
+    #[error("failed to read or write the vault: {0}")]
     Storage(#[from] rocksdb::Error),
     /// There is no room for more on its disk. Nothing was written; it can be tried again.
-    #[error("the disk of the vault is full: it takes nothing until there is room")]
+    #[error("the vault's disk is full: writes are refused until disk space is freed")]
     Full,
     /// It was made under another key.
-    #[error("the vault is sealed under another key: give it the one that belongs to it")]
+    #[error("the vault is encrypted with a different key: use the key that belongs to this vault")]
     WrongKey,
     /// A newer release wrote the vault.
     #[error(
@@ -123,13 +123,13 @@ pub enum VaultError {
     )]
     DamagedFormat,
     /// The key that is to take the place of the present one is the present one.
-    #[error("this is the key that the vault has already")]
+    #[error("the vault already uses this key")]
     SameKey,
     /// The key was replaced a moment ago.
-    #[error("the keys of records are still being wrapped anew since the last time")]
+    #[error("the previous key rotation is still re-wrapping the record keys")]
     Rewrapping,
     /// Somebody or something changed what is on the disk.
-    #[error("what the vault has under {0} is damaged")]
+    #[error("the vault's data for {0} is damaged")]
     Damaged(Hash),
     /// The database has lost synced writes or a table, or its metadata is damaged.
     #[error("failed to open the damaged vault: {0}")]
@@ -144,13 +144,13 @@ pub enum VaultError {
     #[error("failed to wipe erased keys from the vault: {0}")]
     NotWiped(String),
     /// A file of a record cannot be read or written.
-    #[error("a file of the vault cannot be read or written: {0}")]
+    #[error("failed to read or write a file of the vault: {0}")]
     File(#[from] std::io::Error),
     /// A chunk is not the one that a file needs next.
     #[error("{0}")]
     Chunk(&'static str),
     /// A file is not the one that it should be.
-    #[error("the file does not have the digest {0}")]
+    #[error("the file does not match the digest {0}")]
     Digest(Hash),
 }
 

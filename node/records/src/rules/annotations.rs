@@ -19,7 +19,7 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
         match index.map(|index| images.get(index)) {
             Some(Some(image)) => check_shape(&annotation, image, problems),
             Some(None) => {
-                let hint = format!("there are {} images, counted from 0", images.len());
+                let hint = format!("is not a valid image index: the record has {} images, numbered from 0", images.len());
                 problems.add(annotation.at("image"), Fault::Dangling, hint);
             }
             None => {}
@@ -33,7 +33,7 @@ fn check_shape(annotation: &Place<'_>, image: &Place<'_>, problems: &mut Problem
     let sides = image.number("width").zip(image.number("height"));
     let Some((width, height)) = sides else { return };
     let inside = |x: u128, y: u128| x <= decimal::whole(width) && y <= decimal::whole(height);
-    let outside = format!("lies outside its image, which is {width} by {height} pixels");
+    let outside = format!("is outside the image, which is {width} by {height} pixels");
     let corner = |place: &Place<'_>| number(place, "x").zip(number(place, "y"));
     if let Some(a_box) = shape.field("box") {
         check_positive(&a_box, "width", problems);
@@ -91,12 +91,12 @@ fn check_consensus(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
     for id in adjudication.entries("contested") {
         if let Some(contested) = annotation(&id) {
             if contested.text("review") == Some("proposed") {
-                let hint = "was decided about: it is accepted or rejected";
+                let hint = "must be accepted or rejected, because the annotation was adjudicated";
                 problems.add(contested.at("review"), Fault::Contradiction, hint);
             }
             if contested.text("author") == adjudication.text("by") {
                 let id = quoted(id.value.as_str().unwrap_or_default());
-                let hint = format!("is the author of {id}: somebody else must decide");
+                let hint = format!("is the author of {id}: a different person must adjudicate");
                 problems.add(adjudication.at("by"), Fault::Contradiction, hint);
             }
         }

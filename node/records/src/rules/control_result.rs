@@ -46,7 +46,7 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
         if let (Some(drug), Some(category)) = (irregularity.field("drug"), category)
             && *category != Category::Narcotics
         {
-            let hint = "only of irregularities that concern drugs";
+            let hint = "is allowed only for drug-related irregularities";
             problems.add(drug.pointer, Fault::Contradiction, hint);
         }
     }
@@ -56,13 +56,13 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
 fn check_irregular(record: &Place<'_>, finding: Finding, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     if record.entries("irregularities").next().is_none() {
-        let hint = format!("missing: {result} says that something was irregular; say what");
+        let hint = format!("missing: result {result} requires at least one irregularity");
         problems.add(record.at("irregularities"), Fault::Missing, hint);
     }
     for irregularity in record.entries("irregularities") {
         let minor = irregularity.text("severity") == Some("minor");
         if finding == Finding::Minor && !minor {
-            let hint = format!("{result} says that all was minor: use A5 or B1");
+            let hint = format!("result {result} allows only minor irregularities: use A5 or B1");
             problems.add(irregularity.at("severity"), Fault::Contradiction, hint);
         }
     }
@@ -84,7 +84,7 @@ fn check_regular(record: &Place<'_>, problems: &mut Problems) {
         .map(|it| it.pointer)
         .chain(wrong.map(|it| it.at("verdict")));
     for pointer in contradicting {
-        let hint = format!("{result} says that nothing irregular was found: use A4, A5 or B1");
+        let hint = format!("result {result} means that no irregularity was found: use A4, A5 or B1");
         problems.add(pointer, Fault::Contradiction, hint);
     }
 }
@@ -92,11 +92,11 @@ fn check_regular(record: &Place<'_>, problems: &mut Problems) {
 /// The result says that somebody looked at the goods, and all was as declared.
 fn check_conforming(record: &Place<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL) {
-        let hint = "A1 says that the goods were looked at (40 to 45); if they were not, use A2";
+        let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
         problems.add(record.at("controls"), Fault::Contradiction, hint);
     }
     if matches!(record.text("seals"), Some("broken" | "missing")) {
-        let hint = "A1 says that all was as declared; of broken or missing seals, A5 or B1 tell";
+        let hint = "result A1 means that everything was as declared; for broken or missing seals, use A5 or B1";
         problems.add(record.at("seals"), Fault::Contradiction, hint);
     }
 }
@@ -115,7 +115,7 @@ fn check_method(record: &Place<'_>, problems: &mut Problems) {
         _ => return,
     };
     if !has_control(record, needed) {
-        let hint = format!("rests on {what}, which is not among the controls");
+        let hint = format!("requires {what}, which is not among the controls");
         problems.add(author.at("method"), Fault::Contradiction, hint);
     }
 }
@@ -132,7 +132,7 @@ fn check_lines(record: &Place<'_>, problems: &mut Problems) {
             let found = checked.field(name).and_then(|it| it.field("found"));
             let same = |it: &Place<'_>| line.value.get(name) == Some(it.value);
             if let Some(found) = found.filter(same) {
-                let hint = "is what was declared: then the declaration was right";
+                let hint = "equals the declared value, so the declaration was correct";
                 problems.add(found.pointer, Fault::Contradiction, hint);
             }
         }

@@ -19,7 +19,7 @@ const HS_EDITIONS: [&str; 9] =
 pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Problems) {
     let edition = record.text("hs_edition");
     if edition.is_some_and(|edition| !HS_EDITIONS.contains(&edition)) {
-        let hint = format!("there is no such edition; there are {}", HS_EDITIONS.join(", "));
+        let hint = format!("is not a valid HS edition; valid editions: {}", HS_EDITIONS.join(", "));
         problems.add(record.at("hs_edition"), Fault::UnknownCode, hint);
     }
     visit(record.value, &Way::Root, &mut |place| {
@@ -60,10 +60,10 @@ fn check_identifier(place: &Place<'_>, problems: &mut Problems) {
     let (code, hint) = match normalized {
         Ok(_) => return,
         Err(IdentifierError::Shape { expected, .. }) => {
-            (Fault::WrongForm, format!("{value} is no {scheme}: {expected}"))
+            (Fault::WrongForm, format!("{value} is not a valid {scheme}: {expected}"))
         }
         Err(IdentifierError::CheckDigit { .. }) => {
-            let hint = format!("{value} is mistyped: its check digit does not fit the rest");
+            let hint = format!("{value} is not valid: wrong check digit");
             (Fault::CheckDigit, hint)
         }
     };
@@ -81,7 +81,7 @@ fn check_hs(
     let code = place.field("hs").map(|it| it.field("found").unwrap_or(it));
     let Some(Place { value: Value::String(code), pointer }) = code else { return };
     let Some(edition) = edition else {
-        let hint = "missing: the edition of the HS codes, without which they say little";
+        let hint = "missing: the HS edition, which is required when HS codes are used";
         return problems.add("/hs_edition", Fault::Missing, hint);
     };
     let chapter = code.get(..2).unwrap_or(code);

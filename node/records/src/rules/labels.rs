@@ -23,7 +23,7 @@ pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Pro
     let Some(versions) = tables.taxonomy(table) else { return };
     let Some(labels) = versions.get(version) else {
         let known = versions.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
-        let hint = format!("there is no such version of {table}; there are {known}");
+        let hint = format!("is not a known version of {table}; known versions: {known}");
         return problems.add(taxonomy.at("version"), Fault::UnknownCode, hint);
     };
     let Some(labels) = labels else { return };
@@ -32,7 +32,7 @@ pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Pro
     let unknown = written.filter(|(it, _)| it.len() <= MAX_BYTES && !labels.contains(*it));
     for (label, annotation) in unknown.take(MAX_PROBLEMS) {
         let instead = instead(label, &known);
-        let hint = format!("{} is no label of {table} {version}; {instead}", quoted(label));
+        let hint = format!("{} is not a label of {table} {version}; {instead}", quoted(label));
         problems.add(annotation.at("label"), Fault::UnknownCode, hint);
     }
 }
@@ -43,8 +43,8 @@ fn instead(label: &str, known: &[&str]) -> String {
     if !near.is_empty() {
         format!("did you mean {}?", near.join(" or "))
     } else if known.len() <= MAX_LISTED {
-        format!("there are {}", known.join(", "))
+        format!("valid labels: {}", known.join(", "))
     } else {
-        format!("it has {} labels: `precinto table fetch` writes them", known.len())
+        format!("the table has {} labels: download them with `precinto table fetch`", known.len())
     }
 }

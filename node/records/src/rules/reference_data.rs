@@ -22,7 +22,7 @@ pub(super) fn check(
     for spectrum in record.entries("spectra") {
         let ends = number(&spectrum, "from").zip(number(&spectrum, "to"));
         if ends.is_some_and(|(from, to)| from >= to) {
-            problems.add(spectrum.at("to"), Fault::OutOfRange, "must be above from");
+            problems.add(spectrum.at("to"), Fault::OutOfRange, "must be greater than `from`");
         }
     }
     if let Some(goods) = record.field("goods") {
@@ -37,12 +37,12 @@ fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
     check_positive(goods, "weight", problems);
     let found = goods.field("found").filter(|it| it.value.get(0).is_some());
     if let Some(found) = found.filter(|_| goods.text("confirmed") == Some("declared-only")) {
-        let hint = "nobody found them: confirmed says that the content is declared only";
+        let hint = "cannot list found goods when `confirmed` is declared-only";
         problems.add(found.pointer, Fault::Contradiction, hint);
     }
     let irregular = goods.entries("irregularities").next().is_some();
     if let Some(concealment) = goods.field("concealment").filter(|_| !irregular) {
-        let hint = "says that something was hidden: irregularities must say what";
+        let hint = "requires an entry in `irregularities` that states what was concealed";
         problems.add(concealment.pointer, Fault::Contradiction, hint);
     }
 }
@@ -50,7 +50,7 @@ fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
 /// That a length or a weight is not 0, if it is there.
 pub(super) fn check_positive(place: &Place<'_>, name: &str, problems: &mut Problems) {
     if number(place, name) == Some(0) {
-        problems.add(place.at(name), Fault::OutOfRange, "must be above 0");
+        problems.add(place.at(name), Fault::OutOfRange, "must be greater than 0");
     }
 }
 

@@ -24,9 +24,9 @@ fn published(version: &str, labels: Option<&[&str]>) -> Tables {
 fn a_hint_has_the_label_that_was_meant_or_says_where_it_is() {
     let known = published("2026-1", Some(&["narcotics.bricks", "part.spare", "weapon.pistol"]));
     let expected = [
-        "/annotations/0/label \"narcotics.brick\" is no label of cargo-labels 2026-1; did you mean \
+        "/annotations/0/label \"narcotics.brick\" is not a label of cargo-labels 2026-1; did you mean \
          narcotics.bricks?",
-        "/annotations/1/label \"spare-part\" is no label of cargo-labels 2026-1; there are \
+        "/annotations/1/label \"spare-part\" is not a label of cargo-labels 2026-1; valid labels: \
          narcotics.bricks, part.spare, weapon.pistol",
     ];
     assert_eq!(said(known), expected);
@@ -34,7 +34,7 @@ fn a_hint_has_the_label_that_was_meant_or_says_where_it_is() {
     let many: Vec<&str> = many.iter().map(String::as_str).collect();
     let hints = said(published("2026-1", Some(&many)));
     assert!(
-        hints[0].ends_with("it has 2000 labels: `precinto table fetch` writes them"),
+        hints[0].ends_with("the table has 2000 labels: download them with `precinto table fetch`"),
         "{hints:?}"
     );
 }
@@ -44,7 +44,7 @@ fn a_version_that_nobody_published_is_refused() {
     let other =
         published("2025-2", None).with_taxonomy("cargo-labels", "2026-2", None::<[String; 0]>);
     let expected =
-        ["/taxonomy/version there is no such version of cargo-labels; there are 2025-2, 2026-2"];
+        ["/taxonomy/version is not a known version of cargo-labels; known versions: 2025-2, 2026-2"];
     assert_eq!(said(other), expected);
 }
 

@@ -294,7 +294,7 @@ impl LedgerView {
 fn decode_checkpoint(key: &[u8], bytes: &[u8]) -> Result<StoredCheckpoint, StorageError> {
     let table = Table::Checkpoints;
     let (node, size) = keys::parse_checkpoint(key)
-        .ok_or_else(|| StorageError::corrupt(table.name(), key, "not a checkpoint's key"))?;
+        .ok_or_else(|| StorageError::corrupt(table.name(), key, "invalid checkpoint key"))?;
     let CheckpointRecord { root, bytes } = decode(table, key, bytes)?;
     Ok(StoredCheckpoint { node, size, root, bytes })
 }

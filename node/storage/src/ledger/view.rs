@@ -206,15 +206,15 @@ impl LedgerView {
         };
         let corrupt = |reason| StorageError::corrupt(table.name(), id.as_bytes(), reason);
         let (height, index) =
-            bytes.split_first_chunk::<8>().ok_or_else(|| corrupt("not a position"))?;
-        let index = index.try_into().map_err(|_| corrupt("not a position"))?;
+            bytes.split_first_chunk::<8>().ok_or_else(|| corrupt("invalid position"))?;
+        let index = index.try_into().map_err(|_| corrupt("invalid position"))?;
         let position =
             Position { height: u64::from_be_bytes(*height), index: u32::from_be_bytes(index) };
         let item = pages::get(&self.view, Table::Outcomes, height, u64::from(position.index))?;
-        let item = item.ok_or_else(|| corrupt("no outcome where the index points"))?;
+        let item = item.ok_or_else(|| corrupt("the index points to a missing outcome"))?;
         let outcome = split_outcome(position, item)?;
         if outcome.id != *id {
-            return Err(corrupt("another transaction's outcome where the index points"));
+            return Err(corrupt("the index points to another transaction's outcome"));
         }
         Ok(Some(outcome))
     }
@@ -251,7 +251,7 @@ impl LedgerView {
 fn log_hash(bytes: &[u8], level: u8, index: u64) -> Result<Hash, StorageError> {
     bytes.try_into().map(Hash).map_err(|_| {
         let key = keys::page(&[level], index);
-        StorageError::corrupt(Table::LogNodes.name(), &key, "a hash has 32 bytes")
+        StorageError::corrupt(Table::LogNodes.name(), &key, "the hash is not 32 bytes long")
     })
 }
 
@@ -270,7 +270,7 @@ fn split_outcome(position: Position, mut item: Vec<u8>) -> Result<StoredOutcome,
         return Err(StorageError::corrupt(
             Table::Outcomes.name(),
             &key,
-            "an outcome without its id",
+            "the outcome has no transaction id",
         ));
     };
     item.drain(..32);

@@ -405,7 +405,7 @@ fn read_extent(view: &View) -> Result<Extent, StorageError> {
     }
     if hard_state.commit > extent.last {
         let reason = format!(
-            "entry {} is committed, but the log ends at {}: its tail was lost, rejoin as a new node",
+            "entry {} is committed, but the log ends at {}: the end of the log was lost; rejoin as a new node",
             hard_state.commit, extent.last
         );
         return Err(StorageError::corrupt(Table::RaftMeta.name(), meta::HARD_STATE, reason));

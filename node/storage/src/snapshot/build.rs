@@ -39,7 +39,7 @@ pub fn build(
     let mut packer = Packer::default();
     let mut emit = |chunk: Vec<u8>| {
         if chunks.len() == MAX_SNAPSHOT_CHUNKS {
-            return Err(StorageError::BadSnapshot("the state exceeds the largest snapshot".into()));
+            return Err(StorageError::BadSnapshot("the state exceeds the maximum snapshot size".into()));
         }
         chunks.push(chunk_hash(&chunk));
         sink(&chunk)
@@ -154,7 +154,7 @@ impl SnapshotFiles {
         let mut number = 0;
         let manifest = build(view, |chunk| {
             if !has_room(chunk.len() as u64) {
-                return Err(StorageError::DiskFull("no room for a snapshot".into()));
+                return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
             files::write_synced(&temporary.join(chunk_name(number)), chunk)?;
             number += 1;

@@ -75,7 +75,7 @@ impl SnapshotLoader {
         let bad = |reason: &str| StorageError::BadSnapshot(reason.into());
         let hash = self.manifest.chunks.get(self.loaded).ok_or_else(|| bad("surplus chunk"))?;
         if chunk.len() > SNAPSHOT_CHUNK_BYTES || chunk_hash(chunk) != *hash {
-            return Err(bad("a chunk is not the one its manifest lists"));
+            return Err(bad("a chunk does not match the manifest"));
         }
         let items: Vec<Item> = cbor::decode(chunk).map_err(|error| bad(&error.to_string()))?;
         let mut batch = Batch::default();
@@ -168,7 +168,7 @@ struct EntryCheck {
 impl EntryCheck {
     fn entry(&mut self, key: &[u8], entry: &[u8]) -> Result<(), StorageError> {
         let (log, index) = keys::parse_record_entry(key)
-            .ok_or_else(|| StorageError::BadSnapshot("not a record log entry's key".into()))?;
+            .ok_or_else(|| StorageError::BadSnapshot("invalid record log entry key".into()))?;
         if self.current.as_ref().is_none_or(|(current, _)| current != log) {
             self.finished.extend(self.current.take());
             self.current = Some((log.to_vec(), Frontier::new()));
@@ -176,7 +176,7 @@ impl EntryCheck {
         match &mut self.current {
             Some((_, frontier)) if frontier.size() == index => frontier.append(leaf_hash(entry)),
             _ => {
-                return Err(StorageError::BadSnapshot("a record log lacks an entry".into()));
+                return Err(StorageError::BadSnapshot("a record log is missing an entry".into()));
             }
         }
         Ok(())
@@ -191,7 +191,7 @@ impl EntryCheck {
             let named =
                 RecordLogHead { count: frontier.size(), commitment: cbor::encode(frontier) };
             if head != Some(named) {
-                let reason = "a record log's commitment is not that of its entries";
+                let reason = "a record log's commitment does not match its entries";
                 return Err(StorageError::BadSnapshot(reason.into()));
             }
         }
@@ -205,7 +205,7 @@ impl EntryCheck {
         self.check_finished(view)?;
         // Each of the logs with entries was found and counted: none may be left without.
         if view.scan_all(Table::RecordLogs).count() != self.logs {
-            return Err(StorageError::BadSnapshot("a record log without its entries".into()));
+            return Err(StorageError::BadSnapshot("a record log has no entries".into()));
         }
         Ok(())
     }

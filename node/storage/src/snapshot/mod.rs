@@ -86,17 +86,17 @@ impl Manifest {
         let manifest: Manifest = cbor::decode(bytes).map_err(|error| bad(&error.to_string()))?;
         let Manifest { version, block, applied, log_before, block_leaf, chunks, .. } = &manifest;
         if *version != SNAPSHOT_VERSION {
-            return Err(bad("a version this release does not know"));
+            return Err(bad("this release does not support the snapshot's version"));
         }
         if chunks.len() > MAX_SNAPSHOT_CHUNKS {
             return Err(bad("too many chunks"));
         }
         let last = block.log_size.checked_sub(1);
         if block_leaf.is_some() != last.is_some() || log_before.size() != last.unwrap_or_default() {
-            return Err(bad("the log is not as long as the block's"));
+            return Err(bad("the log size does not match the block"));
         }
         if block.log_size > MAX_TREE_SIZE || manifest.log().0.root() != block.log_root {
-            return Err(bad("the log is not that of the block's log root"));
+            return Err(bad("the log does not match the block's log root"));
         }
         if applied.index < block.raft_index || applied.term < block.raft_term {
             return Err(bad("the newest entry is older than the newest block"));

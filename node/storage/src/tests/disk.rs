@@ -129,7 +129,7 @@ fn another_blocks_bytes_are_not_served_in_its_place() {
 
 #[test]
 fn a_raft_log_with_a_hole_or_without_its_tail_is_refused_at_start() {
-    for (lost, reason) in [(4, "does not follow"), (6, "its tail was lost")] {
+    for (lost, reason) in [(4, "does not follow"), (6, "the end of the log was lost")] {
         let place = OnDisk::default();
         let (log, ledger) = place.new_node();
         log.append(&[entries(1..=6, 1), committed(1, 6)]).unwrap();

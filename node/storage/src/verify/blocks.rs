@@ -28,7 +28,7 @@ use crate::{
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let Some(begins_at) = pass.facts.begins_at else {
         let key = keys::number(head.height);
-        pass.found.add(Problem::Missing, Table::Summaries, &key, "the head's block");
+        pass.found.add(Problem::Missing, Table::Summaries, &key, "the summary of the head block is missing");
         return Ok(0);
     };
     let ledger = pass.ledger;
@@ -42,7 +42,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
             At::There(bytes) => read_summary(pass, height, &bytes),
             At::Unreadable => None,
             At::Absent => {
-                pass.found.add(Problem::Missing, Table::Summaries, &key, "a block in between");
+                pass.found.add(Problem::Missing, Table::Summaries, &key, "the summary of an intermediate block is missing");
                 None
             }
         };
@@ -58,7 +58,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
                     check_block(pass, place, &bytes)?;
                 }
                 At::Absent if !without_bytes => {
-                    pass.found.add(Problem::Missing, Table::Blocks, &key, "its summary is there");
+                    pass.found.add(Problem::Missing, Table::Blocks, &key, "the block is missing, but its summary exists");
                 }
                 At::Absent | At::Unreadable => {}
             }
@@ -75,7 +75,7 @@ fn read_summary(pass: &mut Pass<'_>, height: u64, bytes: &[u8]) -> Option<BlockS
     match decode::<BlockSummary>(Table::Summaries, &key, bytes) {
         Ok(summary) if summary.height == height => return Some(summary),
         Ok(summary) => {
-            let detail = format!("it is of height {}", summary.height);
+            let detail = format!("the summary is for height {}", summary.height);
             pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
         }
         Err(error) => pass.found.add(Problem::Undecodable, Table::Summaries, &key, error),
@@ -90,7 +90,7 @@ fn check_order(pass: &mut Pass<'_>, summary: &BlockSummary, before: Option<&Bloc
         && summary.time_ms > before.time_ms
         && summary.log_size >= before.log_size;
     if !follows {
-        let detail = "index, term, time or log size do not follow the block before";
+        let detail = "index, term, time or log size is inconsistent with the previous block";
         let key = keys::number(summary.height);
         pass.found.add(Problem::OutOfOrder, Table::Summaries, &key, detail);
     }
@@ -124,7 +124,7 @@ fn check_block(pass: &mut Pass<'_>, place: Place<'_>, bytes: &[u8]) -> Result<()
     if header.origin.channel != pass.genesis
         || before.is_some_and(|before| before.content != header.previous)
     {
-        wrong(Problem::BrokenChain, "it does not name the block before it");
+        wrong(Problem::BrokenChain, "the block does not link to the previous block");
     }
     match leaders.get(&header.leader) {
         Some(leader) if block.verify(leader).is_ok() => {}
@@ -132,7 +132,7 @@ fn check_block(pass: &mut Pass<'_>, place: Place<'_>, bytes: &[u8]) -> Result<()
     }
     let said = (summary.content, summary.time_ms, summary.raft_index, summary.raft_term);
     if said != (header.content, block.time_ms(), header.raft_index, header.term) {
-        let detail = "content, time, Raft index or term are not the block's";
+        let detail = "content, time, Raft index or term does not match the block";
         pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
     }
     check_ordered(pass, header.raft_index, &key, bytes)
@@ -153,7 +153,7 @@ fn check_ordered(
     // What the Raft log cannot tell is a finding of its own.
     let Ok(Some(body)) = raft.get(Table::RaftEntries, &entry_key) else { return Ok(()) };
     if decode_entry(&entry_key, body).is_ok_and(|entry| entry.payload != bytes) {
-        let detail = format!("entry {index} of the Raft log is another block");
+        let detail = format!("entry {index} of the Raft log is a different block");
         pass.found.add(Problem::NotTheOrderedBlock, Table::Blocks, key, detail);
     }
     Ok(())

@@ -26,7 +26,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         let row = row?;
         rows += 1;
         let Some((node, size)) = keys::parse_checkpoint(&row.key) else {
-            pass.found.add(Problem::BadKey, Table::Checkpoints, &row.key, "no node and size");
+            pass.found.add(Problem::BadKey, Table::Checkpoints, &row.key, "the key is not a valid node id and size");
             continue;
         };
         let Ok(bytes) = row.body else { continue };
@@ -56,12 +56,12 @@ fn check_one(
 ) {
     let key = keys::checkpoint(node, size);
     let Ok(signed) = cbor::decode::<SignedCheckpoint>(&record.bytes) else {
-        pass.found.add(Problem::Undecodable, Table::Checkpoints, &key, "no signed checkpoint");
+        pass.found.add(Problem::Undecodable, Table::Checkpoints, &key, "not a valid signed checkpoint");
         return;
     };
     let names = (signed.node, signed.checkpoint.size, signed.checkpoint.root);
     if names != (node, size, record.root) || signed.checkpoint.genesis != pass.genesis {
-        let detail = "the signed checkpoint is another one";
+        let detail = "the signed checkpoint has a different node, size, root or genesis";
         pass.found.add(Problem::Undecodable, Table::Checkpoints, &key, detail);
     } else if !signer.is_some_and(|signer| signed.verify(signer)) {
         let detail = "not signed with the node's attestation key";
@@ -85,7 +85,7 @@ fn check_root(
     // What lies before the snapshot, or in a damaged summary, is not known.
     let Some(boundary) = boundary(pass.ledger, (begins_at, head.height), size) else { return };
     if (boundary.log_size, boundary.log_root) != (size, root) {
-        let detail = format!("the log's root at block {} is another", boundary.height);
+        let detail = format!("the checkpoint does not match the log root at block {}", boundary.height);
         pass.found.add(Problem::CheckpointBesideLog, at.0, at.1, detail);
     }
 }
@@ -119,7 +119,7 @@ fn check_evidence(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         rows += 1;
         let Ok(bytes) = row.body else { continue };
         if keys::parse_number(&row.key).is_none() {
-            pass.found.add(Problem::BadKey, Table::Evidence, &row.key, "no number");
+            pass.found.add(Problem::BadKey, Table::Evidence, &row.key, "the key is not a number");
         } else if let Err(error) = decode::<EvidenceRecord>(Table::Evidence, &row.key, &bytes) {
             pass.found.add(Problem::Undecodable, Table::Evidence, &row.key, error);
         }

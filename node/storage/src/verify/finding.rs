@@ -37,13 +37,13 @@ impl Severity {
 
     fn hint(self) -> &'static str {
         match self {
-            Severity::Notice => "nothing to do: the node deals with it by itself",
+            Severity::Notice => "no action is needed: the node handles this automatically",
             Severity::Vault => {
                 "restore the vault from a backup, or file the missing records and attach the missing \
                  files again (docs/OPERATIONS.md, \"A damaged vault\")"
             }
-            Severity::Derived => "`precinto fsck --repair` computes it again",
-            Severity::Ledger => "`precinto fsck --repair` makes the ledger anew from its blocks",
+            Severity::Derived => "run `precinto fsck --repair` to recompute the data",
+            Severity::Ledger => "run `precinto fsck --repair` to rebuild the ledger from its blocks",
             Severity::Promise => {
                 "cannot be repaired: replace the node (`precinto node prepare`, `node replace`)"
             }
@@ -193,8 +193,8 @@ impl Finding {
     /// What to do about it.
     pub fn hint(&self) -> &'static str {
         match self.problem {
-            Problem::UnknownFormat => "a newer release wrote it: use that one",
-            Problem::IdentityDiffers => "put this node's own data back, or replace the node",
+            Problem::UnknownFormat => "a newer release wrote this data: use that release",
+            Problem::IdentityDiffers => "restore this node's own data, or replace the node",
             _ => self.severity.hint(),
         }
     }

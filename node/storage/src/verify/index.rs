@@ -79,7 +79,7 @@ fn check_outcome(
                 && record.height == height
         });
         if !same {
-            let detail = format!("leaf {} is not that of this outcome", record.leaf);
+            let detail = format!("leaf {} does not match this outcome", record.leaf);
             pass.found.add(Problem::WrongLeaf, Table::Outcomes, &key, detail);
         }
     }
@@ -104,14 +104,14 @@ fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         });
         match outcome {
             None => {
-                pass.found.add(Problem::Undecodable, Table::Transactions, &row.key, "no position");
+                pass.found.add(Problem::Undecodable, Table::Transactions, &row.key, "invalid position");
             }
             Some(Ok(None)) => {
-                let detail = "there is no outcome where it points";
+                let detail = "the index points to a missing outcome";
                 pass.found.add(Problem::Surplus, Table::Transactions, &row.key, detail);
             }
             Some(Ok(Some(item))) if !item.starts_with(&row.key) => {
-                let detail = "another transaction's outcome is where it points";
+                let detail = "the index points to another transaction's outcome";
                 pass.found.add(Problem::WrongIndex, Table::Transactions, &row.key, detail);
             }
             // A page that cannot be read is told by the check of values.

@@ -26,7 +26,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
     let ledger = pass.ledger;
     let mut summaries = Numbered::new(ledger, Table::Summaries);
     let begin = summary(&mut summaries, begins_at)?
-        .ok_or_else(|| unknown(begins_at, "the first summary cannot be read"))?;
+        .ok_or_else(|| unknown(begins_at, "failed to read the first block summary"))?;
     let mut walk = Walk::begin(pass, &begin)?;
     walk.block(pass, &begin)?;
     let mut checked_head = begins_at == head.height;
@@ -34,13 +34,13 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         // A boundary that is not known is told elsewhere; the next one is checked instead.
         let Some(summary) = summary(&mut summaries, height)? else { continue };
         if summary.log_size < walk.frontier.size() || summary.log_size > head.frontier.size() {
-            return Err(unknown(height, "its log size is out of order"));
+            return Err(unknown(height, "the block's log size is out of order"));
         }
         walk.block(pass, &summary)?;
         checked_head = height == head.height;
     }
     if checked_head && walk.frontier != head.frontier {
-        let detail = "the frontier is not that of the leaves";
+        let detail = "the frontier does not match the leaves";
         pass.found.add(Problem::WrongRoot, Table::Meta, meta::HEAD, detail);
     }
     walk.finish(pass)
@@ -86,12 +86,12 @@ impl<'a> Walk<'a> {
                 At::Unreadable => {}
                 At::Absent => {
                     let key = keys::page(&[level], index);
-                    pass.found.add(Problem::Missing, Table::LogNodes, &key, "of the snapshot");
+                    pass.found.add(Problem::Missing, Table::LogNodes, &key, "a log node from the snapshot is missing");
                 }
             }
         }
         let frontier = Frontier::of(size, subtrees)
-            .ok_or_else(|| unknown(begin.height, "the nodes it began with cannot be read"))?;
+            .ok_or_else(|| unknown(begin.height, "failed to read the ledger's initial log nodes"))?;
         Ok(Walk { frontier, leaves: Run::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
     }
 
@@ -111,7 +111,7 @@ impl<'a> Walk<'a> {
                 At::Unreadable => None,
                 At::Absent => {
                     let key = keys::page(&[], index);
-                    pass.found.add(Problem::Missing, Table::Leaves, &key, "a leaf of the log");
+                    pass.found.add(Problem::Missing, Table::Leaves, &key, "a leaf of the log is missing");
                     None
                 }
             };
@@ -134,11 +134,11 @@ impl<'a> Walk<'a> {
             match self.nodes[usize::from(level)].at(&[level], index, pass.found)? {
                 At::There(stored) if stored == hash.as_bytes() => {}
                 At::There(_) => {
-                    let detail = "not the hash of what is below it";
+                    let detail = "the hash does not match the child nodes";
                     pass.found.add(Problem::WrongNode, Table::LogNodes, &key, detail);
                 }
                 At::Absent => {
-                    let detail = "a complete node of the log";
+                    let detail = "a complete node of the log is missing";
                     pass.found.add(Problem::Missing, Table::LogNodes, &key, detail);
                 }
                 At::Unreadable => {}
@@ -151,13 +151,13 @@ impl<'a> Walk<'a> {
     fn check_boundary(&self, pass: &mut Pass<'_>, summary: &BlockSummary, leaf: Option<&[u8]>) {
         let key = keys::number(summary.height);
         if self.frontier.root() != summary.log_root {
-            let detail = "the log root is not that of the leaves";
+            let detail = "the log root does not match the leaves";
             pass.found.add(Problem::WrongRoot, Table::Summaries, &key, detail);
         }
         let Some(leaf) = leaf else { return };
         let index = keys::page(&[], self.frontier.size() - 1);
         let Ok(leaf) = cbor::decode::<BlockLeaf>(leaf) else {
-            let detail = "a block ends with a block leaf";
+            let detail = "the block's last leaf is not a block leaf";
             pass.found.add(Problem::WrongLeaf, Table::Leaves, &index, detail);
             return;
         };
@@ -171,8 +171,7 @@ impl<'a> Walk<'a> {
         );
         let outcomes = leaf.committed.checked_add(leaf.rejected);
         if says != summary_says || outcomes != Some(summary.outcomes) {
-            let detail = "height, content, time, term, state root or outcomes are not those of its \
-                          block leaf";
+            let detail = "height, content, time, term, state root or outcomes do not match the block leaf";
             pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
         }
     }
@@ -191,7 +190,7 @@ fn stored_leaf_hash(pass: &Pass<'_>, index: u64) -> Result<Hash, StorageError> {
     let stored = pages::get(pass.ledger, Table::LogNodes, &[0], index)?;
     stored.map(|hash| to_hash(&hash)).ok_or_else(|| {
         let key = keys::page(&[], index);
-        StorageError::corrupt(Table::Leaves.name(), &key, "neither the leaf nor its hash is there")
+        StorageError::corrupt(Table::Leaves.name(), &key, "both the leaf and its hash are missing")
     })
 }
 

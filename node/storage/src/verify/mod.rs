@@ -177,7 +177,7 @@ impl Examination {
             (found.node, found.genesis) != (node, *genesis) || *found != identity
         });
         if differs {
-            let detail = "the stores are not of this node, network and installation";
+            let detail = "the stores belong to a different node, network or installation";
             opening.add(Problem::IdentityDiffers, Table::RaftMeta, meta::IDENTITY, detail);
         }
         let raft = raft.map(|(store, _)| store.view());

@@ -60,7 +60,7 @@ pub(super) fn check(view: &View, found: &mut Findings) -> Result<(LogFacts, u64)
             continue;
         };
         if index != facts.last + 1 {
-            let detail = format!("it follows entry {} of the log", facts.last);
+            let detail = format!("the previous entry of the log is {}", facts.last);
             found.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
         }
         facts.last = index.max(facts.last);
@@ -94,7 +94,7 @@ fn check_hard_state(facts: &LogFacts, state: HardState, term: u64, found: &mut F
         found.add(problem, Table::RaftMeta, meta::HARD_STATE, detail);
     };
     if state.commit > facts.last {
-        let detail = format!("entry {} is committed, the log ends at {}", state.commit, facts.last);
+        let detail = format!("entry {} is committed, but the log ends at {}", state.commit, facts.last);
         wrong(Problem::LogTailLost, detail);
     }
     if state.term < term {
@@ -122,15 +122,15 @@ pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Find
     }
     if applied.index < facts.mark.index {
         let detail = format!(
-            "entry {} is applied, the log starts after {}",
+            "entry {} is applied, but the log starts after {}",
             applied.index, facts.mark.index
         );
         found.add(Problem::LogStartsAfterLedger, key.0, key.1, detail);
     } else if applied.index > facts.last {
-        let detail = format!("entry {} is applied, the log ends at {}", applied.index, facts.last);
+        let detail = format!("entry {} is applied, but the log ends at {}", applied.index, facts.last);
         found.add(Problem::LogEndsBeforeLedger, key.0, key.1, detail);
     } else if applied.index > 0 && facts.term(applied.index) != Some(applied.term) {
-        let detail = format!("entry {} was applied with another term", applied.index);
+        let detail = format!("entry {} was applied with a different term", applied.index);
         found.add(Problem::NotTheOrderedBlock, key.0, key.1, detail);
     }
 }
@@ -139,7 +139,7 @@ pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Find
 fn check_payload(index: u64, term: u64, payload: &[u8]) -> Result<(), String> {
     match Block::decode(payload) {
         Ok(block) if (block.header.raft_index, block.header.term) == (index, term) => Ok(()),
-        Ok(_) => Err("a block that was signed for another place".into()),
+        Ok(_) => Err("the block was signed for a different Raft index or term".into()),
         Err(_) if payload.len() <= MAX_CHANGE_BYTES => Ok(()),
         Err(error) => Err(error.to_string()),
     }

@@ -25,7 +25,7 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         let row = row?;
         rows += 1;
         let Some((key, index)) = keys::parse_record_entry(&row.key) else {
-            pass.found.add(Problem::BadKey, Table::RecordEntries, &row.key, "not an entry's key");
+            pass.found.add(Problem::BadKey, Table::RecordEntries, &row.key, "invalid record log entry key");
             continue;
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
@@ -36,7 +36,7 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         let Some(log) = &mut current else { continue };
         if index != log.next {
             let missing = keys::record_entry(&log.key, log.next);
-            let detail = format!("entry {index} is there");
+            let detail = format!("the next stored entry is {index}");
             pass.found.add(Problem::Missing, Table::RecordEntries, &missing, detail);
             log.whole = false;
         }
@@ -57,7 +57,7 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
     let stored = match pass.ledger.get(table, &log.key) {
         Ok(Some(stored)) => stored,
         Ok(None) => {
-            pass.found.add(Problem::Missing, table, &log.key, "it has entries");
+            pass.found.add(Problem::Missing, table, &log.key, "the record log's head is missing, but its entries exist");
             return 0;
         }
         // Told by the check of values.
@@ -77,7 +77,7 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
         }
         Ok(head) if log.whole => {
             if !cbor::decode::<Frontier>(&head.commitment).is_ok_and(|it| it == log.entries) {
-                let detail = "the commitment is not that of the entries";
+                let detail = "the commitment does not match the entries";
                 pass.found.add(Problem::WrongFrontier, table, &log.key, detail);
             }
         }
@@ -100,7 +100,7 @@ fn without_entries(pass: &mut Pass<'_>, with_entries: u64) -> Result<u64, Storag
         let key = row?.key;
         let (from, to) = (keys::record_entry(&key, 0), keys::record_entry(&key, u64::MAX));
         if pass.ledger.rows(Table::RecordEntries, from, Some(to)).next().is_none() {
-            pass.found.add(Problem::Surplus, Table::RecordLogs, &key, "it has no entries");
+            pass.found.add(Problem::Surplus, Table::RecordLogs, &key, "the record log has no entries");
         }
     }
     Ok(rows)

@@ -62,7 +62,7 @@ impl<'a> Numbered<'a> {
             _ => true,
         };
         while let Some(row) = self.rows.next_if(below) {
-            found.add(Problem::Surplus, self.table, &row?.key, "nothing refers to it");
+            found.add(Problem::Surplus, self.table, &row?.key, "nothing refers to this item");
         }
         Ok(())
     }
@@ -133,7 +133,7 @@ impl<'a> Run<'a> {
     fn drop_surplus(&mut self, found: &mut Findings) {
         if let Some((key, _)) = self.items.pop_front() {
             self.unreadable = false;
-            found.add(Problem::Surplus, self.table, &key, "nothing refers to it");
+            found.add(Problem::Surplus, self.table, &key, "nothing refers to this item");
         }
     }
 
@@ -142,7 +142,7 @@ impl<'a> Run<'a> {
         while self.items.is_empty() {
             let Some(row) = self.rows.next().transpose()? else { return Ok(false) };
             let Some((prefix, first)) = keys::parse_page(&row.key) else {
-                found.add(Problem::BadKey, self.table, &row.key, "not a page's key");
+                found.add(Problem::BadKey, self.table, &row.key, "invalid page key");
                 continue;
             };
             let page = row.body.map(|page| pages::decode(self.table, &row.key, &page));

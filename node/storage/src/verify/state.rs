@@ -32,7 +32,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         }
     };
     if expected.is_some_and(|expected: Hash| expected != root) {
-        let detail = format!("the state of block {} has the root {root}", head.height);
+        let detail = format!("the computed state root of block {} is {root}", head.height);
         pass.found.add(Problem::WrongStateRoot, Table::Meta, meta::HEAD, detail);
     }
     Ok(rows)

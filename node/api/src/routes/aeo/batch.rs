@@ -113,7 +113,7 @@ fn not_submitted(row: Result<OfficerCall, ApiError>, mode: BatchMode) -> Option<
         Err(error) => Some(ItemAnswer::refused(&error)),
         Ok(_) if mode == BatchMode::Check => None,
         Ok(_) => {
-            let detail = "the row is good, but others are not";
+            let detail = "this row is valid, but other rows are invalid";
             Some(ItemAnswer::refused(&ApiError::new(codes::NOT_SUBMITTED, detail)))
         }
     }

@@ -104,7 +104,7 @@ pub(crate) async fn benefit(
     ApiQuery(params): ApiQuery<BenefitParams>,
 ) -> Result<Response, ApiError> {
     if params.proof.is_some() && (params.date.is_some() || params.known.is_some()) {
-        return Err(ApiError::parameter("proof", "without a time: the proof holds all of them"));
+        return Err(ApiError::parameter("proof", "cannot be combined with a date or time: the proof covers all times"));
     }
     let query = BenefitQuery {
         mra: params.mra,
@@ -147,26 +147,26 @@ fn explain(query: &BenefitQuery, answer: &aeo::BenefitAnswer) -> String {
     let reason = match answer.reason {
         BenefitReason::Due => {
             return format!(
-                "A benefit is due{since}: {partner}'s authorization {number} is in force and \
-                 {member} recognizes it under {mra}."
+                "Eligible for MRA benefits{since}: {partner}'s authorization {number} is in force \
+                 and {member} recognizes it under {mra}."
             );
         }
-        BenefitReason::UnknownMra => format!("there is no arrangement {mra}"),
-        BenefitReason::MemberNotParty => format!("{member} is no party of {mra}"),
-        BenefitReason::PartnerNotParty => format!("{partner} is no party of {mra}"),
+        BenefitReason::UnknownMra => format!("arrangement {mra} does not exist"),
+        BenefitReason::MemberNotParty => format!("{member} is not a party to {mra}"),
+        BenefitReason::PartnerNotParty => format!("{partner} is not a party to {mra}"),
         BenefitReason::MraNotAccepted => {
             format!("{member} and {partner} have not both accepted {mra}")
         }
         BenefitReason::MraNotYetInForce => {
-            format!("{mra} is not yet applied between {member} and {partner}")
+            format!("{mra} is not yet in force between {member} and {partner}")
         }
         BenefitReason::MraEnded => {
-            format!("{mra} is no longer applied between {member} and {partner}{since}")
+            format!("{mra} is no longer in force between {member} and {partner}{since}")
         }
         BenefitReason::TypeNotRecognized => format!("{mra} does not recognize the type {aeo_type}"),
-        BenefitReason::RoleNotRecognized => format!("{mra} gives the role {role} no benefit"),
+        BenefitReason::RoleNotRecognized => format!("{mra} grants no benefits to the role {role}"),
         BenefitReason::UnknownOperator => {
-            format!("{partner} has authorized no operator with this identifier")
+            format!("{partner} has not authorized an operator with this identifier")
         }
         BenefitReason::Annulled => {
             format!(
@@ -175,7 +175,7 @@ fn explain(query: &BenefitQuery, answer: &aeo::BenefitAnswer) -> String {
         }
         BenefitReason::Revoked => format!("authorization {number} of {partner} is revoked{since}"),
         BenefitReason::Withdrawn => {
-            format!("authorization {number} of {partner} was given up by its holder{since}")
+            format!("authorization {number} of {partner} is withdrawn at its holder's request{since}")
         }
         BenefitReason::Expired => format!("authorization {number} of {partner} is expired{since}"),
         BenefitReason::NotYetValid => {
@@ -194,7 +194,7 @@ fn explain(query: &BenefitQuery, answer: &aeo::BenefitAnswer) -> String {
             format!("authorization {number} of {partner} is suspended{since}")
         }
     };
-    format!("No benefit is due: {reason}.")
+    format!("Not eligible for MRA benefits: {reason}.")
 }
 
 /// A time for people, in UTC.

@@ -69,7 +69,7 @@ impl Operator {
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
             let rule =
-                format!("{identifier:?} is longer than the {longest} characters of a TIN here");
+                format!("{identifier:?} is too long: a TIN has at most {longest} characters in this channel");
             return Err(Wrong::new("identifier", rule));
         }
         let tag = node.lookup_tag(scheme, &identifier);
@@ -122,7 +122,7 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     names: &[String],
 ) -> Result<Vec<T>, Wrong> {
     if names.is_empty() {
-        return Err(Wrong::new(name, "at least one is needed"));
+        return Err(Wrong::new(name, "at least one value is required"));
     }
     let set = names.iter().map(|text| named(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
     Ok(set.into_iter().collect())
@@ -136,7 +136,7 @@ pub(super) fn number(text: &str) -> Result<String, Wrong> {
         return Ok(text.to_owned());
     }
     let rule =
-        format!("{text:?} is not 1 to {MAX_NUMBER_BYTES} capital letters, digits and hyphens");
+        format!("{text:?} must have 1 to {MAX_NUMBER_BYTES} capital letters, digits and hyphens");
     Err(Wrong::new("number", rule))
 }
 
@@ -144,7 +144,7 @@ pub(super) fn number(text: &str) -> Result<String, Wrong> {
 pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wrong> {
     let text = bounded(name, text)?;
     Date::parse(text)
-        .ok_or_else(|| Wrong::new(name, format!("{text:?} is not a date YYYY-MM-DD from 1970 on")))
+        .ok_or_else(|| Wrong::new(name, format!("{text:?} is not a valid date: expected YYYY-MM-DD, in 1970 or later")))
 }
 
 /// A hash in hexadecimal.
@@ -157,6 +157,6 @@ pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Resul
     if text.len() <= MAX_TEXT_BYTES {
         Ok(text)
     } else {
-        Err(Wrong::new(name, format!("has {} bytes, more than {MAX_TEXT_BYTES}", text.len())))
+        Err(Wrong::new(name, format!("is too long: {} bytes, but the limit is {MAX_TEXT_BYTES}", text.len())))
     }
 }

@@ -205,7 +205,7 @@ fn reference(text: String) -> Result<String, Wrong> {
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);
     }
-    let rule = format!("at most {MAX_REFERENCE_BYTES} letters, digits, dots, slashes and hyphens");
+    let rule = format!("must have at most {MAX_REFERENCE_BYTES} letters, digits, dots, slashes and hyphens");
     Err(Wrong::new("reference", rule))
 }
 
@@ -231,7 +231,7 @@ pub(super) fn read_row(node: &dyn NodePort, row: Value) -> Result<OfficerCall, A
     let action = match row.remove("action") {
         None => Action::Certify,
         Some(Value::String(name)) => fields::named("action", &name)?,
-        Some(_) => return Err(Wrong::new("action", "expected a text").into()),
+        Some(_) => return Err(Wrong::new("action", "expected a string").into()),
     };
     match action {
         Action::Certify => form::<CertifyForm>(row)?.read(node),

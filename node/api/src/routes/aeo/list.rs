@@ -160,11 +160,11 @@ impl Place {
     /// The beginning, or where the cursor says.
     async fn read(node: &dyn NodePort, params: &ListParams) -> Result<Place, ApiError> {
         let Some(cursor) = &params.cursor else { return Place::first(node, params).await };
-        let bad = || ApiError::parameter("cursor", "not the `next` of a page");
+        let bad = || ApiError::parameter("cursor", "must be the `next` value of the previous page");
         let bytes = hex::decode(cursor).map_err(|_| bad())?;
         let place: Place = cbor::decode(&bytes).map_err(|_| bad())?;
         if params.digest().is_some_and(|digest| digest != place.asked) {
-            let rule = "is of a list with another filter; repeat that or leave it out";
+            let rule = "belongs to a query with a different filter; repeat the original filter or omit the filter";
             return Err(ApiError::parameter("cursor", rule));
         }
         let mut heights = node.heights();
@@ -172,7 +172,7 @@ impl Place {
         if !matches!(timeout(CATCH_UP_WITHIN, reached).await, Ok(Ok(_))) {
             let height = *node.heights().borrow();
             let detail = format!(
-                "the pages before were read at height {}, this node has executed {height}",
+                "the previous pages were read at height {}, but this node has only reached height {height}",
                 place.height
             );
             return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
@@ -186,7 +186,7 @@ impl Place {
         let mut ends_from = None;
         if let Some(days) = params.ends_within_days {
             if days > MAX_DAYS || filter.ends_by.is_some() {
-                let rule = format!("0 to {MAX_DAYS}, and not together with ends_by");
+                let rule = format!("must be between 0 and {MAX_DAYS}, and cannot be combined with ends_by");
                 return Err(ApiError::parameter("ends_within_days", rule));
             }
             let today = match as_of {

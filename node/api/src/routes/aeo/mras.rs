@@ -242,7 +242,7 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<MrasParams>,
 ) -> Result<Json<MrasAnswer>, ApiError> {
     let after = params.cursor.map(|cursor| id(&cursor)).transpose();
-    let after = after.map_err(|_| ApiError::parameter("cursor", "not the `next` of a page"))?;
+    let after = after.map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))?;
     let query = MrasQuery { after: after.unwrap_or_default(), limit: read_limit(params.limit)? };
     let (page, as_of): (MraPage, _) = ask(&*node, "mras", &query, params.consistency).await?;
     let next = page.items.last().filter(|_| page.more).map(|mra| mra.id.clone());
@@ -292,7 +292,7 @@ pub(crate) async fn show(
     let query = MraQuery { id: id(&mra).map_err(Wrong::parameter)? };
     let (found, as_of): (Option<Mra>, _) = ask(&*node, "mra", &query, params.consistency).await?;
     let found = found.ok_or_else(|| {
-        let detail = format!("no arrangement {mra:?} as of height {}", as_of.height);
+        let detail = format!("arrangement {mra:?} does not exist as of height {}", as_of.height);
         ApiError::new(codes::UNKNOWN_MRA, detail)
     })?;
     match params.proof {

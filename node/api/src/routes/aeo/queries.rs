@@ -63,7 +63,7 @@ impl AsOfParams {
         if self.proof.is_some() && (self.effective.is_some() || self.known.is_some()) {
             return Err(ApiError::parameter(
                 "proof",
-                "without a time: the proof holds all of them",
+                "cannot be combined with a date or time: the proof covers all times",
             ));
         }
         times::as_of(self.effective.as_deref(), self.known.as_deref())
@@ -230,7 +230,7 @@ pub(super) async fn by_number(
 /// A member has not granted this number.
 pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> ApiError {
     let detail = format!(
-        "member {member:?} has granted no such authorization {number:?} as of height {}",
+        "member {member:?} has no matching authorization {number:?} as of height {}",
         at.height
     );
     ApiError::new(codes::UNKNOWN_AUTHORIZATION, detail)
@@ -240,7 +240,7 @@ pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> Api
 pub(in crate::routes) fn read_limit(limit: Option<u32>) -> Result<u32, ApiError> {
     match limit.unwrap_or(DEFAULT_PAGE) {
         limit @ 1..=MAX_PAGE => Ok(limit),
-        _ => Err(ApiError::parameter("limit", format!("1 to {MAX_PAGE}"))),
+        _ => Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_PAGE}"))),
     }
 }
 

@@ -82,7 +82,7 @@ impl TryFrom<TrainingResult> for ResultAnswer {
     fn try_from(result: TrainingResult) -> Result<ResultAnswer, ApiError> {
         let TrainingResult { version, agreement, findings_only, document } = result;
         let record = document.map(RawValue::from_string).transpose().map_err(|error| {
-            ApiError::new(codes::INTERNAL, format!("record {}: {error}", version.id))
+            ApiError::new(codes::INTERNAL, format!("failed to parse record {}: {error}", version.id))
         })?;
         Ok(ResultAnswer {
             member: version.member,
@@ -120,7 +120,7 @@ pub(crate) async fn list(
     let ResultsParams { member, cursor, limit, outline, export } = params;
     let limit = limit.unwrap_or(MAX_RESULTS);
     if !(1..=MAX_RESULTS).contains(&limit) {
-        return Err(ApiError::parameter("limit", format!("1 to {MAX_RESULTS}")));
+        return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_RESULTS}")));
     }
     let asked = json!({ "member": member, "outline": outline, "export": export });
     let query = ResultsQuery { member, after: cursor, limit, outline };

@@ -126,11 +126,11 @@ pub(crate) async fn score(
     check_reader(&caller, RecordType::ControlResult)?;
     let reasons = params.reasons.unwrap_or(DEFAULT_REASONS);
     if reasons > MAX_REASONS {
-        return Err(ApiError::parameter("reasons", format!("0 to {MAX_REASONS}")));
+        return Err(ApiError::parameter("reasons", format!("must be between 0 and {MAX_REASONS}")));
     }
     let random_share = params.random_share.unwrap_or(DEFAULT_RANDOM_SHARE);
     if !(0.0..=1.0).contains(&random_share) {
-        return Err(ApiError::parameter("random_share", "0 to 1"));
+        return Err(ApiError::parameter("random_share", "must be between 0 and 1"));
     }
     let list = read_list(body.get())?;
     let is_single = list.is_none();

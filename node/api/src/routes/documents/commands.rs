@@ -182,7 +182,7 @@ pub(crate) async fn transfer(
             call("transfer", &Transfer { document, to, number, signature, acceptance })
         }
         (None, None) => call("surrender", &Surrender { document, number, signature }),
-        _ => return Err(ApiError::field("acceptance", "goes with `to`, and only with it")),
+        _ => return Err(ApiError::field("acceptance", "specify both `to` and `acceptance`, or neither")),
     };
     run(&*node, officer, &wait, call).await
 }
@@ -254,6 +254,6 @@ pub(super) fn read_document(text: &str) -> Result<Hash, ApiError> {
 pub(super) fn bytes<const N: usize>(name: &'static str, text: &str) -> Result<[u8; N], Wrong> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes)
-        .map_err(|_| Wrong::new(name, format!("{} hexadecimal characters", 2 * N)))?;
+        .map_err(|_| Wrong::new(name, format!("must be {} hexadecimal characters", 2 * N)))?;
     Ok(bytes)
 }

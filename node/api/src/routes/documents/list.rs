@@ -205,7 +205,7 @@ impl Source<'_> {
         let (limit, local) = (max as u32, ConsistencyParam::default());
         let key = || {
             hex::decode(&after)
-                .map_err(|_| ApiError::parameter("cursor", "`next` of the page before"))
+                .map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))
         };
         let (page, _): (DocumentPage, AsOf) = match self {
             Source::Issued(issuer) => {

@@ -62,7 +62,7 @@ pub(crate) async fn agree(
     let found = found.ok_or_else(|| unknown_record(id))?;
     if found.document.is_none() {
         let detail =
-            format!("this node was not given record {id} of {member}: nobody here has seen it");
+            format!("this node has not received record {id} of {member}, so its users cannot have reviewed the record");
         return Err(ApiError::new(codes::UNKNOWN_RECORD, detail));
     }
     let args = cbor::encode(&Agree { member, id, commitment: found.version.commitment });

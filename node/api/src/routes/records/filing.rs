@@ -182,7 +182,7 @@ impl From<Unfiled> for ApiError {
                 ApiError::new(codes::INVALID_FIELD, faults.join("; "))
             }
             Unfiled::OthersInvalid => {
-                let detail = "the document is good, but others are not";
+                let detail = "this document is valid, but other documents are invalid";
                 ApiError::new(codes::NOT_SUBMITTED, detail)
             }
         }

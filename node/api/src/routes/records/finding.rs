@@ -209,7 +209,7 @@ impl FindParams {
         }
         if let Some(code) = &self.hs {
             if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
-                return Err(ApiError::parameter("hs", "2, 4 or 6 digits, without points"));
+                return Err(ApiError::parameter("hs", "must be 2, 4 or 6 digits, without dots"));
             }
             terms.hs(code);
         }
@@ -285,7 +285,7 @@ pub(crate) async fn show(
     let ShowParams { member, version, proof, fields } = params;
     let owner = member.unwrap_or_else(|| node.member());
     if fields.is_some() && owner != node.member() {
-        return Err(ApiError::parameter("fields", "only of records of this node's member"));
+        return Err(ApiError::parameter("fields", "is allowed only for records that this node's member owns"));
     }
     let found = keeper.show(RecordRef { owner, record_type, id }, version).await?;
     let asked = json!({
@@ -296,7 +296,7 @@ pub(crate) async fn show(
     note_reads(&*keeper, &caller, record_type, std::slice::from_ref(&found)).await?;
     let Some(ProofParam::Bundle) = proof else {
         if fields.is_some() {
-            return Err(ApiError::parameter("fields", "only with proof=bundle"));
+            return Err(ApiError::parameter("fields", "requires proof=bundle"));
         }
         return RecordAnswer::try_from(found).map(|answer| Json(answer).into_response());
     };

@@ -29,7 +29,7 @@ pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
     let found = text.parse().ok().filter(|it| NOTARIZED.contains(it));
     found.ok_or_else(|| {
         let known = NOTARIZED.map(RecordType::name).join(", ");
-        ApiError::parameter("type", format!("{text:?} is none of {known}"))
+        ApiError::parameter("type", format!("{text:?} is not one of {known}"))
     })
 }
 
@@ -77,6 +77,6 @@ pub(super) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(
 }
 
 fn unknown_record(id: RecordId) -> ApiError {
-    let detail = format!("the member has no record {id} of this type, or not in this version");
+    let detail = format!("the member has no record {id} of this type and version");
     ApiError::new(codes::UNKNOWN_RECORD, detail)
 }
