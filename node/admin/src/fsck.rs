@@ -123,12 +123,12 @@ impl Stopped {
         let started = Instant::now();
         let mut timed = Timed::new(REPLAY);
         let (Some(stored), Some(height)) = (examination.ledger(), examination.height()) else {
-            timed.unchecked = Some("the ledger's head cannot be read".into());
+            timed.unchecked = Some("cannot read the ledger's head".into());
             return Ok(timed);
         };
         if examination.begins_at() != Some(0) {
             timed.unchecked =
-                Some("the ledger began with a snapshot: its blocks are not here".into());
+                Some("the ledger started from a snapshot, so earlier blocks are not stored".into());
             return Ok(timed);
         }
         let rebuild = self.execute(examination, height)?;
@@ -137,7 +137,7 @@ impl Stopped {
             (timed.rows, timed.count, timed.findings) =
                 differences(&stored, &rebuild.ledger().view())?;
         } else {
-            timed.unchecked = Some(format!("there is no block {} to execute", reached + 1));
+            timed.unchecked = Some(format!("block {} is missing", reached + 1));
         }
         rebuild.discard()?;
         timed.took = started.elapsed();
@@ -158,7 +158,7 @@ impl Stopped {
             let Some(block) = block else { break };
             // A summary that cannot be read or is stale leads nowhere else than none.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
-            let again = || format!("block {height} cannot be executed again");
+            let again = || format!("cannot re-execute block {height}");
             let prepared = verify::prepare_again(&block, &tools.keys).with_context(again)?;
             let expected = summary.map(|summary| summary.state_root);
             let executed = replay.execute(&prepared, expected).with_context(again)?;
@@ -182,7 +182,7 @@ impl Stopped {
     /// If the vault has another kind of damage; nothing is changed then.
     pub fn repair_vault(&self) -> anyhow::Result<()> {
         let repaired = precinto_exchange::Vault::accept_loss(&self.config.vault)?;
-        anyhow::ensure!(repaired, "records or files of the vault are missing or damaged");
+        anyhow::ensure!(repaired, "the vault has missing or damaged records or files");
         Ok(())
     }
 

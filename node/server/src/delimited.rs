@@ -19,12 +19,12 @@ pub fn codes(text: &[u8]) -> anyhow::Result<Vec<String>> {
     let mut reader = csv::ReaderBuilder::new();
     let mut reader = reader.delimiter(delimiter(text)).from_reader(text.as_bytes());
     let column = reader.headers()?.iter().position(|it| it == COLUMN);
-    let column = column.with_context(|| format!("it has no column {COLUMN:?}"))?;
+    let column = column.with_context(|| format!("the table has no column {COLUMN:?}"))?;
     let code = |row: Result<csv::StringRecord, csv::Error>| {
         Ok(row?.get(column).unwrap_or_default().trim().to_owned())
     };
     let codes: Vec<String> = reader.records().map(code).collect::<anyhow::Result<_>>()?;
-    ensure!(!codes.is_empty(), "it has no codes: every record would be refused");
+    ensure!(!codes.is_empty(), "the table has no codes, so every record would be refused");
     Ok(codes)
 }
 

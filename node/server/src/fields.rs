@@ -80,7 +80,7 @@ impl<'a> Fields<'a> {
         match self.take(field)? {
             Value::String(text) => Some(text),
             other => {
-                self.problem(field, format_args!("expected a text, found {}", other.type_str()));
+                self.problem(field, format_args!("expected a string, found {}", other.type_str()));
                 None
             }
         }
@@ -127,7 +127,7 @@ impl<'a> Fields<'a> {
     pub fn parsed_list<T: FromStr<Err: fmt::Display>>(&mut self, field: &str) -> Vec<T> {
         let Some(value) = self.table.remove(field) else { return Vec::new() };
         let Value::Array(items) = value else {
-            self.problem(field, "expected a list of texts");
+            self.problem(field, "expected a list of strings");
             return Vec::new();
         };
         let mut parsed = Vec::new();
@@ -136,7 +136,7 @@ impl<'a> Fields<'a> {
             match item.as_str().map(str::parse) {
                 Some(Ok(value)) => parsed.push(value),
                 Some(Err(error)) => self.problem(&place, format_args!("{item}: {error}")),
-                None => self.problem(&place, "expected a text"),
+                None => self.problem(&place, "expected a string"),
             }
         }
         parsed

@@ -15,7 +15,7 @@ pub fn read_genesis(file: &Path) -> anyhow::Result<Genesis> {
     let bytes = crate::files::read_small(file)
         .with_context(|| format!("cannot read {}", file.display()))?;
     let genesis: Genesis = precinto_protocol::cbor::decode(&bytes)
-        .with_context(|| format!("{} is no genesis file", file.display()))?;
+        .with_context(|| format!("{} is not a valid genesis file", file.display()))?;
     Problems::check(file, genesis.problems())?;
     Ok(genesis)
 }

@@ -43,20 +43,20 @@ pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     let metadata =
         fs::metadata(path).with_context(|| format!("cannot read the key file {name}"))?;
     if metadata.permissions().mode() & 0o077 != 0 {
-        bail!("the key file {name} may be read by others: run `chmod 600 {name}`");
+        bail!("the key file {name} is accessible to other users: run `chmod 600 {name}`");
     }
     let text = Zeroizing::new(
         crate::files::read_small_text(path)
             .with_context(|| format!("cannot read the key file {name}"))?,
     );
-    parse(&text).with_context(|| format!("the key file {name}"))
+    parse(&text).with_context(|| format!("invalid key file {name}"))
 }
 
 /// Reads a secret that is written as a secret file has it.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     let mut secret = Zeroizing::new([0; 32]);
     if hex::decode_to_slice(text.trim(), secret.as_mut_slice()).is_err() {
-        bail!("a key is 64 hexadecimal characters");
+        bail!("a key must be 64 hexadecimal characters");
     }
     Ok(secret)
 }

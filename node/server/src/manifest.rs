@@ -19,7 +19,7 @@ impl FromStr for KnownSchema {
         let known: Vec<String> = Schema::ALL.iter().map(Schema::name).collect();
         match known.iter().any(|name| name == text) {
             true => Ok(KnownSchema),
-            false => Err(format!("no such schema; there are {}", known.join(", "))),
+            false => Err(format!("unknown schema; expected one of {}", known.join(", "))),
         }
     }
 }
@@ -73,7 +73,7 @@ impl Manifest {
             let mut fields = Fields::new(table, format!("methods.{name}"), problems);
             let (policy, does) = (fields.parsed("policy"), fields.text("does"));
             if does.is_some_and(|line| line.trim().is_empty()) {
-                fields.problem("does", "expected a line that says what the method does");
+                fields.problem("does", "expected a one-line description of the method");
             }
             fields.finish();
             policies.extend(policy.map(|policy| (name, policy)));

@@ -164,7 +164,7 @@ fn contract(
             (Some(default), Some(policy)) => *default = policy,
             (Some(_), None) => {}
             (None, _) => {
-                fields.problem(&method, format_args!("no such method; there are {methods}"));
+                fields.problem(&method, format_args!("unknown method; expected one of {methods}"));
             }
         }
     }
@@ -260,7 +260,7 @@ mod tests {
         );
         assert_eq!(problems.len(), 10, "{problems:#?}");
         let named = |text: &str| problems.iter().any(|problem| problem.contains(text));
-        assert!(named("contracts.aeo.certfy: no such method; there are"), "{problems:#?}");
+        assert!(named("contracts.aeo.certfy: unknown method; expected one of"), "{problems:#?}");
         assert!(named("contracts.aeo.certify: \"3 of parties\""), "{problems:#?}");
         assert!(named("contracts.tariffs: "), "{problems:#?}");
     }

@@ -241,7 +241,7 @@ fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
     for other in types.iter().filter(|it| !FILED.contains(it)) {
-        fields.problem("approval", format_args!("records of the type {other} are not filed"));
+        fields.problem("approval", format_args!("records of type {other} are not filed at a node"));
     }
     fields.finish();
     types.into_iter().collect()
@@ -380,7 +380,7 @@ mod tests {
         let problems = NodeConfig::parse(&(GOOD.to_owned() + rules), Path::new("")).unwrap_err();
         assert_eq!(problems.len(), 3, "{problems:?}");
         assert!(problems[0].starts_with("endorsement.refuse[1]: \"aeo\": expected contract"));
-        assert_eq!(problems[1], "endorsement.refuse[2]: expected a text");
+        assert_eq!(problems[1], "endorsement.refuse[2]: expected a string");
         assert_eq!(problems[2], "endorsement.allow: unknown field");
     }
 

@@ -31,28 +31,28 @@ const fn with_default(name: &'static str, default: &'static str, about: &'static
 /// Every setting of a node; those of one table stand together, those of none first.
 #[rustfmt::skip]
 pub const SETTINGS: &[Setting] = &[
-    required("node", "Id of this node in genesis."),
-    required("genesis", "The channel's genesis, the same file at every node."),
-    required("data", "Directory of the Raft log and the ledger, on a local disk of its own if possible.\nNever restore it from a backup: see docs/OPERATIONS.md."),
+    required("node", "Id of this node, as registered on the ledger."),
+    required("genesis", "Genesis file of the channel; identical on every node."),
+    required("data", "Directory of the Raft log and the ledger, preferably on a dedicated local disk.\nNever restore it from a backup: see docs/OPERATIONS.md."),
     required("code", "Directory of the contract modules, <code hash>.wasm."),
     required("keys", "Directory of identity.key, network.key, attestation.key and lookup.key, mode 0600."),
-    required("p2p", "Where peers connect: address and port to listen on."),
-    required("api", "Where clients connect, in plain HTTP: loopback, or an address behind a proxy with TLS."),
-    with_default("trusted_proxy", "\"\"", "Address of the reverse proxy whose X-Forwarded-For is believed; empty for none."),
-    with_default("sessions.idle_minutes", "30", "A login that is not used for so long ends."),
-    with_default("sessions.minutes", "720", "A login ends after so long in any case."),
-    with_default("endorsement.refuse", "[]", "Calls of others that this member does not endorse: \"contract.method\" or\n\"contract.method of member\", with * for any."),
-    with_default("records.approval", "[]", "Types of records (\"control-result\" and others) that one person of the member files or withdraws\nand a supervisor, who must be another person, approves before anything is on the ledger."),
-    with_default("vault.key", "\"file\"", "What private records are sealed under: \"file\" (vault.key among the keys, made by the node),\n\"variable NAME\", or \"program PATH ARGUMENT...\", which prints 64 hexadecimal characters."),
-    with_default("vault.key_before", "\"\"", "The key before, in the same words, if the vault is still sealed under it when the node starts; empty for none."),
-    with_default("exchange.member_records_per_hour", "1000000", "Records that the nodes of one other member may fetch here in an hour; more wait, and raise an alarm."),
-    with_default("exchange.member_mib_per_hour", "32768", "The same in MiB, files included."),
-    with_default("log.format", "\"text\"", "Lines for people (\"text\") or one JSON object per line (\"json\").\nThe option --log-format goes before it."),
-    with_default("log.level", "\"info,libp2p=warn,yamux=warn\"", "What is logged: a level (error, warn, info, debug, trace), or levels by module.\nThe variable PRECINTO_LOG goes before it."),
-    with_default("disk.reserve_mib", "256", "Room that is kept free on the disk of `data`, in MiB: below it the node takes no writes.\nA quarter of it is held in the file `ballast`, for writes that are under way."),
-    with_default("tlog.open", "false", "Whether anybody may read the log under /tlog/ without an account: checkpoints, hashes and every\nstatement. Such reads are not recorded."),
-    with_default("tlog.witnesses", "[]", "Outside witnesses that cosign checkpoints (C2SP tlog-witness): \"<verifier key> <URL>\"."),
-    with_default("metrics.open_on_loopback", "true", "Whether /metrics answers without a token to clients on this machine.\nSet it to false behind a proxy on this machine: to the node, its clients are all local."),
+    required("p2p", "Address and port on which to listen for peers."),
+    required("api", "Address and port of the HTTP API (plain HTTP): use loopback, or an address behind a TLS proxy."),
+    with_default("trusted_proxy", "\"\"", "Address of the reverse proxy whose X-Forwarded-For header is trusted; empty for none."),
+    with_default("sessions.idle_minutes", "30", "Minutes of inactivity after which a login session expires."),
+    with_default("sessions.minutes", "720", "Maximum lifetime of a login session, in minutes."),
+    with_default("endorsement.refuse", "[]", "Calls that this member refuses to endorse for other members: \"contract.method\" or\n\"contract.method of member\", where * matches anything."),
+    with_default("records.approval", "[]", "Record types (such as \"control-result\") that need four-eyes approval: one person files or withdraws\na record, and a different person, a supervisor, approves before anything is written to the ledger."),
+    with_default("vault.key", "\"file\"", "Source of the key that encrypts private records: \"file\" (vault.key in `keys`, created by the node),\n\"variable NAME\", or \"program PATH ARGUMENT...\", which prints 64 hexadecimal characters."),
+    with_default("vault.key_before", "\"\"", "Source of the previous key, in the same format as vault.key; empty for none.\nNeeded if the vault is still encrypted with that key when the node starts."),
+    with_default("exchange.member_records_per_hour", "1000000", "Maximum number of records that the nodes of one other member may fetch per hour.\nFurther requests wait, and the node raises an alarm."),
+    with_default("exchange.member_mib_per_hour", "32768", "Maximum MiB of records, including files, that the nodes of one other member may fetch per hour."),
+    with_default("log.format", "\"text\"", "Log format: readable lines (\"text\") or one JSON object per line (\"json\").\nThe option --log-format overrides this setting."),
+    with_default("log.level", "\"info,libp2p=warn,yamux=warn\"", "Log filter: a level (error, warn, info, debug, trace), or levels by module.\nThe environment variable PRECINTO_LOG overrides this setting."),
+    with_default("disk.reserve_mib", "256", "Free space to reserve on the disk of `data`, in MiB; with less, the node refuses writes.\nThe file `ballast` holds a quarter of the reserve, for writes in progress."),
+    with_default("tlog.open", "false", "Whether anyone may read the log under /tlog/ without an account: checkpoints, hashes and every\nstatement. These reads are not recorded in the audit trail."),
+    with_default("tlog.witnesses", "[]", "External witnesses that cosign checkpoints (C2SP tlog-witness): \"<verifier key> <URL>\"."),
+    with_default("metrics.open_on_loopback", "true", "Whether clients on this machine may read /metrics without a token.\nSet to false behind a proxy on this machine, because the node sees every proxied client as local."),
 ];
 
 /// Where a value comes from.
@@ -148,12 +148,12 @@ fn render(line: impl Fn(&Setting) -> Option<String>) -> String {
 /// The reference, as docs/CONFIGURATION.md shows it.
 pub fn reference() -> String {
     let mut text = String::from(
-        "# Configuration of a node\n\n\
-         Generated from `node/server/src/settings.rs` by `UPDATE_DOCS=1 cargo test -p precinto-server settings`.\n\n\
-         A node reads `node.toml` in its directory; relative paths in it are relative to the file. What the\n\
-         file does not say has its default. Every mistake is reported at once, an unknown setting with the\n\
-         one that was probably meant. `precinto node config <dir>` prints what is in force and why.\n\n\
-         | setting | default | meaning |\n|---|---|---|\n",
+        "# Node configuration\n\n\
+         Generated from `node/server/src/settings.rs` by `UPDATE_DOCS=1 cargo test --workspace --lib settings`.\n\n\
+         A node reads `node.toml` in its directory. Relative paths are relative to that file, and omitted settings\n\
+         have their defaults. The node reports all errors together, and suggests the closest name for an unknown\n\
+         setting. `precinto node config <dir>` prints each effective value and its origin.\n\n\
+         | Setting | Default | Meaning |\n|---|---|---|\n",
     );
     for Setting { name, default, about } in SETTINGS {
         let default = default.map_or("required".to_owned(), |default| format!("`{default}`"));
@@ -206,7 +206,7 @@ mod tests {
         let document = std::fs::read_to_string(Path::new(DOCUMENT)).unwrap_or_default();
         assert!(
             document == reference(),
-            "run UPDATE_DOCS=1 cargo test -p precinto-server settings"
+            "run UPDATE_DOCS=1 cargo test --workspace --lib settings"
         );
     }
 

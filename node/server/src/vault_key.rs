@@ -86,7 +86,7 @@ impl VaultKey {
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
                 let before = self.key_before()?.ok_or(VaultError::WrongKey);
-                let before = before.with_context(|| format!("the key is of {}", self.source))?;
+                let before = before.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &before)?;
                 vault.rewrap()?;
                 vault.rotate(&key)?;
@@ -122,7 +122,7 @@ impl VaultKey {
             return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
         }
         let [file, before, next] = [FILE, FILE_BEFORE, FILE_NEXT].map(|name| self.keys.join(name));
-        ensure!(!before.exists(), "{FILE_BEFORE} may still be needed: start the node again first");
+        ensure!(!before.exists(), "{FILE_BEFORE} may still be needed: restart the node first");
         remove(&next)?;
         let key = Zeroizing::new(keyfile::random());
         keyfile::create(&next, &key)?;
@@ -139,7 +139,7 @@ impl VaultKey {
             Ok(()) => self.forget_before(),
             // What a disk refused may be on it all the same. The next start finds out.
             Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
-                "the vault has either of two keys, {FILE} and {FILE_BEFORE}: keep both, and start the node again"
+                "the vault uses either {FILE} or {FILE_BEFORE}: keep both keys and restart the node"
             )),
             Err(error) => {
                 fs::rename(self.keys.join(FILE_BEFORE), self.keys.join(FILE))?;
@@ -160,7 +160,7 @@ impl VaultKey {
                 let is_empty = fs::read_dir(vault).map_or(true, |mut it| it.next().is_none());
                 ensure!(
                     is_empty,
-                    "the key of the vault is missing: restore {}, or move {} away to begin with an empty one",
+                    "the vault key is missing: restore {}, or move {} elsewhere to start with an empty vault",
                     file.display(),
                     vault.display()
                 );
@@ -183,7 +183,7 @@ impl VaultKey {
             KeySource::Program(words) => printed(words),
         };
         let key = text.and_then(|text| keyfile::parse(&Zeroizing::new(text)));
-        key.with_context(|| format!("{source} gives no key of the vault"))
+        key.with_context(|| format!("cannot get the vault key from {source}"))
     }
 
     /// What was sealed under the key before is not any more.
@@ -217,13 +217,13 @@ fn printed(words: &[String]) -> anyhow::Result<String> {
         if Instant::now() > until {
             running.kill()?;
             running.wait()?;
-            bail!("it has not ended within {} seconds", PRINTED_WITHIN.as_secs());
+            bail!("the program did not finish within {} seconds", PRINTED_WITHIN.as_secs());
         }
         sleep(Duration::from_millis(10));
     };
-    ensure!(status.success(), "it ended with {status}");
+    ensure!(status.success(), "the program failed with {status}");
     let mut text = String::new();
-    running.stdout.take().context("it has no output")?.read_to_string(&mut text)?;
+    running.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
     Ok(text)
 }
 
@@ -280,7 +280,7 @@ mod tests {
         // A failure of the disk as well as any: the database is in use.
         let failed = Vault::open(&directory, &[7; 32]).map(drop);
         let told = key.settle(failed).unwrap_err().to_string();
-        assert!(told.contains("start the node again"), "{told}");
+        assert!(told.contains("restart the node"), "{told}");
         assert!(key.rotate(&vault).is_err(), "not before that");
         assert_eq!(files(), both);
         drop(vault);

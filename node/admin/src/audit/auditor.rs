@@ -120,8 +120,8 @@ impl Auditor {
         if Block::decode(block).is_ok_and(|block| block.header.content == own.content) {
             return Ok(true);
         }
-        let detail = "this is not the block that was audited here before: one of the two histories is \
-                      false. Audit the node of a third member into a new directory";
+        let detail = "this block differs from the one audited earlier in this directory: one of the two \
+                      histories is false. Audit a third member's node into a new directory";
         self.find(own.height, "another-history", detail.into(), &Evidence::Block(block))?;
         Ok(false)
     }
@@ -153,7 +153,7 @@ impl Auditor {
             let next = match next {
                 Ok(next) => next,
                 Err(error) if is_damage(&error) => {
-                    let detail = format!("the block cannot be read: {error:#}");
+                    let detail = format!("cannot read the block: {error:#}");
                     self.find(height, "unreadable-block", detail, &Evidence::None)?;
                     return Ok(false);
                 }
@@ -188,12 +188,12 @@ impl Auditor {
                 Ok(Some(self.steps.go_on(executed)?))
             }
             Err(AuditError::Refused(refusal)) => {
-                let detail = format!("this is not the next block: {refusal}");
+                let detail = format!("the block is not a valid next block: {refusal}");
                 self.find(height, "bad-block", detail, &Evidence::Block(&bytes))?;
                 Ok(None)
             }
             Err(AuditError::Failed(error)) => {
-                Err(error).with_context(|| format!("block {height} cannot be executed"))
+                Err(error).with_context(|| format!("cannot execute block {height}"))
             }
         }
     }
@@ -207,7 +207,7 @@ impl Auditor {
     ) -> anyhow::Result<()> {
         let (height, found) = (effects.height, effects.state_root);
         if found != said {
-            let detail = format!("execution gives the state root {found}, not {said}");
+            let detail = format!("execution results in state root {found}, but the source has {said}");
             self.find(height, "state-root", detail, block)?;
         }
         let mut blamed = effects.blamed();
@@ -216,8 +216,7 @@ impl Auditor {
             let leader = self.steps.leader(&leader)?.map(|node| (node.id, node.member.clone()));
             let (node, member) = leader.unwrap_or_default();
             let detail = format!(
-                "node {node} of {member} ordered what must not be in a block: item {index} ({}), \
-                 and {more} more",
+                "node {node} of {member} ordered invalid items: item {index} ({}), and {more} more",
                 reason.code()
             );
             self.find(height, "void-items", detail, block)?;
@@ -236,7 +235,7 @@ impl Auditor {
                 Compared::Ahead if !complete => continue,
                 Compared::Ahead => {
                     let detail = format!(
-                        "{who} signed more than the {} leaves that the source's blocks give",
+                        "{who} signed more than the {} leaves in the source's blocks",
                         head.log_size
                     );
                     (head.height, "checkpoint", detail)
@@ -249,10 +248,10 @@ impl Auditor {
                 Compared::Differs { signed, block } => {
                     let root = block.as_ref().map(|block| block.log_root.to_hex());
                     let detail = format!(
-                        "{who} signed the root {} for {} leaves, the blocks give {}",
+                        "{who} signed root {} for {} leaves, but the blocks have {}",
                         signed.root,
                         signed.size,
-                        root.as_deref().unwrap_or("none for that many"),
+                        root.as_deref().unwrap_or("no root for that size"),
                     );
                     (block.map_or(head.height, |block| block.height), "checkpoint", detail)
                 }

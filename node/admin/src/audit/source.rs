@@ -39,7 +39,7 @@ pub struct Cosigned {
 #[derive(Debug, thiserror::Error)]
 pub enum Unusable {
     /// It is of another network.
-    #[error("{name} is of another network, whose genesis is {found}")]
+    #[error("{name} belongs to another network, with genesis {found}")]
     OtherNetwork {
         /// The directory.
         name: String,
@@ -47,7 +47,7 @@ pub enum Unusable {
         found: Hash,
     },
     /// The node came by a snapshot.
-    #[error("this node has the blocks from height {first} on")]
+    #[error("this node only has the blocks from height {first} onward")]
     BlocksElsewhere {
         /// Height of its first block.
         first: u64,
@@ -159,7 +159,7 @@ impl StoppedNode {
             return Err(Unusable::OtherNetwork { name, found }.into());
         }
         let view = examination.ledger();
-        let view = view.with_context(|| format!("the ledger in {name} cannot be opened"))?;
+        let view = view.with_context(|| format!("cannot open the ledger in {name}"))?;
         Ok(StoppedNode { name, view, code: CodeDirectory(config.code) })
     }
 }

@@ -120,16 +120,16 @@ impl Summary {
         let name = file.display();
         let note = precinto_server::files::read_small_text(file)
             .with_context(|| format!("cannot read {name}"))?;
-        Summary::check(&note).with_context(|| format!("{name} is no signed summary of an audit"))
+        Summary::check(&note).with_context(|| format!("{name} is not a valid signed audit summary"))
     }
 
     fn check(note: &str) -> anyhow::Result<Summary> {
         let note = Note::parse(note)?;
         let summary: Summary = serde_json::from_str(&note.text)?;
         if summary.format != FORMAT {
-            bail!("its format is {:?}, not {FORMAT:?}", summary.format);
+            bail!("the format is {:?}, expected {FORMAT:?}", summary.format);
         }
-        let key = summary.auditor_key().context("it names no key")?;
+        let key = summary.auditor_key().context("the summary has no valid auditor key")?;
         let name = signer_name(&summary.channel);
         let id = key_id(&name, &key);
         let signed = note.signatures.iter().any(|line| {
@@ -141,7 +141,7 @@ impl Summary {
                     .is_ok_and(|signature| key.verify(note.text.as_bytes(), signature))
         });
         if !signed {
-            bail!("it is not as the auditor signed it");
+            bail!("the auditor's signature does not match the content");
         }
         Ok(summary)
     }

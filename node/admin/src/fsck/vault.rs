@@ -37,7 +37,7 @@ pub(super) fn check(
             } else {
                 rows.unchecked = Some(detail);
             }
-            own.unchecked = Some("the vault cannot be opened".into());
+            own.unchecked = Some("cannot open the vault".into());
             let unchecked = rows.unchecked.clone();
             return ([rows, own], unchecked);
         }
@@ -46,7 +46,7 @@ pub(super) fn check(
         rows.rows = vault.check(|defect| rows.add(finding(defect)));
     }
     rows.took = started.elapsed();
-    let compared = ledger.context("the ledger cannot be opened");
+    let compared = ledger.context("cannot open the ledger");
     let compared = compared.and_then(|view| compare(vault.as_ref(), view, config.node, &mut own));
     own.unchecked = compared.err().map(|error| format!("{error:#}"));
     own.took = started.elapsed() - rows.took;
@@ -84,7 +84,7 @@ fn compare(
             }
             (None | Some(Ok(None)), Some(other)) => (
                 Severity::Notice,
-                format!("is not here yet; the node requests it from node {}", other.id),
+                format!("has not arrived yet; the node requests it from node {}", other.id),
             ),
             (None | Some(Ok(None)), None) => (Severity::Vault, "is missing".into()),
             _ => (Severity::Vault, "is damaged".into()),

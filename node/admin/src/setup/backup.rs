@@ -118,11 +118,11 @@ impl Backup {
             Zeroizing::new(precinto_server::files::read_at_most(path, 2 * MAX_BACKUP_BYTES)?);
         let envelope: Envelope = cbor::decode(&bytes)
             .ok()
-            .with_context(|| format!("{name} is no backup of a node, or damaged"))?;
+            .with_context(|| format!("{name} is not a node backup, or is damaged"))?;
         ensure!(digest(&envelope.backup) == envelope.digest, "{name} is damaged");
         let backup: Backup = cbor::decode(&envelope.backup)
-            .with_context(|| format!("{name} is of another release"))?;
-        ensure!(backup.version == VERSION, "{name} is of another release");
+            .with_context(|| format!("{name} was created by another release"))?;
+        ensure!(backup.version == VERSION, "{name} was created by another release");
         Ok(backup)
     }
 
@@ -163,7 +163,7 @@ fn collect(root: &Path, aside: &[&Path], size: &mut u64) -> anyhow::Result<Vec<S
                 open.push(path);
             } else if kind.is_file() && !LEFT_OUT.contains(&name) {
                 *size += fs::metadata(&path)?.len();
-                ensure!(*size <= MAX_BACKUP_BYTES, "more than {MAX_BACKUP_BYTES} bytes to back up");
+                ensure!(*size <= MAX_BACKUP_BYTES, "the files to back up exceed {MAX_BACKUP_BYTES} bytes");
                 files.push(SavedFile { path: name.to_owned(), bytes: fs::read(&path)? });
             }
         }
@@ -178,7 +178,7 @@ fn within(path: &str) -> anyhow::Result<PathBuf> {
     if path.components().all(|part| matches!(part, Component::Normal(_))) {
         return Ok(path);
     }
-    bail!("the backup names a file outside of the node's directory: {}", path.display())
+    bail!("the backup contains a path outside the node's directory: {}", path.display())
 }
 
 /// Makes a directory that its owner alone may enter; one that exists stays as it is.

@@ -98,13 +98,14 @@ impl Draft {
     ) -> anyhow::Result<Draft> {
         ensure!(
             is_channel_name(name),
-            "{name:?} names no further channel: take 1 to 16 lower-case letters, digits and hyphens, not \"main\""
+            "{name:?} is not a valid name for an additional channel: use 1 to 16 lower-case letters, digits and \
+             hyphens, and not \"main\""
         );
         if let Some(stranger) =
             members.iter().find(|id| !main.members.iter().any(|it| it.id == **id))
         {
             let known: Vec<&str> = main.members.iter().map(|it| it.id.as_str()).collect();
-            bail!("{stranger:?} is no member of this network: there are {}", known.join(", "));
+            bail!("{stranger:?} is not a member of this network; the members are {}", known.join(", "));
         }
         let created_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
         let genesis = Genesis {
@@ -126,9 +127,9 @@ impl Draft {
         let size = fs::metadata(file).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= MAX_DRAFT_BYTES, "{name} is too large for a draft");
         let draft: Draft = cbor::decode(&files::read_small(file)?)
-            .with_context(|| format!("{name} is no draft of a channel, or of another release"))?;
-        ensure!(draft.version == VERSION, "{name} is of another release");
-        ensure!(is_channel_name(&draft.genesis.name), "{name} names no further channel");
+            .with_context(|| format!("{name} is not a channel draft, or was created by another release"))?;
+        ensure!(draft.version == VERSION, "{name} was created by another release");
+        ensure!(is_channel_name(&draft.genesis.name), "{name} has an invalid channel name");
         Ok(draft)
     }
 
@@ -158,12 +159,12 @@ impl Draft {
         let member = self.check(&files)?;
         let (name, node) = (&self.genesis.name, files.config.node);
         let place = files.config.channels.join(name);
-        ensure!(!place.exists(), "node {node} is in a channel {name} already: {}", place.display());
+        ensure!(!place.exists(), "node {node} is already in channel {name}: {}", place.display());
         let unfinished = place.with_extension("joining");
         if !self.genesis.nodes.iter().any(|it| it.id == node) {
             ensure!(
                 self.lacking().contains(&member),
-                "the draft has all nodes of {member}, and node {node} is none of them"
+                "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
             self.add((dir, &files.config), member, joining, &unfinished)?;
         }
@@ -182,12 +183,12 @@ impl Draft {
         let member = files.member().with_context(|| format!("node {node} is not registered"))?;
         ensure!(
             self.genesis.members.iter().any(|it| it.id == *member),
-            "{member} is no member of channel {name}"
+            "{member} is not a member of channel {name}"
         );
         for known in &self.genesis.members {
             ensure!(
                 files.genesis.members.contains(known),
-                "the draft describes {} otherwise than the network's genesis does: do not join",
+                "the draft's entry for {} differs from the network's genesis: do not join",
                 known.id
             );
         }
@@ -196,7 +197,7 @@ impl Draft {
             let module = code.file(&contract.code_hash);
             ensure!(
                 module.exists(),
-                "contract {} is not here: {}",
+                "the module of contract {} is missing: {}",
                 contract.name,
                 module.display()
             );
@@ -213,10 +214,10 @@ impl Draft {
         to: &Path,
     ) -> anyhow::Result<()> {
         let p2p =
-            joining.p2p.context("--p2p: say where the node listens for the channel's peers")?;
-        ensure!(p2p != config.p2p, "--p2p {p2p}: there the node listens for the peers of main");
+            joining.p2p.context("--p2p is required: the address on which to listen for the channel's peers")?;
+        ensure!(p2p != config.p2p, "--p2p {p2p}: channel main already uses this address");
         let admin =
-            joining.admin_key.as_ref().context("--admin-key: name the member's admin key")?;
+            joining.admin_key.as_ref().context("--admin-key is required: the member's admin key")?;
         let admin = keyfile::read_signing_key(admin)?;
         if to.exists() {
             // Of a draft that came to nothing.
@@ -231,8 +232,8 @@ impl Draft {
         }
         keyfile::create(&to.join("keys/lookup.key"), &self.lookup_key)?;
         let about = format!(
-            "Node {} of {} in channel {}. The settings api, code, trusted_proxy, sessions, log and metrics are not\n\
-             # looked at here: those of the node itself count, in ../../node.toml.",
+            "Node {} of {} in channel {}. The settings api, code, trusted_proxy, sessions, log and metrics are\n\
+             # ignored here: the values in ../../node.toml apply.",
             entry.id, entry.member, self.genesis.name
         );
         let code = match config.code.strip_prefix(dir) {
@@ -258,7 +259,7 @@ impl Draft {
         let genesis = &self.genesis;
         Problems::check(format!("the draft of {}", genesis.name), genesis.problems())?;
         let config = NodeConfig::read(&dir.join(NODE_FILE))
-            .context("the draft has this node, but its keys are not here")?;
+            .context("the draft lists this node, but the node's keys for the channel are missing")?;
         let node = genesis.nodes.iter().find(|it| it.id == id).expect("it was added");
         for (file, listed) in [
             ("identity.key", node.identity_key),
@@ -268,8 +269,8 @@ impl Draft {
             let key = keyfile::read_signing_key(&config.keys.join(file))?;
             ensure!(
                 key.public().to_bytes() == listed,
-                "the draft has another key of node {id} than {file}: somebody changed it, or the node joined another \
-                 draft of this name afterwards"
+                "{file} does not match the key of node {id} in the draft: the draft was modified, or the node \
+                 later joined another draft with this name"
             );
         }
         if config.data.exists() {
@@ -324,7 +325,7 @@ mod tests {
         assert_eq!(waits, Joined::Awaiting(vec!["br-rfb".into()]));
         first.write(&file).unwrap();
         let stranger = first.join(&peru, &joining(&network, "pe-sunat", 7803));
-        assert!(refusal(stranger).contains("pe-sunat is no member of channel drugs"));
+        assert!(refusal(stranger).contains("pe-sunat is not a member of channel drugs"));
 
         let mut second = Draft::read(&file).unwrap();
         let open = second.join(&brazil, &joining(&network, "br-rfb", 7802)).unwrap();
@@ -363,9 +364,9 @@ mod tests {
             let drafted = Draft::new(name, &[member.into()], 1, &main);
             drafted.err().map(|error| error.to_string()).unwrap_or_default()
         };
-        assert!(refusal("main", "uy-dna").contains("no further channel"));
-        assert!(refusal("../x", "uy-dna").contains("no further channel"));
-        assert!(refusal("drugs", "uy-dn").contains("there are br-rfb, "));
+        assert!(refusal("main", "uy-dna").contains("not a valid name for an additional channel"));
+        assert!(refusal("../x", "uy-dna").contains("not a valid name for an additional channel"));
+        assert!(refusal("drugs", "uy-dn").contains("the members are br-rfb, "));
         assert_eq!(refusal("drugs", "uy-dna"), "");
     }
 }

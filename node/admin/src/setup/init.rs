@@ -97,7 +97,7 @@ pub fn token_file(network: &Path, node: NodeId, account: &str) -> PathBuf {
 pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<Genesis> {
     let config = NetworkConfig::read(config_file, contracts)?;
     if dir.exists() {
-        bail!("{} exists already: remove it or choose another --dir", dir.display());
+        bail!("{} already exists: remove it or choose another --dir", dir.display());
     }
     let unfinished = dir.with_extension("unfinished");
     if unfinished.exists() {
@@ -209,7 +209,7 @@ fn write_node(
     fs::create_dir_all(place.join("tokens"))?;
     keyfile::create(&keys.join("lookup.key"), lookup_key)?;
     let about = format!(
-        "Node {} of {}. Paths are relative to this file; `precinto node config` explains it.",
+        "Node {} of {}. Paths are relative to this file. `precinto node config` shows the effective values.",
         entry.id, entry.member
     );
     let genesis = Path::new("../..").join(GENESIS_FILE);
@@ -279,7 +279,7 @@ fn install_contracts(
         .map(|contract| {
             let file = from.join(format!("{}.wasm", contract.name));
             let module = fs::read(&file).with_context(|| {
-                format!("no module {}: build the contracts with `make contracts`", file.display())
+                format!("cannot read module {}: build the contracts with `make contracts`", file.display())
             })?;
             let code_hash = sha256(&[&module]);
             fs::write(to.join(format!("{code_hash}.wasm")), &module)?;

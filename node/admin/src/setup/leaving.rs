@@ -33,12 +33,12 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
     let place = node.channels.join(name);
     ensure!(
         is_channel_name(name) && place.exists(),
-        "node {} is in no further channel {name:?}",
+        "node {} is not in an additional channel named {name:?}",
         node.node
     );
     // No channel has a name with a dot.
     let left = place.with_extension("left");
-    ensure!(!left.exists(), "{} is there from an earlier time: move it away first", left.display());
+    ensure!(!left.exists(), "{} already exists: move it elsewhere first", left.display());
     fs::write(place.join(LEAVING_FILE), "")
         .with_context(|| format!("cannot write to {}", place.display()))?;
     closed(&ChannelFiles::read(&place)?).await?;
@@ -59,7 +59,8 @@ async fn closed(channel: &ChannelFiles) -> anyhow::Result<()> {
     while let Err(StorageError::InUse { path }) = directory.open(channel.config.node, &genesis) {
         if Instant::now() > deadline {
             bail!(
-                "the node still has {} open. It is told to leave; do the same again in a moment, or when it is stopped",
+                "the node was asked to leave, but still has {} open: repeat the command in a moment, or after \
+                 stopping the node",
                 path.display()
             );
         }

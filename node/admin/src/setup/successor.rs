@@ -59,10 +59,10 @@ pub struct NewNode {
 /// The directory is made beside its final place and renamed at the end.
 pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
     if dir.exists() {
-        bail!("{} exists already: a new node needs a directory of its own", dir.display());
+        bail!("{} already exists: a new node needs its own directory", dir.display());
     }
     if new.node <= backup.node {
-        bail!("--node {}: ids rise, node {} had one as high before", new.node, backup.node);
+        bail!("--node {}: the new id must be greater than {}, the id of the old node", new.node, backup.node);
     }
     let unfinished = dir.with_extension("unfinished");
     if unfinished.exists() {
@@ -86,7 +86,7 @@ pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
 
 /// The old `node.toml` with what is new.
 fn configuration(backup: &Backup, new: &NewNode) -> anyhow::Result<String> {
-    let mut table: Table = backup.configuration.parse().context("node.toml in the backup")?;
+    let mut table: Table = backup.configuration.parse().context("invalid node.toml in the backup")?;
     let node = i64::try_from(new.node).context("--node: too large")?;
     table.insert("node".into(), Value::Integer(node));
     for (name, value) in

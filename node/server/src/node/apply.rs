@@ -84,7 +84,7 @@ impl Applier {
     fn entry(&mut self, job: apply::Job, bytes: usize) {
         let started = std::time::Instant::now();
         if let Err(error) = self.disk.before_write() {
-            tracing::error!(%error, "the disk cannot be looked at");
+            tracing::error!(%error, "failed to check free disk space");
         }
         let done = match self.steps.apply(job) {
             Ok(done) => done,
@@ -93,7 +93,7 @@ impl Applier {
         match done.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {
-                tracing::warn!(?change, "nobody asked for a change of the raft group");
+                tracing::warn!(?change, "ignored a Raft membership change that the ledger did not request");
             }
             None => {}
         }
@@ -117,7 +117,7 @@ impl Applier {
         let activated = activate(&self.steps.ledger());
         let (ledger, executor) = match activated {
             Ok(replacement) => replacement,
-            Err(error) => owner::halt(&format!("a snapshot cannot take over: {error:#}")),
+            Err(error) => owner::halt(&format!("failed to activate a snapshot: {error:#}")),
         };
         match self.steps.install(ledger, executor) {
             Ok(done) => self.tell(done),
@@ -130,7 +130,7 @@ impl Applier {
     fn tell(&self, done: Done) {
         match done.settle(&self.pending) {
             Ok(ended) => self.waiters.wake(ended),
-            Err(error) => owner::halt(&format!("the ledger cannot be read: {error}")),
+            Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
         }
         for input in done.inputs() {
             self.raft.own(input);
@@ -147,12 +147,12 @@ impl Applier {
                 height = effects.height,
                 item,
                 reason = reason.code(),
-                "the leader ordered what it should have refused: the block is evidence against it"
+                "the leader ordered an invalid item; the block is evidence of misconduct"
             );
         }
         let nodes = self.registered.borrow().clone();
         if let Err(error) = evidence::keep_blame(&self.steps.ledger(), effects, &nodes) {
-            tracing::error!(%error, "the evidence cannot be kept");
+            tracing::error!(%error, "failed to store evidence");
         }
     }
 }

@@ -200,7 +200,7 @@ impl Task {
                     if let Some(block) = or_end(self.steps.block_around(size)) {
                         self.gossip(&Gossip::Block(block));
                     }
-                    tracing::error!(node, size, %root, "a node signed another history");
+                    tracing::error!(node, size, %root, "a node signed a different history");
                 }
             }
             Notice::Split { size } => {
@@ -209,7 +209,7 @@ impl Task {
                 self.alarm("split");
                 tracing::error!(
                     size,
-                    "half of the members contradict: attestation and writes stop"
+                    "half of the members signed a different history; attestation and writes are stopped"
                 );
             }
             Notice::Upheld => {
@@ -231,13 +231,13 @@ impl Task {
     fn dropped(&mut self, kind: &'static str, node: NodeId) {
         self.alarm(kind);
         if self.logged.insert((kind, node)) {
-            tracing::warn!(node, kind, "a peer's gossip was dropped");
+            tracing::warn!(node, kind, "dropped a gossip message from a peer");
         }
     }
 }
 
 fn or_end<T>(result: Result<T, StorageError>) -> T {
-    result.unwrap_or_else(|error| owner::halt(&format!("checkpoints cannot be kept: {error}")))
+    result.unwrap_or_else(|error| owner::halt(&format!("failed to read or store checkpoints: {error}")))
 }
 
 #[cfg(test)]

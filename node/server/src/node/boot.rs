@@ -84,14 +84,14 @@ pub fn open(
     let (raft_log, ledger) = opened.map_err(|error| match error {
         StorageError::Missing { .. } | StorageError::LogLost { .. } => {
             anyhow::Error::new(error).context(
-                "a node does not start without its storage: one that lost it joins as a new node \
+                "the node cannot start without its storage; if the storage is lost, join as a new node \
                  (`precinto node restore` or `precinto node prepare`, then `precinto node replace`)",
             )
         }
         other => anyhow::Error::new(other)
-            .context("the storage cannot be opened (`precinto fsck` tells what is wrong with it)"),
+            .context("cannot open the storage (run `precinto fsck` to find the cause)"),
     })?;
     let executor = precinto_core::open::open(&ledger, genesis, tools)
-        .context("execution cannot go on from the ledger (`precinto fsck` tells what is wrong)")?;
+        .context("cannot resume execution from the ledger (run `precinto fsck` to find the cause)")?;
     Ok(Channel { directory, raft_log, ledger, executor })
 }

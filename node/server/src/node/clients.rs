@@ -52,7 +52,7 @@ impl Clients {
             .thread_name("clients")
             .enable_all()
             .build()
-            .context("the threads for clients do not start")?;
+            .context("failed to start the HTTP server's threads")?;
         let bound = runtime.spawn(TcpListener::bind(address)).await?;
         let listener = match bound {
             Ok(listener) => listener,

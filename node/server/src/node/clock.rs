@@ -85,7 +85,7 @@ impl Clocks {
                         self.metrics.alarms.with_label_values(&["clock"]).inc();
                         tracing::error!(
                             ?offsets,
-                            "this node's clock is wrong: it does not lead until it is right"
+                            "this node's clock is wrong; the node does not lead until the clock is corrected"
                         );
                     }
                     false => tracing::info!("this node's clock is right again"),

@@ -48,5 +48,5 @@ impl FromStr for RecordKey {
 }
 
 pub(super) fn bad_cursor() -> NodeError {
-    NodeError::new(codes::INVALID_PARAMETER, "cursor: expected `next` of the page before")
+    NodeError::new(codes::INVALID_PARAMETER, "cursor: expected the `next` value of the previous page")
 }

@@ -113,7 +113,7 @@ impl Disk {
         self.full.store(true, Ordering::SeqCst);
         if self.ballast.swap(false, Ordering::SeqCst) {
             remove(&self.directory.join(BALLAST))?;
-            tracing::error!("no room on the disk: the ballast was given up");
+            tracing::error!("the disk is full; deleted the ballast file to free space");
         }
         Ok(())
     }

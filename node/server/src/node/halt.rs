@@ -41,10 +41,10 @@ pub(super) struct Halt {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum WritesStopped {
     /// It does not execute any more.
-    #[error("the node halted and executes nothing more")]
+    #[error("the node has halted and no longer executes transactions")]
     Halted,
     /// Half of the members signed another history: nobody knows yet whose is true.
-    #[error("half of the members signed another history than this node computed")]
+    #[error("half of the members signed a history that differs from this node's")]
     Disputed,
     /// There is no room for more on its disk.
     #[error("this node's disk is full")]
@@ -62,8 +62,8 @@ impl Halt {
                 return Err(error).with_context(|| format!("cannot read {}", file.display()));
             }
             Ok(reason) => bail!(
-                "this node halted: {}\nCompare its evidence with the other members before you \
-                 remove {} or let it join again as a new node",
+                "this node halted: {}\n\
+                 Compare the evidence with the other members before you remove {} or replace the node",
                 String::from_utf8_lossy(&reason).trim(),
                 file.display()
             ),
@@ -173,7 +173,7 @@ impl Halt {
             return;
         }
         if let Err(error) = self.note(&reason) {
-            tracing::error!(%error, "the halt could not be noted on disk");
+            tracing::error!(%error, "failed to record the halt on disk");
         }
     }
 

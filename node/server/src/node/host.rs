@@ -243,7 +243,7 @@ impl Further {
                 let opened = self.open(&name).instrument(span).await;
                 let opened = opened.map_err(|error| {
                     let reason = format!("{error:#}");
-                    tracing::error!(channel = name, reason, "a channel does not start");
+                    tracing::error!(channel = name, reason, "failed to start a channel");
                     reason
                 });
                 self.interfaces.add(&name, opened);
@@ -277,11 +277,11 @@ impl Further {
     async fn open(&mut self, name: &str) -> anyhow::Result<(Hash, Router)> {
         ensure!(
             self.running.len() < MAX_FURTHER,
-            "a node has {MAX_FURTHER} further channels at most"
+            "a node can have at most {MAX_FURTHER} additional channels"
         );
         let files = ChannelFiles::read(&self.node.channels.join(name))?;
         let genesis = &files.genesis;
-        ensure!(genesis.name == name, "its genesis is that of channel {:?}", genesis.name);
+        ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);
         let genesis = genesis.hash();
         let files = ChannelFiles { config: files.config.beside(&self.node), ..files };
         let labels = [("channel".to_owned(), name.to_owned())].into();

@@ -79,7 +79,7 @@ impl House {
                 // A snapshot is taking this ledger's place. Or a write failed: whose it was ends
                 // the process.
                 Err(StorageError::WritesDisabled) => {}
-                Err(error) => owner::halt(&format!("the ledger cannot be synced: {error}")),
+                Err(error) => owner::halt(&format!("failed to sync the ledger: {error}")),
             }
         }
     }
@@ -103,7 +103,7 @@ impl House {
         let room = match self.disk.look() {
             Ok(room) => room,
             // What was known stays true until the next look.
-            Err(error) => return tracing::error!(%error, "the disk cannot be looked at"),
+            Err(error) => return tracing::error!(%error, "failed to check free disk space"),
         };
         self.metrics.storage.room(room);
         if !self.halt.set_disk_full(room.full) {
@@ -114,7 +114,7 @@ impl House {
             self.metrics.alarms.with_label_values(&["disk-full"]).inc();
             tracing::error!(
                 free,
-                "the disk is full: this node takes no writes until there is room"
+                "the disk is full; this node refuses writes until space is freed"
             );
         } else {
             tracing::info!(free, "there is room on the disk again: writes go on");
@@ -129,7 +129,7 @@ impl House {
             let read = owner::blocking(move || identities_of(&ledger, &member)).await;
             match read {
                 Ok(identities) => self.metrics.identities(&identities, wall_clock_ms()),
-                Err(error) => tracing::error!(%error, "the member's keys cannot be read"),
+                Err(error) => tracing::error!(%error, "failed to read the member's keys"),
             }
         }
     }

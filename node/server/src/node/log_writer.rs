@@ -30,7 +30,7 @@ pub(super) fn start(
     let writer = Writer { parts, install };
     owner::spawn("raft-log-writer", move || {
         if writer.run(&jobs).is_err() {
-            tracing::error!("the raft log ends: a snapshot cannot take over on a halted node");
+            tracing::error!("stopped writing the Raft log: a halted node cannot activate a snapshot");
             jobs.into_iter().for_each(drop);
         }
     });
@@ -87,12 +87,12 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
             };
         }
         if let Err(error) = self.parts.disk.before_write() {
-            tracing::error!(%error, "the disk cannot be looked at");
+            tracing::error!(%error, "failed to check free disk space");
         }
         let started = Instant::now();
         let number = match gathered.write(&self.parts.log) {
             Ok(number) => number,
-            Err(error) => owner::halt(&format!("the raft log cannot be written: {error}")),
+            Err(error) => owner::halt(&format!("failed to write the Raft log: {error}")),
         };
         self.parts.metrics.storage.log_write.observe(started.elapsed().as_secs_f64());
         self.parts.raft.own(Input::Persisted(number));
@@ -101,7 +101,7 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
 
     fn compact(&self, mark: SnapshotMark) {
         if let Err(error) = self.parts.log.compact_to(mark.index) {
-            owner::halt(&format!("the raft log cannot be compacted: {error}"));
+            owner::halt(&format!("failed to compact the Raft log: {error}"));
         }
     }
 }

@@ -88,18 +88,18 @@ impl Metrics {
     pub(super) fn register(registry: &Registry) -> prometheus::Result<Arc<Metrics>> {
         let to = Registrar(registry);
         let alarms =
-            to.counters("precinto_alarms_total", "What an operator should know.", &["kind"])?;
+            to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
         for kind in ALARMS {
             alarms.with_label_values(&[kind]);
         }
         let endorsements = to.counters(
             "precinto_endorsements_total",
-            "Transactions that this node was asked to endorse, by its answer.",
+            "Endorsement requests to this node, by answer.",
             &["answer"],
         )?;
         let received = to.counters(
             "precinto_received_records_total",
-            "Private records that other nodes gave: verified, or the code of what is wrong.",
+            "Private records received from other nodes, by result: verified, or the defect.",
             &["result"],
         )?;
         // There from the start, so that the first one is seen as an increase.
@@ -109,40 +109,40 @@ impl Metrics {
         to.0.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
         Ok(Arc::new(Metrics {
             alarms,
-            checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed.")?,
+            checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
             attested_size: to.gauge(
                 "precinto_attested_size",
-                "Leaves that this node's newest checkpoint covers.",
+                "Leaves covered by checkpoints of enough members.",
             )?,
             witnessed: to.gauge(
                 "precinto_witnessed_time_seconds",
-                "When an outside witness cosigned last; 0 if none did.",
+                "Time of the last cosignature by an external witness; 0 if none.",
             )?,
             misconduct: to.gauges(
                 "precinto_misconduct",
-                "Kinds of misconduct of which this node holds evidence.",
+                "Kinds of misconduct for which this node holds evidence.",
                 &["node", "member"],
             )?,
             submissions: to.counters(
                 "precinto_submissions_total",
-                "Transactions submitted at this node: accepted, or the code of the refusal.",
+                "Submissions at this node, by result: accepted, or the error code.",
                 &["result"],
             )?,
             received,
             given: to.counter(
                 "precinto_given_records_total",
-                "Private records that this node gave to nodes of other members.",
+                "Private records delivered to other members' nodes.",
             )?,
             given_bytes: to.counter(
                 "precinto_given_bytes_total",
-                "Bytes of private records and their files that this node gave to nodes of other members.",
+                "Bytes of private records delivered to other members' nodes, including files.",
             )?,
             vault_defects: to.gauges(
                 "precinto_vault_defects",
-                "Own records that the vault lacks, and records and files that were found damaged.",
+                "Own records missing from the vault, and records and files found damaged.",
                 &["kind"],
             )?,
-            pending: to.gauge("precinto_pending_transactions", "Accepted and unfinished.")?,
+            pending: to.gauge("precinto_pending_transactions", "Unfinished transactions accepted by this node.")?,
             ledger: LedgerMetrics::register(&to)?,
             raft: RaftMetrics::register(&to)?,
             network: NetworkMetrics::register(&to)?,
@@ -150,12 +150,12 @@ impl Metrics {
             clock: ClockMetrics::register(&to)?,
             outstanding: to.gauges(
                 "precinto_outstanding_records",
-                "Private records that are owed to a partner, or lacking of it.",
+                "Private records by partner and state: owed (pending delivery) or lacking (not yet received).",
                 &["partner", "state"],
             )?,
             outstanding_since: to.gauges(
                 "precinto_outstanding_time_seconds",
-                "When the ledger recorded the oldest outstanding record; 0 if there is none.",
+                "When the ledger recorded the oldest outstanding record; 0 if none.",
                 &["partner", "state"],
             )?,
             identity_days_left: to.float_gauges(
@@ -165,7 +165,7 @@ impl Metrics {
             )?,
             info: to.gauges(
                 "precinto_info",
-                "Which program runs as which node; always 1.",
+                "Always 1; the labels identify version, network, node and member.",
                 &["version", "network", "node", "member"],
             )?,
             endorsements,

@@ -54,13 +54,13 @@ impl Outlet for NodeOutlet {
 
     fn write(&mut self, task: WriteTask) {
         if self.log.send(LogJob::Write(task)).is_err() {
-            owner::halt("the log writer ended");
+            owner::halt("the log writer thread stopped unexpectedly");
         }
     }
 
     fn apply(&mut self, entry: Committed) {
         if self.work.send(Work::Entry(entry)).is_err() {
-            owner::halt("the verify thread ended");
+            owner::halt("the verify thread stopped unexpectedly");
         }
     }
 
@@ -87,7 +87,7 @@ impl Outlet for NodeOutlet {
         if let Some(mark) = output.compact
             && self.log.send(LogJob::Compact(mark)).is_err()
         {
-            owner::halt("the log writer ended");
+            owner::halt("the log writer thread stopped unexpectedly");
         }
         for alarm in &output.alarms {
             self.alarm(alarm);
@@ -106,7 +106,7 @@ impl NodeOutlet {
         let (ledger, nodes) = (self.ledger.get(), self.nodes.borrow().clone());
         self.runtime.spawn_blocking(move || {
             if let Err(error) = evidence::keep_two_blocks(&ledger, blocks, &nodes) {
-                tracing::error!(%error, "evidence cannot be kept");
+                tracing::error!(%error, "failed to store evidence");
             }
         });
     }
@@ -125,8 +125,8 @@ impl NodeOutlet {
             alarm
         {
             return self.halt.set(format!(
-                "this node acknowledged Raft entry {claimed} to node {from}, but its log ends at {last_index}: its disk \
-                 was restored from a copy or has lost data. The node votes no more; replace this node \
+                "this node acknowledged Raft entry {claimed} to node {from}, but its log ends at {last_index}: \
+                 its disk was restored from a copy or has lost data. The node no longer votes; replace this node \
                  (`precinto node prepare`, then `precinto node replace`)"
             ));
         }
@@ -146,20 +146,20 @@ impl NodeOutlet {
         self.logged.insert((kind, from), now);
         match alarm {
             Alarm::Message { reason, .. } => {
-                tracing::warn!(from, %reason, "a raft message was dropped");
+                tracing::warn!(from, %reason, "dropped a Raft message");
             }
             Alarm::Block { index, reason, .. } => {
-                tracing::error!(from, index, %reason, "a block was not appended");
+                tracing::error!(from, index, %reason, "refused to append a block");
             }
             Alarm::TwoBlocks { blocks, .. } => {
                 let index = blocks[0].header.raft_index;
-                tracing::error!(from, index, "there are two blocks for one place in the log");
+                tracing::error!(from, index, "received two different blocks for the same Raft index");
                 self.accuse(**blocks);
             }
             Alarm::Stalled { uncommitted } => {
                 tracing::error!(
                     uncommitted,
-                    "this leader's blocks are not accepted: stepping down"
+                    "the voters refuse this leader's blocks; stepping down"
                 );
             }
         }

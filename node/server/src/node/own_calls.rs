@@ -24,11 +24,11 @@ impl OwnCalls {
         let call = OfficerCall { contract: contract.into(), method: method.into(), args };
         let transaction = match self.signer.sign(None, call, &StatePort(self.ledger.view())) {
             Ok(transaction) => transaction,
-            Err(error) => return tracing::error!(%error, method, "a call cannot be signed"),
+            Err(error) => return tracing::error!(%error, method, "failed to sign a call"),
         };
         match self.submitter.submit_own(vec![transaction]).pop() {
             Some(Ok(id)) => tracing::info!(method, %id, "called by itself"),
-            Some(Err(error)) => tracing::warn!(method, %error, "a call was not taken"),
+            Some(Err(error)) => tracing::warn!(method, %error, "failed to submit a call"),
             None => {}
         }
     }

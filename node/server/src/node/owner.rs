@@ -29,7 +29,7 @@ pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
     let run = move || {
         let _named = span.entered();
         if catch_unwind(AssertUnwindSafe(body)).is_err() {
-            tracing::error!(thread = name, "an owner thread panicked: the process ends");
+            tracing::error!(thread = name, "a critical thread panicked; aborting the process");
             std::process::abort();
         }
     };

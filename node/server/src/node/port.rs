@@ -125,12 +125,12 @@ pub(super) fn internal(error: &anyhow::Error) -> NodeError {
         }
         _ => {}
     }
-    NodeError::new(codes::INTERNAL, "the node could not answer; its log says why")
+    NodeError::new(codes::INTERNAL, "internal error; see the node's log for the cause")
 }
 
 /// What would need room, and is refused.
 pub(super) fn disk_full() -> NodeError {
-    let message = "the disk of this node is full: it takes no records until there is room";
+    let message = "this node's disk is full; records are refused until space is freed";
     NodeError::new(codes::DISK_FULL, message).retryable()
 }
 
@@ -352,7 +352,7 @@ impl NodePort for SharedPort {
 }
 
 fn head(view: &LedgerView) -> anyhow::Result<Head> {
-    view.head()?.ok_or_else(|| anyhow::anyhow!("a running node has a genesis"))
+    view.head()?.ok_or_else(|| anyhow::anyhow!("the ledger has no genesis block"))
 }
 
 /// Of the block that a snapshot stands at there is a summary alone.
@@ -361,7 +361,7 @@ fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
 }
 
 fn not_held(first: u64) -> NodeError {
-    let message = format!("this node has the blocks from height {first} on");
+    let message = format!("this node only has the blocks from height {first} onward");
     NodeError::new(codes::HISTORY_NOT_HELD, message)
 }
 
@@ -490,7 +490,7 @@ fn event_view(
     let time_ms = summary.map(|summary| summary.time_ms);
     Ok(EventView {
         cursor: Cursor { height: stored.position.height, index: stored.position.index },
-        time_ms: time_ms.ok_or_else(|| anyhow::anyhow!("an event's block has a summary"))?,
+        time_ms: time_ms.ok_or_else(|| anyhow::anyhow!("the summary of an event's block is missing"))?,
         transaction: record.transaction,
         member: record.member,
         event: record.event,

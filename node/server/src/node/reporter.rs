@@ -119,11 +119,11 @@ impl Reporter {
         if !file.exists() {
             let name = file.display();
             if let Err(error) = write(&self.directory, &file, bytes) {
-                tracing::error!(%error, file = %name, number, "evidence cannot be written to a file");
+                tracing::error!(%error, file = %name, number, "failed to write an evidence file");
             }
             if let Some(Node { id, member, .. }) = accused {
                 self.metrics.alarms.with_label_values(&["misconduct"]).inc();
-                tracing::error!(node = id, member, misconduct = what, file = %name, "a node is convicted");
+                tracing::error!(node = id, member, misconduct = what, file = %name, "evidence proves misconduct by a node");
             }
         }
         let report = accused.map(|_| cbor::encode(&evidence));

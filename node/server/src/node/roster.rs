@@ -44,7 +44,7 @@ impl Contacts {
             bytes => bytes.with_context(|| format!("cannot read {}", file.display()))?,
         };
         let nodes: Vec<Node> = cbor::decode(&bytes)
-            .with_context(|| format!("{} is no list of nodes", file.display()))?;
+            .with_context(|| format!("{} is not a valid list of nodes", file.display()))?;
         let mut contacts = Contacts::default();
         contacts.add(nodes);
         Ok(contacts)
@@ -149,11 +149,11 @@ impl Roster {
         self.raft.own(Input::Contacts(self.contacts.ids().collect()));
         let peers = self.contacts.peers(registered, group);
         if let Err(error) = self.network.set_peers(peers).await {
-            tracing::error!(%error, "the allow-list was not renewed");
+            tracing::error!(%error, "failed to update the peer allow-list");
         }
         let own = registered.iter().find(|node| node.id == self.node);
         if let Some(at_ms) = own.and_then(|node| node.retired_ms) {
-            tracing::error!(at_ms, "this node was retired by its member: it ends");
+            tracing::error!(at_ms, "this node was retired by its member; shutting down");
             self.retired.send_replace(true);
         }
     }

@@ -108,7 +108,7 @@ impl Running {
         let metrics = Metrics::register(&registry)?;
         let disk = Arc::new(
             Disk::open(&config.data, config.disk_reserve)
-                .with_context(|| format!("cannot reserve room in {}", config.data.display()))?,
+                .with_context(|| format!("cannot reserve disk space in {}", config.data.display()))?,
         );
         let opened = {
             let (data, node) = (config.data.clone(), config.node);
@@ -198,7 +198,7 @@ impl Running {
                 return;
             }
         }
-        tracing::warn!("no other node took over");
+        tracing::warn!("failed to transfer leadership to another node");
     }
 
     /// Lets the raft thread end, and with it the other threads.
@@ -213,8 +213,8 @@ impl Running {
         let synced = tokio::task::spawn_blocking(move || self.ledger.get().sync());
         match synced.await {
             Ok(Ok(applied)) => tracing::info!(raft_index = applied.index, "stopped"),
-            Ok(Err(error)) => tracing::error!(%error, "the ledger was not synced; it is replayed"),
-            Err(error) => tracing::error!(%error, "the ledger was not synced; it is replayed"),
+            Ok(Err(error)) => tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log"),
+            Err(error) => tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log"),
         }
     }
 }

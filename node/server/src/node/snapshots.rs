@@ -111,7 +111,7 @@ impl Snapshots {
             }
             Err(error) => {
                 self.metrics.alarms.with_label_values(&["no-snapshot"]).inc();
-                tracing::error!(%error, "no snapshot was made");
+                tracing::error!(%error, "failed to create a snapshot");
                 false
             }
         }
@@ -137,19 +137,19 @@ impl Snapshots {
         match self.state.serving.reopen(&self.directory.snapshots()) {
             Ok(Some(source)) => self.raft.own(Input::SnapshotReady(source)),
             Ok(None) => {}
-            Err(error) => tracing::warn!(%error, "an earlier snapshot is not served"),
+            Err(error) => tracing::warn!(%error, "failed to reopen an earlier snapshot"),
         }
     }
 
     fn sweep(self: &Arc<Self>) {
         if let Err(error) = self.state.staging.sweep(&self.directory, GRACE) {
-            tracing::error!(%error, "a ledger that is not needed any more was not removed");
+            tracing::error!(%error, "failed to remove an obsolete ledger");
         }
     }
 
     fn answer(self: &Arc<Self>, request: Request) {
         let Ok(SnapshotRequest::Chunk { index, chunk }) = cbor::decode(&request.body) else {
-            tracing::warn!(node = request.from, "a malformed snapshot request was dropped");
+            tracing::warn!(node = request.from, "dropped a malformed snapshot request");
             return;
         };
         match self.state.serving.chunk(index, chunk as usize) {
@@ -165,7 +165,7 @@ impl Snapshots {
                 self.delivered(request.from, false);
             }
             Err(error) => {
-                tracing::error!(%error, index, "a snapshot cannot be served");
+                tracing::error!(%error, index, "failed to serve a snapshot");
                 self.delivered(request.from, false);
                 self.build();
             }
@@ -204,9 +204,9 @@ impl Snapshots {
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
             self.state.refused.note(from);
             self.metrics.alarms.with_label_values(&["snapshot"]).inc();
-            tracing::error!(index, from, error = text, "a peer's snapshot was refused");
+            tracing::error!(index, from, error = text, "refused a peer's snapshot");
         } else {
-            tracing::warn!(index, from, error = text, "no snapshot was fetched");
+            tracing::warn!(index, from, error = text, "failed to fetch a snapshot");
         }
     }
 
@@ -218,7 +218,7 @@ impl Snapshots {
         ensure!(!self.state.refused.lately(offer.from), "this peer's last snapshot was refused");
         let manifest = manifest_of(offer)?;
         let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
-        ensure!(self.disk.has_room_for(bytes), "the disk has no room for {bytes} bytes");
+        ensure!(self.disk.has_room_for(bytes), "not enough free disk space for {bytes} bytes");
         let SnapshotMark { index, term } = offer.mark;
         let (content, time_ms) = (manifest.block.content, manifest.block.time_ms);
         let this = self.clone();
@@ -251,14 +251,14 @@ impl Snapshots {
     /// [`NotInstalled`]: the log must not start anew after it.
     pub(super) fn install(&self, mark: SnapshotMark) -> Result<(), NotInstalled> {
         let Some(Staged { ledger, executor }) = self.state.staging.take(mark) else {
-            owner::halt("the replica installs a snapshot that was not staged");
+            owner::halt("cannot install a snapshot that was not staged");
         };
         let raft_log = self.raft_log.clone();
         let (done, installed) = mpsc::channel();
         let activate = move |old: &Ledger| Ok((ledger.activate(&raft_log, old)?, executor));
         let work = Work::Install(Box::new(Install { activate: Box::new(activate), done }));
         if self.work.send(work).is_err() {
-            owner::halt("the apply thread ended before a snapshot was installed");
+            owner::halt("the apply thread stopped before a snapshot was installed");
         }
         // A halted node's apply thread drops what it is asked.
         installed.recv().map_err(|_| NotInstalled)?;
@@ -286,7 +286,7 @@ fn manifest_of(offer: &SnapshotOffer) -> Result<Manifest, StorageError> {
     let manifest = Manifest::decode(&offer.manifest)?;
     let mark = SnapshotMark { index: manifest.applied.index, term: manifest.applied.term };
     let same = mark == offer.mark && manifest.membership == cbor::encode(&offer.membership);
-    let bad = || StorageError::BadSnapshot("the manifest is of another entry or group".into());
+    let bad = || StorageError::BadSnapshot("the manifest does not match the offered entry or membership".into());
     same.then_some(manifest).ok_or_else(bad)
 }
 

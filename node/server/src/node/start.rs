@@ -26,19 +26,18 @@ pub(super) fn this_node(
     let registered = nodes.iter().find(|node| node.id == id).or(contacts.node(id));
     let node = registered.with_context(|| {
         format!(
-            "node {id} is not registered: its member's admin does it with `precinto node replace`"
+            "node {id} is not registered: its member's admin must run `precinto node replace`"
         )
     })?;
     if let Some(at_ms) = node.retired_ms {
         anyhow::bail!(
-            "node {id} was retired by its member (ledger time {at_ms}): a replaced node never comes \
-             back"
+            "node {id} was retired by its member (ledger time {at_ms}): a replaced node cannot start again"
         );
     }
     anyhow::ensure!(
         raft_log.storage_id() == node.storage_id,
-        "{} is another storage than the one registered for node {id}: a restored or copied disk \
-         joins as a new node",
+        "{} is not the storage registered for node {id}: a node with a restored or copied disk must join as a \
+         new node",
         config.data.display()
     );
     Ok(node.clone())

@@ -86,7 +86,7 @@ impl Steward {
                         owner::blocking(submit).await;
                     }
                 }
-                Err(error) => tracing::error!(%error, "it cannot be told what is due"),
+                Err(error) => tracing::error!(%error, "failed to determine the pending governance tasks"),
             }
             due_for += 1;
         }

@@ -172,7 +172,7 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
             Some(answer)
         }
         Ok(Err(error)) => {
-            tracing::warn!(leader, %error, "the leader's answer is malformed");
+            tracing::warn!(leader, %error, "malformed reply from the leader");
             None
         }
         Err(error) => {

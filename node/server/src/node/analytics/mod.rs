@@ -112,7 +112,7 @@ impl Analytics {
         let most = MAX_EXPLAINED_NODES / loaded.model.nodes();
         if request.reasons > 0 && request.declarations.len() > most {
             let message = format!("this model can explain at most {most} declarations at a time");
-            let hint = Some("Send fewer declarations, or ask for no reasons.".into());
+            let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
         let busy = |code, message: &str| NodeError::new(code, message).retryable();

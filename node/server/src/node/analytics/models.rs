@@ -71,11 +71,11 @@ impl Models {
         if card.feature_version != FEATURE_VERSION {
             let version = card.feature_version;
             return Err(invalid(&format!(
-                "it needs features of version {version}, not {FEATURE_VERSION}"
+                "the model needs feature version {version}, but this node has version {FEATURE_VERSION}"
             )));
         }
         if card.file.bytes > MAX_MODEL_BYTES as u64 {
-            return Err(invalid(&format!("its file exceeds {MAX_MODEL_BYTES} bytes")));
+            return Err(invalid(&format!("the model file exceeds {MAX_MODEL_BYTES} bytes")));
         }
         let digest: Hash = card.file.sha256.parse().map_err(|error| invalid(&error))?;
         let mut file = Vec::new();
@@ -83,7 +83,7 @@ impl Models {
             file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
         }
         if sha256(&[&file]) != digest {
-            return Err(invalid(&"its file does not match the digest on its card"));
+            return Err(invalid(&"the model file does not match the digest on its card"));
         }
         let model = owner::blocking(move || Model::read(&file)).await;
         Ok(Loaded {

@@ -71,7 +71,7 @@ impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.why {
             Ok((code, message)) => write!(f, "{} refused [{code}] {message}", self.member),
-            Err(reason) => write!(f, "{} did not answer ({reason})", self.member),
+            Err(reason) => write!(f, "{} did not respond ({reason})", self.member),
         }
     }
 }
@@ -142,7 +142,7 @@ impl Collection {
                 self.missing.retain(|missing| missing.member != signer.member);
                 self.given.push((signer, endorsement));
             }
-            Answer::Endorsed(_) => self.miss(signer.member, Err("its signature is invalid".into())),
+            Answer::Endorsed(_) => self.miss(signer.member, Err("invalid signature".into())),
             Answer::Nothing(reason) => self.miss(signer.member, Err(reason)),
             // The member's answer: another node of it would say the same.
             Answer::Refused { code, message } => {

@@ -213,7 +213,7 @@ impl Collector {
             let answers = self.request(node, request, round.until).await;
             let answers = match answers {
                 Ok(answers) if answers.len() == indices.len() => answers,
-                Ok(_) => vec![Answer::Nothing("its answer is malformed".into()); indices.len()],
+                Ok(_) => vec![Answer::Nothing("malformed reply".into()); indices.len()],
                 Err(reason) => vec![Answer::Nothing(reason); indices.len()],
             };
             stream::iter(indices.into_iter().zip(answers))
@@ -237,8 +237,8 @@ impl Collector {
             let answer = network.request(node, RequestLane::Request, body, within).await;
             let answer = answer.map_err(|error| error.to_string())?;
             cbor::decode(&answer).map_err(|error| {
-                tracing::warn!(node, %error, "an answer to a request for endorsement");
-                "its answer is malformed".to_owned()
+                tracing::warn!(node, %error, "malformed reply to an endorsement request");
+                "malformed reply".to_owned()
             })?
         };
         Ok(answers.into_iter().map(Answer::from).collect())

@@ -95,7 +95,7 @@ impl Endorser {
             transactions.iter().map(|bytes| self.endorse(simulation, bytes)).collect::<Option<_>>()
         });
         answers.unwrap_or_else(|error| {
-            tracing::error!(%error, "the state cannot be read to endorse");
+            tracing::error!(%error, "failed to read the state for endorsement");
             None
         })
     }
@@ -104,7 +104,7 @@ impl Endorser {
         let answer = match simulation.run(bytes) {
             Ok(proposal) => self.decide(&proposal),
             Err(SimulationError::Fatal(error)) => {
-                tracing::error!(%error, "a transaction cannot be simulated");
+                tracing::error!(%error, "failed to simulate a transaction");
                 return None;
             }
             Err(refused) => EndorseAnswer::refused(refused.code(), &refused.to_string()),

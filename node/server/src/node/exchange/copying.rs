@@ -57,7 +57,7 @@ impl Exchange {
             let lacking = owner::blocking(move || this.lacking_files(&after)).await;
             looked += start.elapsed();
             let lacking = lacking.unwrap_or_else(|error| {
-                tracing::error!(%error, "it cannot be told which files are to be copied");
+                tracing::error!(%error, "failed to determine which files to copy");
                 has_all = false;
                 Vec::new()
             });

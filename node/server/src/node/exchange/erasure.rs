@@ -127,7 +127,7 @@ impl Exchange {
         loop {
             let (this, start) = (self.clone(), Instant::now());
             if let Err(error) = owner::blocking(move || this.declare_all()).await {
-                tracing::error!(%error, "failed to erase records or to declare their destruction");
+                tracing::error!(%error, "failed to erase records or to declare their erasure");
             }
             sleep(DECLARE_EVERY.max(start.elapsed() * REST)).await;
         }

@@ -136,7 +136,7 @@ impl Exchange {
                 return cbor::decode(&all).unwrap_or(Given::Nothing(NOT_HELD.into()));
             }
         }
-        tracing::warn!(node, record = %record.id, "a large record did not come whole; it is asked for again");
+        tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
         Given::Nothing(NOT_HELD.into())
     }
 
@@ -172,7 +172,7 @@ impl Exchange {
             });
             return kept.await.map_err(|it| self.refused(it));
         }
-        let message = format!("no node of {owner} gave the file {file}");
+        let message = format!("no node of {owner} delivered the file {file}");
         Err(lost
             .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
     }
@@ -204,7 +204,7 @@ impl Exchange {
             VaultError::Chunk(rule) => NodeError::new(codes::WRONG_CHUNK, rule),
             VaultError::Digest(file) => {
                 self.metrics.alarms.with_label_values(&["record"]).inc();
-                tracing::error!(%file, "a file is another than its digest says; it was removed");
+                tracing::error!(%file, "file does not match its SHA-256 digest; deleted it");
                 NodeError::new(codes::WRONG_DIGEST, VaultError::Digest(file).to_string())
             }
             other => vault_error(other),

@@ -28,7 +28,7 @@ impl Exchange {
     ) -> Option<Vec<Given>> {
         let member = self.member_of(from)?;
         if ask.records.len().max(ask.receipts.len()) > MAX_WANTED {
-            tracing::warn!(from, "asks for too many records at once");
+            tracing::warn!(from, "a peer requested too many records in one request");
             return None;
         }
         let mut heights = self.heights.clone();
@@ -72,7 +72,7 @@ impl Exchange {
         let delivery = self.clerk(&agreed).give((member, node), ask, may_have_more);
         let Delivery { given, records, bytes, unreadable } = delivery.map_err(undecided)?;
         for (record, error) in unreadable {
-            tracing::error!(%error, record = %record.id, "a record cannot be read, and is not given");
+            tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");
         }
         self.charge(member, records, bytes);
         Ok(given)
@@ -93,7 +93,7 @@ impl Exchange {
         self.metrics.given_bytes.inc_by(bytes);
         if self.quotas.charge(member, records, bytes) {
             self.metrics.alarms.with_label_values(&["quota"]).inc();
-            tracing::warn!(member, "has fetched all records that it may in an hour");
+            tracing::warn!(member, "a member reached its hourly limit for fetching records");
         }
     }
 }

@@ -66,7 +66,7 @@ impl Exchange {
                         tracing::error!(
                             missing = now_missing,
                             damaged = now_damaged,
-                            "the vault lacks own records or is damaged; stop the node and run `precinto fsck`"
+                            "the vault is missing own records or is damaged; stop the node and run `precinto fsck`"
                         );
                     }
                     missing.set(now_missing);

@@ -154,7 +154,7 @@ impl Exchange {
         }
         if !self.hears_leader().await {
             let message =
-                "this node does not know yet which records were taken back while it was off";
+                "this node does not yet know which records were withdrawn while it was offline";
             return Err(NodeError::new(codes::NOT_CAUGHT_UP, message).retryable());
         }
         self.has_caught_up.store(true, Ordering::Relaxed);
@@ -180,7 +180,7 @@ impl Exchange {
             Ok(0) => {}
             Ok(keys) => tracing::info!(keys, "all keys of records are wrapped anew"),
             Err(error) => {
-                tracing::error!(%error, "keys are not wrapped anew; the next start goes on")
+                tracing::error!(%error, "failed to re-wrap record keys; resuming at the next start")
             }
         }
     }

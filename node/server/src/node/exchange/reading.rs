@@ -58,7 +58,7 @@ impl Exchange {
                         self.ask_for_reading(it).await;
                     }
                 }
-                Err(error) => tracing::error!(%error, "who reads records cannot be accounted for"),
+                Err(error) => tracing::error!(%error, "failed to process access reports"),
             }
         }
     }
@@ -141,7 +141,7 @@ impl Exchange {
         let this = self.clone();
         let heard = owner::blocking(move || this.hear(it, cbor::decode(&answer).ok().flatten()));
         if let Err(error) = heard.await {
-            tracing::error!(%error, "what a node tells of its reading cannot be kept");
+            tracing::error!(%error, "failed to store an access report");
         }
     }
 
@@ -155,12 +155,12 @@ impl Exchange {
         let Some((read, list)) = opened else {
             teller.told_nothing();
             self.metrics.alarms.with_label_values(&["reading"]).inc();
-            tracing::error!(member, node = reading.node, %transaction, "a node does not tell what it notarized of its reading");
+            tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
             return self.vault.set_teller(reading.node, &teller).map_err(vault_error);
         };
         if teller.told(reading.until_ms, &read.reads) {
             self.metrics.alarms.with_label_values(&["reading"]).inc();
-            tracing::warn!(member, node = reading.node, %transaction, "far more of this member's records were read than usual");
+            tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
         }
         let heard = Heard { member, reading, transaction, list };
         self.vault.hear(&teller, &heard, read.reads).map_err(vault_error)

@@ -33,7 +33,7 @@ impl Exchange {
             match owner::blocking(move || this.partners()).await {
                 Ok(partners) => self.metrics.outstanding(&partners),
                 Err(error) => {
-                    tracing::error!(%error, "it cannot be told which records are outstanding")
+                    tracing::error!(%error, "failed to determine the outstanding records")
                 }
             }
             sleep(COUNT_EVERY.max(start.elapsed() * REST)).await;

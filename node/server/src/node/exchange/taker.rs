@@ -91,7 +91,7 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
     exchange.caught_up().await;
     let this = exchange.clone();
     if let Err(error) = owner::blocking(move || this.vault.owe_receipts(this.node)).await {
-        tracing::error!(%error, "owners may not hear that this node has records of theirs");
+        tracing::error!(%error, "failed to queue delivery acknowledgements for the owners of received records");
     }
     owner::spawn_task("files", copying::copy(exchange.clone()));
     let mut heights = exchange.heights.clone();
@@ -122,7 +122,7 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
                     line.add(lacking, looked.height);
                 }
             }
-            Err(error) => tracing::error!(%error, "it cannot be told which records are lacking"),
+            Err(error) => tracing::error!(%error, "failed to determine the missing records"),
         }
     }
 }
@@ -175,7 +175,7 @@ impl Exchange {
         }
         if let Err(error) = self.erase(&agreed.ledger, &over) {
             // It is tried again; what is lacking must not wait for it.
-            tracing::error!(%error, "records cannot be destroyed");
+            tracing::error!(%error, "failed to erase records");
         }
         Ok(Looked { lacking, height, next })
     }
@@ -202,7 +202,7 @@ impl Exchange {
                     Ok(_) => over.push(record),
                     // It is tried again; the others must not wait for it.
                     Err(error) => {
-                        tracing::error!(%error, owner, record = %id, "a record cannot be destroyed");
+                        tracing::error!(%error, owner, record = %id, "failed to erase a record");
                     }
                 }
             }
@@ -223,7 +223,7 @@ impl Exchange {
             let ask = match self.next_ask(&owner, &line, &mut owed) {
                 Ok(ask) => ask,
                 Err(error) => {
-                    tracing::error!(%error, "what an owner is to be told cannot be read");
+                    tracing::error!(%error, "failed to prepare a request to the owner of records");
                     sleep(LONGEST_PAUSE).await;
                     continue;
                 }
@@ -247,7 +247,7 @@ impl Exchange {
                     pause = LONGEST_PAUSE.min(pause * 2);
                 }
                 Err(error) => {
-                    tracing::error!(%error, "records of others cannot be kept");
+                    tracing::error!(%error, "failed to store received records");
                     sleep(LONGEST_PAUSE).await;
                 }
             }
@@ -313,7 +313,7 @@ impl Exchange {
         for Receipt { record, fault } in &taken.checked {
             if let Some(code) = fault {
                 self.metrics.alarms.with_label_values(&["record"]).inc();
-                tracing::error!(owner, record = %record.id, code, "a given record is not the notarized one");
+                tracing::error!(owner, record = %record.id, code, "a received record does not match the notarized record");
             }
             let verdict = fault.as_deref().unwrap_or("verified");
             self.metrics.received.with_label_values(&[verdict]).inc();
@@ -332,7 +332,7 @@ fn read_answer(node: NodeId, question: &Ask, bytes: &[u8]) -> Option<Vec<Given>>
     let given = cbor::decode::<Vec<Given>>(bytes).ok();
     let given = given.filter(|it| it.len() == question.records.len());
     if given.is_none() {
-        tracing::warn!(node, "a malformed answer to a request for records");
+        tracing::warn!(node, "malformed reply to a request for records");
     }
     given
 }

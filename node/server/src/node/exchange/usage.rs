@@ -124,7 +124,7 @@ impl Exchange {
     pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
         match self.vault.get(commitment) {
             Err(error @ VaultError::Damaged(_)) => {
-                tracing::error!(%error, "a record cannot be read, and is taken for missing");
+                tracing::error!(%error, "failed to read a record; treating it as missing");
                 Ok(None)
             }
             Err(error) => Err(vault_error(error)),

@@ -23,7 +23,7 @@ impl ClockMetrics {
             )?,
             off: to.gauge(
                 "precinto_clock_off",
-                "1 while this node's clock is wrong, by those of a majority of the voters.",
+                "1 if this node's clock is over 10 s off from a majority of the voters.",
             )?,
         })
     }

@@ -35,10 +35,10 @@ impl LedgerMetrics {
         Ok(LedgerMetrics {
             transactions: to.counters(
                 "precinto_transactions_total",
-                "Items of executed blocks by what became of them.",
+                "Items of executed blocks, by outcome.",
                 &["outcome"],
             )?,
-            blocks: to.counter("precinto_blocks_total", "Executed blocks.")?,
+            blocks: to.counter("precinto_blocks_total", "Blocks executed since startup.")?,
             block_seconds: to.histogram(
                 "precinto_block_seconds",
                 "Time to execute and commit a block.",
@@ -52,7 +52,7 @@ impl LedgerMetrics {
             )?,
             last_block: Mutex::new(None),
             height: to.gauge("precinto_height", "Height of the newest executed block.")?,
-            time: to.gauge("precinto_ledger_time_seconds", "Time of that block.")?,
+            time: to.gauge("precinto_ledger_time_seconds", "Ledger time of the newest block.")?,
             log_size: to.gauge("precinto_log_size", "Leaves in the log.")?,
         })
     }

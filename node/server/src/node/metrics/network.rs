@@ -20,12 +20,12 @@ impl NetworkMetrics {
         Ok(NetworkMetrics {
             connected: to.gauges(
                 "precinto_peer_connected",
-                "Whether the node is connected.",
+                "1 while the peer is connected.",
                 &["node"],
             )?,
             connects: to.counters(
                 "precinto_peer_connects_total",
-                "How often the node became connected.",
+                "Connections established with the peer.",
                 &["node"],
             )?,
             queued: to.gauges(
@@ -35,19 +35,19 @@ impl NetworkMetrics {
             )?,
             dropped: to.counters(
                 "precinto_peer_dropped_frames_total",
-                "Frames not sent: the queue was full, or the connection broke.",
+                "Frames dropped because the queue was full or the connection broke.",
                 &["node", "lane"],
             )?,
             bytes: to.counters(
                 "precinto_peer_bytes_total",
-                "Bytes of frames.",
+                "Bytes of frames exchanged with the peer.",
                 &["node", "lane", "direction"],
             )?,
             strangers: to
-                .counter("precinto_strangers_total", "Connections of strangers dropped.")?,
+                .counter("precinto_strangers_total", "Dropped connections from unknown peers.")?,
             failed_dials: to.counter(
                 "precinto_failed_dials_total",
-                "Attempts to connect to a peer that failed.",
+                "Failed attempts to connect to a peer.",
             )?,
         })
     }

@@ -26,38 +26,38 @@ impl RaftMetrics {
     pub(super) fn register(to: &Registrar<'_>) -> Result<RaftMetrics> {
         Ok(RaftMetrics {
             term: to.gauge("precinto_raft_term", "Raft term.")?,
-            leads: to.gauge("precinto_raft_leads", "1 if this node leads.")?,
-            leader: to.gauge("precinto_raft_leader", "Id of the leader; 0 if none is known.")?,
+            leads: to.gauge("precinto_raft_leads", "1 if this node is the leader.")?,
+            leader: to.gauge("precinto_raft_leader", "Id of the leader; 0 if unknown.")?,
             commit: to.gauge("precinto_raft_commit_index", "Newest committed Raft entry.")?,
             applied: to.gauge("precinto_raft_applied_index", "Newest executed Raft entry.")?,
-            lag: to.gauge("precinto_raft_lag", "Committed entries not executed yet.")?,
+            lag: to.gauge("precinto_raft_lag", "Committed entries not yet executed.")?,
             unsynced: to.gauge(
                 "precinto_ledger_unsynced_entries",
-                "Executed entries that a power failure would make the node replay.",
+                "Executed entries that the node would replay after a power failure.",
             )?,
             unpersisted: to.gauge(
                 "precinto_raft_unpersisted_entries",
-                "Entries of the Raft log that are on their way to this node's disk.",
+                "Raft log entries not yet written to disk.",
             )?,
             follower_lag: to.gauges(
                 "precinto_raft_follower_lag",
-                "Entries that a node lacks on its disk, as the leader knows; on the leader alone.",
+                "On the leader: entries that a node is missing.",
                 &["node"],
             )?,
-            queue: to.gauge("precinto_raft_queue", "Transactions waiting for a block.")?,
+            queue: to.gauge("precinto_raft_queue", "On the leader: transactions waiting for a block.")?,
             first_index: to.gauge(
                 "precinto_raft_first_index",
-                "First Raft entry kept; a follower that ends below it needs a snapshot.",
+                "First retained Raft entry; a follower whose log ends earlier needs a snapshot.",
             )?,
             refused_messages: to
-                .counter("precinto_refused_messages_total", "Raft messages dropped.")?,
+                .counter("precinto_refused_messages_total", "Raft messages dropped as malformed or impossible.")?,
             elections: to.counter(
                 "precinto_raft_elections_total",
                 "Elections in which this node was a candidate.",
             )?,
             leader_changes: to.counter(
                 "precinto_raft_leader_changes_total",
-                "How often another leader, or none, became known.",
+                "Changes of the known leader, including to none.",
             )?,
         })
     }

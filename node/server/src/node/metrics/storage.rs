@@ -23,23 +23,23 @@ impl StorageMetrics {
         Ok(StorageMetrics {
             bytes: to.gauges(
                 "precinto_storage_bytes",
-                "Bytes in the files of a database.",
+                "Size of a store's files.",
                 &["store"],
             )?,
             write_stopped: to.gauges(
                 "precinto_storage_write_stalled",
-                "1 while a database holds writes back because compaction is behind.",
+                "1 while a store stalls writes because compaction is behind.",
                 &["store"],
             )?,
             log_write: to.histogram(
                 "precinto_log_write_seconds",
-                "Time of one synced write of the Raft log.",
+                "Duration of a synced Raft log write.",
                 LOG_WRITE_SECONDS,
             )?,
-            disk_free: to.gauge("precinto_disk_free_bytes", "Room on the disk of the data.")?,
+            disk_free: to.gauge("precinto_disk_free_bytes", "Free space on the data disk.")?,
             disk_full: to.gauge(
                 "precinto_disk_full",
-                "1 while the node takes no writes for want of room.",
+                "1 while the node refuses writes for lack of disk space.",
             )?,
         })
     }

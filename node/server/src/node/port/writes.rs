@@ -88,11 +88,11 @@ fn refused(error: &SubmitError) -> NodeError {
             NodeError { hint: Some(reason.hint().to_owned()), ..refused }
         }
         SubmitError::Refused(IntakeError::BeforeSnapshot) => NodeError {
-            hint: Some("ask a node that has every block for its status".into()),
+            hint: Some("Query the transaction's status at a node that has every block.".into()),
             ..refused
         },
         SubmitError::Refused(IntakeError::Unreadable(_)) => {
-            NodeError { hint: Some("try again, or ask another node".into()), ..refused }
+            NodeError { hint: Some("Try again, or use another node.".into()), ..refused }
         }
         SubmitError::Refused(
             IntakeError::ExpiredByClock | IntakeError::Busy | IntakeError::OverBudget(_),

@@ -75,7 +75,7 @@ impl Parts {
         if self.is_done(ledger, &waiting.record, waiting.withdrawal)? {
             return Ok(());
         }
-        let message = "another person has approved it, and it may be on its way";
+        let message = "the proposal is already approved, and its transaction may be pending";
         Err(NodeError::new("already-approved", message))
     }
 
@@ -153,7 +153,7 @@ impl Parts {
         let proposal = self.proposed(record_type, proposed)?;
         let Proposal { record, withdrawal, by, .. } = proposal.clone();
         if by.pseudonym == approver.pseudonym {
-            let message = "who asks for it cannot approve it: another person of the member must";
+            let message = "the person who made a proposal cannot approve it; another person of the member must approve";
             return Err(NodeError::new("same-person", message).into());
         }
         let approved_by = Some(approver.pseudonym);
@@ -202,7 +202,7 @@ impl Parts {
         let waiting = self.proposal(record_type, &id)?;
         waiting.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
             let message =
-                format!("no such proposal about record {id} waits: it was replaced or decided");
+                format!("no such proposal is pending for record {id}: it was replaced or already decided");
             NodeError::new("unknown-proposal", message)
         })
     }
@@ -214,5 +214,5 @@ fn withdrawal_call(record_type: RecordType, args: Withdraw) -> OfficerCall {
 }
 
 fn unknown_record(id: RecordId) -> NodeError {
-    NodeError::new(codes::UNKNOWN_RECORD, format!("the member has no record {id} of this type"))
+    NodeError::new(codes::UNKNOWN_RECORD, format!("this member has no record {id} of this type"))
 }

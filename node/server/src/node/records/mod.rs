@@ -290,7 +290,7 @@ impl RecordsPort for Keeper {
     ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
             if self.blocking(move |it| it.had_before(file, published_ms)).await? {
-                let message = format!("the file {file} is a private record's, and no table");
+                let message = format!("the file {file} belongs to a private record, not to a published table");
                 return Err(NodeError::new(codes::UNKNOWN_FILE, message));
             }
             let here = self.file_state(file).await?;
@@ -317,7 +317,7 @@ impl RecordsPort for Keeper {
                     return Ok(chunk);
                 }
             }
-            let message = format!("no node that this one may ask has the table's file {file}");
+            let message = format!("no node that this node may query has the table's file {file}");
             Err(NodeError::new(codes::FILE_NOT_HERE, message))
         })
     }
@@ -390,7 +390,7 @@ impl Parts {
         let (member, vault) = (self.node.member(), &self.exchange.vault);
         let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &member, vault));
         if let Err(error) = known {
-            tracing::error!(%error, "published tables of codes cannot be read");
+            tracing::error!(%error, "failed to read the published code tables");
         }
         self.codes.checker()
     }
@@ -432,7 +432,7 @@ impl Parts {
             )) => Ok(Opened { version: version.number, schema, document: text, secret }),
             _ => {
                 let message =
-                    format!("this node has no document of its member's record {}", record.id);
+                    format!("this node does not have the document of its member's record {}", record.id);
                 Err(NodeError::new(codes::UNKNOWN_RECORD, message))
             }
         }

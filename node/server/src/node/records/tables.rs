@@ -151,7 +151,7 @@ impl Parts {
                 code = "unknown-schema",
                 name,
                 label,
-                "a schema is in force that this program does not know: an older one counts here"
+                "this binary does not know the schema in force; using an older schema"
             );
         }
         Ok(known.unwrap_or(Schema::newest(record_type)))
@@ -188,7 +188,7 @@ impl Source {
         let Source { list, file, here } = self;
         let read = here.then(|| read(vault, file).and_then(|text| delimited::codes(&text)))?;
         let warn = |error: &anyhow::Error| {
-            tracing::warn!(?list, %file, %error, "a published table has no codes to check by");
+            tracing::warn!(?list, %file, %error, "failed to read the codes of a published table");
         };
         read.inspect_err(warn).ok()
     }

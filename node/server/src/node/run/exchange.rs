@@ -31,7 +31,7 @@ impl Shared {
                     "the vault {place} is damaged: run `precinto fsck` on this node, then restore the vault \
                      from a backup or repair it (docs/OPERATIONS.md, \"A damaged vault\")"
                 )),
-                false => error.context(format!("the vault {place}")),
+                false => error.context(format!("cannot open the vault {place}")),
             }
         })?;
         let (arrived, _) = watch::channel(vault.newest_arrival());

@@ -41,7 +41,7 @@ impl Chunks<'_> {
         loop {
             let (lane, body) = (RequestLane::Snapshot, request.clone());
             match self.network.request(self.from, lane, body, CHUNK_WITHIN).await {
-                Ok(bytes) if bytes.is_empty() => bail!("the peer has the snapshot no longer"),
+                Ok(bytes) if bytes.is_empty() => bail!("the peer no longer has the snapshot"),
                 Ok(bytes) => return Ok(bytes),
                 Err(error) if Instant::now() >= give_up => {
                     bail!("chunk {chunk} did not arrive: {error}")

@@ -58,7 +58,7 @@ impl Serving {
             SnapshotFiles::remove_old(parent, SERVED - 1)?;
             // The next one will hardly be smaller: better none than half of it.
             if !has_room((manifest.chunks.len() * SNAPSHOT_CHUNK_BYTES) as u64) {
-                return Err(StorageError::DiskFull("no room for a snapshot".into()));
+                return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
         }
         self.serve(SnapshotFiles::build_within(parent, view, has_room)?)

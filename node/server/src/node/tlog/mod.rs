@@ -91,7 +91,7 @@ impl Tlog {
         let newest = stored.map(|stored| cbor::decode::<SignedCheckpoint>(&stored.bytes));
         let newest = or_internal(newest.transpose())?.map(|signed| signed.checkpoint);
         newest.filter(|checkpoint| checkpoint.size > index).ok_or_else(|| {
-            let message = "this node has signed no checkpoint that goes so far";
+            let message = "this node has not yet signed a checkpoint that covers this position in the log";
             NodeError::new(codes::NO_CHECKPOINT, message).retryable()
         })
     }
@@ -107,7 +107,7 @@ fn path(
 
 /// The log's older part is missing: this node joined by a snapshot.
 fn not_held() -> NodeError {
-    NodeError::new(codes::HISTORY_NOT_HELD, "this node lacks that old part of the log")
+    NodeError::new(codes::HISTORY_NOT_HELD, "this node does not have that older part of the log")
 }
 
 /// A failure of the node itself: logged, not told.

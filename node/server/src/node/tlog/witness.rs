@@ -53,7 +53,7 @@ impl FromStr for WitnessAddress {
         let (key, url) = text.split_once(' ').ok_or("expected \"<verifier key> <URL>\"")?;
         let key: VerifierKey = key.parse().map_err(|_| "not an Ed25519 verifier key")?;
         if key.kind != KeyKind::Cosigner {
-            return Err("the key is one of a log, not of a witness");
+            return Err("the key is a log key, not a witness key");
         }
         let url = format!("{}/add-checkpoint", url.trim_end_matches('/')).parse().ok();
         let url = url.filter(|url: &Url| matches!(url.scheme(), "http" | "https"));
@@ -147,7 +147,7 @@ impl Rounds {
             self.time.set(witnessed.time_s as i64);
             self.tlog.witnessed.send_replace(Some(witnessed));
             if let Err(error) = self.keep(&note).await {
-                tracing::warn!(%error, "what witnesses cosigned is not kept for the next start");
+                tracing::warn!(%error, "failed to store the cosigned checkpoint");
             }
         }
         Ok(())
@@ -221,18 +221,18 @@ impl Session<'_> {
                 StatusCode::OK => {
                     let answer = Note::parse(&format!("{}\n{answer}", note.text))?;
                     let time = checkpoint.cosigned(&self.witness.key, &answer);
-                    ensure!(time.is_some(), "its answer has no valid signature by its key");
+                    ensure!(time.is_some(), "the witness's response has no valid signature by its key");
                     self.seen = checkpoint.size;
                     return Ok(self.witness.key.line(&answer).cloned());
                 }
                 StatusCode::CONFLICT => {
                     let size = answer.trim_end().parse();
-                    self.seen = size.context("it does not say which size it saw last")?;
+                    self.seen = size.context("the witness did not report the last size that it saw")?;
                 }
-                status => bail!("it answered {status}"),
+                status => bail!("the witness responded with {status}"),
             }
         }
-        bail!("it names another size each time")
+        bail!("the witness reports a different size each time")
     }
 }
 
@@ -247,7 +247,7 @@ async fn post(http: &Outbound, url: &Url, body: String) -> anyhow::Result<(Statu
     let mut answer = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         answer.extend_from_slice(&chunk);
-        ensure!(answer.len() <= MAX_ANSWER, "it answered more than {MAX_ANSWER} bytes");
+        ensure!(answer.len() <= MAX_ANSWER, "the witness's response exceeds {MAX_ANSWER} bytes");
     }
     Ok((response.status(), String::from_utf8(answer)?))
 }

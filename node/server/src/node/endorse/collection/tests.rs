@@ -141,7 +141,7 @@ fn a_failure_names_every_member_and_passes_only_if_one_was_silent() {
     assert!(failed.retryable());
     assert_eq!(
         failed.to_string(),
-        "the policy `3 of members` of aeo.certify is not met: br did not answer (away); \
+        "the policy `3 of members` of aeo.certify is not met: br did not respond (away); \
          py refused [no] not by us"
     );
 
