@@ -12,12 +12,12 @@ groups:
         expr: up{job="precinto"} == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} does not answer"}
+        annotations: {summary: "{{ $labels.instance }} does not respond"}
       - alert: PrecintoNoLeader
         expr: precinto_raft_leader == 0
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} knows no leader: no majority of voters is reachable"}
+        annotations: {summary: "{{ $labels.instance }} has no leader: no majority of voters is reachable"}
       - alert: PrecintoHistoryContradicted
         expr: increase(precinto_alarms_total{kind=~"contradiction|split"}[10m]) > 0
         labels: {severity: critical}
@@ -25,28 +25,28 @@ groups:
       - alert: PrecintoMisconduct
         expr: precinto_misconduct > 0
         labels: {severity: critical}
-        annotations: {summary: "node {{ $labels.node }} of {{ $labels.member }} is convicted: see the evidence on {{ $labels.instance }}"}
+        annotations: {summary: "node {{ $labels.node }} of {{ $labels.member }} has proven misconduct: see the evidence on {{ $labels.instance }}"}
       - alert: PrecintoBlockRefused
         expr: increase(precinto_alarms_total{kind=~"block|stalled"}[10m]) > 0
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: a leader's block was refused; its clock or software is wrong"}
+        annotations: {summary: "{{ $labels.instance }}: a leader's block was refused; the leader's clock or software is faulty"}
       - alert: PrecintoDiskFull
         expr: precinto_disk_full == 1
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} takes no writes: its disk is full"}
+        annotations: {summary: "{{ $labels.instance }} refuses writes: its disk is full"}
       - alert: PrecintoDiskFillsUp
         expr: predict_linear(precinto_disk_free_bytes[6h], 4 * 24 * 3600) < 0
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: the disk is full in less than four days"}
+        annotations: {summary: "{{ $labels.instance }}: the disk will be full within four days"}
       - alert: PrecintoNotWitnessed
         expr: precinto_witnessed_time_seconds > 0 and time() - precinto_witnessed_time_seconds > 900
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: no outside witness has cosigned for a quarter of an hour"}
+        annotations: {summary: "{{ $labels.instance }}: no external witness has cosigned for 15 minutes"}
       - alert: PrecintoClockOff
         expr: precinto_clock_off == 1
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }}: the clock is wrong by more than ten seconds"}
+        annotations: {summary: "{{ $labels.instance }}: the clock is off by more than 10 seconds"}
       - alert: PrecintoClockDrifts
         expr: abs(quantile by (instance) (0.5, precinto_clock_offset_seconds)) > 1
         for: 10m
@@ -61,36 +61,36 @@ groups:
         expr: precinto_raft_lag > 64
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} executes slower than the network commits"}
+        annotations: {summary: "{{ $labels.instance }} executes blocks more slowly than the network commits them"}
       - alert: PrecintoFollowerBehind
         expr: precinto_raft_follower_lag > 1000
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "node {{ $labels.node }} lacks over a thousand entries"}
+        annotations: {summary: "node {{ $labels.node }} is more than 1,000 Raft entries behind the leader"}
       - alert: PrecintoSlowDisk
         expr: histogram_quantile(0.99, rate(precinto_log_write_seconds_bucket[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: one synced write in a hundred takes over 100 ms"}
+        annotations: {summary: "{{ $labels.instance }}: p99 latency of synced Raft log writes is over 100 ms"}
       - alert: PrecintoWriteStall
         expr: precinto_storage_write_stalled == 1
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: the database {{ $labels.store }} holds writes back"}
+        annotations: {summary: "{{ $labels.instance }}: the store {{ $labels.store }} stalls writes"}
       - alert: PrecintoVoidTransactions
         expr: increase(precinto_transactions_total{outcome="void"}[10m]) > 0
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: the leader ordered transactions that it should have refused"}
+        annotations: {summary: "{{ $labels.instance }}: the leader ordered invalid transactions"}
       - alert: PrecintoServerErrors
         expr: sum by (instance) (rate(precinto_http_requests_total{status="500"}[5m])) > 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} answers with errors of its own; its log says why"}
+        annotations: {summary: "{{ $labels.instance }} returns HTTP 500 errors; see its log"}
       - alert: PrecintoRecordsOutstanding
         expr: time() - (precinto_outstanding_time_seconds > 0) > 3600
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }}: records have been {{ $labels.state }} for over an hour, partner {{ $labels.partner }}"}
+        annotations: {summary: "{{ $labels.instance }}: records have been outstanding for over an hour (partner {{ $labels.partner }}, state {{ $labels.state }})"}
       - alert: PrecintoKeyExpires
         expr: precinto_identity_days_left < 30
         for: 1h
@@ -103,4 +103,4 @@ groups:
       - alert: PrecintoVaultDamaged
         expr: precinto_vault_defects > 0 or increase(precinto_alarms_total{kind="vault"}[10m]) > 0
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }}: the vault lacks own records, is damaged or cannot be wiped; run precinto fsck"}
+        annotations: {summary: "{{ $labels.instance }}: the vault is missing own records, is damaged or cannot be wiped; run precinto fsck"}
