@@ -25,7 +25,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     let member = author(&context)?.member.clone();
     if args.alias == args.operator {
-        return Err(Rejection::new(code::ALIAS_OF_ITSELF, "alias and operator are the same"));
+        return Err(Rejection::new(code::ALIAS_OF_ITSELF, "the alias must differ from the operator"));
     }
     args.identifier.as_ref().map_or(Ok(()), fields::check_identifier)?;
     check_mode(host, &args, &member)?;
@@ -38,14 +38,14 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         Some(open) if open.is_open() => {
             return Err(Rejection::new(
                 code::ALIAS_EXISTS,
-                "the declaration is in force: retire it before declaring it otherwise",
+                "this alias is already declared: retire it before you declare it again",
             ));
         }
         Some(retired) => retired.periods,
         None => vec![],
     };
     if periods.len() >= MAX_PERIODS {
-        return Err(too_many("the declaration was made 16 times, the most it may"));
+        return Err(too_many("this alias has reached the limit of 16 declarations"));
     }
     periods.push(Period { from_ms: context.time_ms, until_ms: None, mode: args.mode });
     host.set(&keys::alias_of(&args.operator, &member, &args.alias), &[]);
@@ -65,7 +65,7 @@ pub(crate) fn retire(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let key = keys::alias(&alias, &author(&context)?.member, &operator);
     let declared: Option<Alias> = host.read(&key)?;
     let mut declared = declared.filter(Alias::is_open).ok_or_else(|| {
-        Rejection::new(code::UNKNOWN_ALIAS, "the author's member has no such declaration in force")
+        Rejection::new(code::UNKNOWN_ALIAS, "your administration has no such alias in force")
     })?;
     if let Some(period) = declared.periods.last_mut() {
         period.until_ms = Some(context.time_ms);
@@ -87,17 +87,17 @@ fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> 
     }
     Err(Rejection::new(
         code::NOT_YOUR_OPERATOR,
-        "the author's member authorized no such operator: only mode receiver is open to it",
+        "your administration has not authorized this operator, so it can only use mode `receiver`",
     ))
 }
 
 fn check_room(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
     let is_full = |prefix: &Key, max: u32| host.scan(prefix, None, max).len() >= max as usize;
     if is_full(&keys::aliases_of(&args.operator).with(member), MAX_ALIASES_PER_OPERATOR) {
-        return Err(too_many("the member declared 16 aliases of this operator, the most it may"));
+        return Err(too_many("your administration has reached the limit of 16 aliases for this operator"));
     }
     if is_full(&keys::meanings(&args.alias).with(member), MAX_OPERATORS_PER_ALIAS) {
-        return Err(too_many("the member declared 4 operators of this alias, the most it may"));
+        return Err(too_many("your administration has reached the limit of 4 operators for this alias"));
     }
     Ok(())
 }

@@ -33,7 +33,7 @@ pub(crate) fn check_identifier(identifier: &PublicIdentifier) -> Result<()> {
         .map_err(|error| bad_argument("identifier.value", &format!("{error}")))?;
     match normalized == identifier.value {
         true => Ok(()),
-        false => Err(bad_argument("identifier.value", &format!("normalized it is {normalized:?}"))),
+        false => Err(bad_argument("identifier.value", &format!("must be normalized: {normalized:?}"))),
     }
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn check_reference(reference: &str) -> Result<()> {
         true => Ok(()),
         false => Err(bad_argument(
             "reference",
-            "at most 64 letters, digits, full stops, slashes, hyphens",
+            "must be at most 64 letters, digits, full stops, slashes or hyphens",
         )),
     }
 }
@@ -55,7 +55,7 @@ pub(crate) fn effective(now_ms: u64, valid_from: Date, stated_ms: Option<u64>) -
     if effective_ms < valid_from.start_ms() {
         return Err(Rejection::new(
             code::EFFECTIVE_BEFORE_GRANT,
-            format!("effective_ms: not before {valid_from}, the first day of validity"),
+            format!("effective_ms: must not be before {valid_from}, the first day of validity"),
         ));
     }
     check_distance(now_ms, effective_ms)?;
@@ -69,7 +69,7 @@ pub(crate) fn check_distance(now_ms: u64, effective_ms: u64) -> Result<()> {
     }
     Err(Rejection::new(
         code::EFFECTIVE_TIME_OUT_OF_RANGE,
-        "effective_ms: at most 366 days from ledger time, in milliseconds since 1970",
+        "effective_ms: must be within 366 days of ledger time (Unix time in milliseconds)",
     ))
 }
 

@@ -27,20 +27,20 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     fields::check_terms(valid_from, &terms)?;
     let starts_ms = valid_from.start_ms();
     if starts_ms > context.time_ms + MAX_EFFECTIVE_DISTANCE_MS {
-        return Err(bad_argument("valid_from", "at most 366 days after ledger time"));
+        return Err(bad_argument("valid_from", "must be at most 366 days after ledger time"));
     }
     let number_key = keys::number(&member, &number);
     if host.get(&number_key).is_some() {
         return Err(Rejection::new(
             code::NUMBER_TAKEN,
-            format!("{member} used the number {number} before: a new grant needs a new number"),
+            format!("{member} has already used the number {number}: a new authorization needs a new number"),
         ));
     }
     let granted = keys::of_operator(&operator).with(&member);
     if host.scan(&granted, None, MAX_PER_OPERATOR).len() >= MAX_PER_OPERATOR as usize {
         return Err(Rejection::new(
             code::TOO_MANY_AUTHORIZATIONS,
-            "the member granted 16 authorizations to this operator, the most it may",
+            "your administration has reached the limit of 16 authorizations for this operator",
         ));
     }
     host.write(&number_key, &operator);
@@ -67,7 +67,7 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
     fields::check_terms(present.valid_from, &terms)?;
     if terms == present.terms {
-        return Err(Rejection::new(code::NOTHING_TO_AMEND, "the terms are those recorded last"));
+        return Err(Rejection::new(code::NOTHING_TO_AMEND, "nothing to amend: the terms are unchanged"));
     }
     let changed = Authorization { terms, status, ..present.clone() };
     let change = Change {

@@ -32,7 +32,7 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     check_party(&terms, &member)?;
     let key = keys::mra(&id);
     if host.get(&key).is_some() {
-        return Err(Rejection::new(code::MRA_EXISTS, "another arrangement has this id"));
+        return Err(Rejection::new(code::MRA_EXISTS, "an MRA with this id already exists"));
     }
     let acceptance = Acceptance { member: member.clone(), accepted_ms: context.time_ms };
     let mra =
@@ -45,7 +45,7 @@ pub(crate) fn accept(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AcceptMra { id } = decode_args(args)?;
     let (key, mut mra, member, now_ms) = own(host, &id)?;
     if mra.acceptances.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::ALREADY_ACCEPTED, "the member accepted it already"));
+        return Err(Rejection::new(code::ALREADY_ACCEPTED, "your administration has already accepted this MRA"));
     }
     mra.acceptances.push(Acceptance { member, accepted_ms: now_ms });
     write(host, &key, "aeo.mra-accepted", &mra)
@@ -56,10 +56,10 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let LeaveMra { id, effective_ms } = decode_args(args)?;
     let (key, mut mra, member, now_ms) = own(host, &id)?;
     if !mra.acceptances.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::NOT_ACCEPTED, "the member has not accepted it"));
+        return Err(Rejection::new(code::NOT_ACCEPTED, "your administration has not accepted this MRA"));
     }
     if mra.departures.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::ALREADY_LEFT, "the member left it already"));
+        return Err(Rejection::new(code::ALREADY_LEFT, "your administration has already left this MRA"));
     }
     let effective_ms = effective_ms.max(now_ms);
     fields::check_distance(now_ms, effective_ms)?;
@@ -80,7 +80,7 @@ fn own(host: &dyn Host, id: &str) -> Result<(Key, Mra, MemberId, u64)> {
 pub(crate) fn existing(host: &dyn Host, id: &str) -> Result<Mra> {
     check_id(id)?;
     let mra: Option<Mra> = host.read(&keys::mra(id))?;
-    mra.ok_or_else(|| Rejection::new(code::UNKNOWN_MRA, "there is no arrangement of this id"))
+    mra.ok_or_else(|| Rejection::new(code::UNKNOWN_MRA, "no MRA with this id exists"))
 }
 
 fn write(host: &mut dyn Host, key: &Key, topic: &str, mra: &Mra) -> Result<Vec<u8>> {
@@ -97,13 +97,13 @@ pub(crate) fn check_id(id: &str) -> Result<()> {
 fn check_party(terms: &MraTerms, member: &MemberId) -> Result<()> {
     match terms.parties.contains(member) {
         true => Ok(()),
-        false => Err(Rejection::new(code::NOT_A_PARTY, "the author's member is no party of it")),
+        false => Err(Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this MRA")),
     }
 }
 
 fn check_terms(terms: &MraTerms) -> Result<()> {
     if !(2..=MAX_PARTIES).contains(&terms.parties.len()) {
-        return Err(bad_argument("parties", "2 to 16"));
+        return Err(bad_argument("parties", "must list 2 to 16 members"));
     }
     check_set("parties", 2, &terms.parties)?;
     terms.parties.iter().try_for_each(|party| check_member("parties", party))?;
@@ -116,21 +116,21 @@ fn check_terms(terms: &MraTerms) -> Result<()> {
 fn check_activations(terms: &MraTerms) -> Result<()> {
     let activations = &terms.activations;
     if activations.len() > MAX_ACTIVATIONS {
-        return Err(bad_argument("activations", "at most 56"));
+        return Err(bad_argument("activations", "must have at most 56 entries"));
     }
     if !activations.is_sorted_by(|one, next| (&one.a, &one.b) < (&next.a, &next.b)) {
-        return Err(bad_argument("activations", "sorted by pair, each pair once"));
+        return Err(bad_argument("activations", "must be sorted by pair, without duplicates"));
     }
     for activation in activations {
         if activation.a >= activation.b {
-            return Err(bad_argument("activations", "a before b"));
+            return Err(bad_argument("activations", "`a` must sort before `b`"));
         }
         if ![&activation.a, &activation.b].iter().all(|it| terms.parties.contains(it)) {
-            return Err(bad_argument("activations", "pairs of parties"));
+            return Err(bad_argument("activations", "`a` and `b` must be parties"));
         }
         let ends = terms.valid_until.unwrap_or(precinto_protocol::aeo::Date::LAST);
         if activation.from <= terms.valid_from || activation.from > ends {
-            return Err(bad_argument("activations", "after the first day, not after the last"));
+            return Err(bad_argument("activations", "`from` must be after valid_from and not after valid_until"));
         }
     }
     Ok(())

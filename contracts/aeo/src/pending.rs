@@ -32,7 +32,7 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
     if waiting.is_some_and(|waiting| !has_expired(&waiting, now_ms)) {
         return Err(Rejection::new(
             code::PENDING_EXISTS,
-            "a proposal about this authorization waits: approve or decline it first",
+            "a proposal for this authorization is pending: approve or decline it first",
         ));
     }
     let pending = PendingAction {
@@ -62,13 +62,13 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if has_expired(&pending, context.time_ms) {
         return Err(Rejection::new(
             code::PENDING_EXPIRED,
-            "the proposal waited more than seven days: propose it again",
+            "the proposal expired after seven days: propose the change again",
         ));
     }
     if !Person::of(author(&context)?).is_other_than(&pending.proposed_by) {
         return Err(Rejection::new(
             code::SAME_PERSON,
-            "who proposed it cannot approve it: another person of the member must",
+            "you cannot approve your own proposal: another person in your administration must approve it",
         ));
     }
     let status = record::next_status(&present, pending.action, context.time_ms)?;
@@ -101,7 +101,7 @@ fn waiting(host: &dyn Host, present: &Authorization, args: &Decide) -> Result<Pe
     waiting.filter(|waiting| waiting.proposal == args.proposal).ok_or_else(|| {
         Rejection::new(
             code::UNKNOWN_PROPOSAL,
-            "no such proposal waits: it was decided, replaced, or made for another authorization",
+            "no such proposal is pending: it was decided or replaced, or is for another authorization",
         )
     })
 }

@@ -41,7 +41,7 @@ pub(crate) fn own(host: &dyn Host, operator: &Hash, number: &str) -> Result<Auth
     host.read(&keys::authorization(operator, member, number))?.ok_or_else(|| {
         Rejection::new(
             code::UNKNOWN_AUTHORIZATION,
-            "the author's member granted no authorization of this number to this operator",
+            "your administration did not issue this authorization to this operator; only the issuer can change it",
         )
     })
 }
@@ -67,11 +67,11 @@ pub(crate) fn next_status(
     let is_ahead = present.effective_ms > now_ms;
     // What is recorded last counts: a suspension would take the place of the end from its day on.
     if present.status.is_terminal() && is_ahead && !ends {
-        return refuse(code::TERMINAL_STATUS, "its end is recorded: it can only end earlier");
+        return refuse(code::TERMINAL_STATUS, "the authorization is already set to end: it can only be ended earlier");
     }
     if present.status.is_terminal() && !is_ahead {
         let message =
-            format!("the authorization is {}: a new grant needs a new number", present.status);
+            format!("the authorization is {}, which is final: issue a new one with a new number", present.status);
         return refuse(code::TERMINAL_STATUS, &message);
     }
     let ended = present.terms.valid_until.filter(|last| last.end_ms() <= now_ms);
@@ -79,10 +79,10 @@ pub(crate) fn next_status(
         return refuse(code::EXPIRED, &format!("the authorization expired after {last}"));
     }
     match (present.status, action) {
-        (_, Action::Certify) => refuse(code::NUMBER_TAKEN, "the number is used"),
+        (_, Action::Certify) => refuse(code::NUMBER_TAKEN, "the number is already in use"),
         (status, Action::Amend) => Ok(status),
         (Suspended, Action::Suspend) => {
-            refuse(code::ALREADY_SUSPENDED, "the authorization is suspended already")
+            refuse(code::ALREADY_SUSPENDED, "the authorization is already suspended")
         }
         (_, Action::Suspend) => Ok(Suspended),
         (Suspended, Action::Reinstate) => Ok(Valid),
@@ -98,7 +98,7 @@ pub(crate) fn next_status(
 /// Refuses to put an end that is still ahead off: only an earlier one takes its place.
 pub(crate) fn check_end(present: &Authorization, effective_ms: u64) -> Result<()> {
     if present.status.is_terminal() && effective_ms >= present.effective_ms {
-        let message = format!("the authorization is {} by then already", present.status);
+        let message = format!("the authorization is already {} at that time", present.status);
         return Err(Rejection::new(code::TERMINAL_STATUS, message));
     }
     Ok(())
@@ -133,7 +133,7 @@ pub(crate) fn change(
     if optional && moments.len() >= MAX_TRANSITIONS {
         return Err(Rejection::new(
             code::HISTORY_FULL,
-            "the authorization was changed 128 times: withdraw it and grant a new one",
+            "the authorization has reached the limit of 128 changes: withdraw it and issue a new one",
         ));
     }
     let (recorded_ms, effective_ms) = (host.context().time_ms, change.effective_ms);
@@ -197,7 +197,7 @@ pub(crate) fn stood(
     transition
         .and_then(|recorded| deciding.authorization(&moments, recorded.authorization))
         .map(|authorization| Some(authorization.stand(as_of.effective_ms)))
-        .ok_or_else(|| Rejection::new(Rejection::CORRUPT_STATE, "time line and history differ"))
+        .ok_or_else(|| Rejection::new(Rejection::CORRUPT_STATE, "timeline and history differ"))
 }
 
 /// The time line of an authorization: while it was only granted, that is not kept.
@@ -207,5 +207,5 @@ fn time_line(host: &dyn Host, keys: &Keys, present: &Authorization) -> Result<Ve
         return Ok(vec![Moment { recorded_ms, effective_ms, status: Some(status) }]);
     };
     Moment::decode_line(&line)
-        .ok_or_else(|| Rejection::new(Rejection::CORRUPT_STATE, "not a time line"))
+        .ok_or_else(|| Rejection::new(Rejection::CORRUPT_STATE, "invalid stored timeline"))
 }

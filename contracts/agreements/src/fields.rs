@@ -32,7 +32,7 @@ pub(crate) fn check_id(field: &str, id: &str) -> Result<()> {
 
 pub(crate) fn check_parties(parties: &[MemberId]) -> Result<()> {
     if !(2..=MAX_PARTIES).contains(&parties.len()) {
-        return Err(bad_argument("parties", "2 to 16"));
+        return Err(bad_argument("parties", "must list 2 to 16 members"));
     }
     check_set("parties", 2, parties)?;
     parties.iter().try_for_each(|party| check_member("parties", party))
@@ -47,14 +47,14 @@ pub(crate) fn check_terms(terms: &Terms) -> Result<()> {
     if cbor::encode(terms).len() > MAX_TERMS_BYTES {
         return Err(bad_argument(
             "terms",
-            "at most 3072 bytes: withhold /lines/*/checked, not each field in it",
+            "must be at most 3072 bytes: withhold a parent such as /lines/*/checked, not each field in it",
         ));
     }
     if !terms.keep_days.is_none_or(|days| (1..=MAX_KEEP_DAYS).contains(&days)) {
-        return Err(bad_argument("terms.keep_days", "1 to 36525"));
+        return Err(bad_argument("terms.keep_days", "must be 1 to 36525"));
     }
     if terms.two_persons == Some(false) {
-        return Err(bad_argument("terms.two_persons", "true, or absent"));
+        return Err(bad_argument("terms.two_persons", "must be true or omitted"));
     }
     terms.replaces.as_ref().map_or(Ok(()), |id| check_id("terms.replaces", id))
 }
@@ -67,11 +67,11 @@ fn check_share(share: &Share) -> Result<()> {
         RecordType::ReferenceData => (false, true),
         RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => (false, false),
         RecordType::Model => {
-            return Err(bad_argument("terms.shares", "models are not shared like records"));
+            return Err(bad_argument("terms.shares", "models cannot be shared as records"));
         }
     };
     if withheld.len() > MAX_WITHHELD || !withheld.iter().all(|it| is_pointer(it)) {
-        let rule = "at most 64 JSON pointers, such as /author or /lines/*/value";
+        let rule = "must be at most 64 JSON pointers, such as /author or /lines/*/value";
         return Err(bad_argument(&field("withheld"), rule));
     }
     check_set(&field("withheld"), 0, withheld)?;
@@ -80,13 +80,13 @@ fn check_share(share: &Share) -> Result<()> {
     check_set(&field("aeo_types"), 0, aeo_types)?;
     check_set(&field("aeo_roles"), 0, aeo_roles)?;
     if !chapters.is_empty() && !has_chapter || !chapters.iter().all(|it| (1..=97).contains(it)) {
-        return Err(bad_argument(&field("chapters"), "1 to 97, and of control results only"));
+        return Err(bad_argument(&field("chapters"), "must be 1 to 97; only for control results"));
     }
     if !categories.is_empty() && !has_categories {
-        return Err(bad_argument(&field("categories"), "these records have none"));
+        return Err(bad_argument(&field("categories"), "not allowed for this record type"));
     }
     if *record_type != RecordType::Aeo && !(aeo_types.is_empty() && aeo_roles.is_empty()) {
-        return Err(bad_argument(&field("aeo_types"), "of details of operators only"));
+        return Err(bad_argument(&field("aeo_types"), "allowed only for operator details"));
     }
     Ok(())
 }

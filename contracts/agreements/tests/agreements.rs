@@ -169,12 +169,12 @@ fn terms_are_checked(mut ledger: MockLedger) {
     let both = ["br-rfb", "uy-dna"];
     assert!(refused(&["uy-dna"], &|_| {}).starts_with("parties"));
     assert!(refused(&["uy-dna", "br-rfb"], &|_| {}).starts_with("parties"));
-    assert!(refused(&["br-rfb", "pe-sunat"], &|_| {}).contains("no party"));
+    assert!(refused(&["br-rfb", "pe-sunat"], &|_| {}).contains("not a party"));
     assert!(refused(&both, &|it| it.shares.clear()).starts_with("terms.shares"));
     assert!(refused(&both, &|it| it.purposes.clear()).starts_with("terms.purposes"));
     assert!(refused(&both, &|it| it.valid_from = Date(u32::MAX)).contains("valid_from"));
     assert!(refused(&both, &|it| it.keep_days = Some(0)).contains("keep_days"));
-    assert!(refused(&both, &|it| it.replaces = Some("none".into())).contains("no agreement none"));
+    assert!(refused(&both, &|it| it.replaces = Some("none".into())).contains("agreement none does not exist"));
     let share = |change: fn(&mut Share)| move |it: &mut Terms| change(&mut it.shares[0]);
     assert!(refused(&both, &share(|it| it.chapters = vec![98])).contains("chapters"));
     assert!(refused(&both, &share(|it| it.withheld = vec!["remarks".into()])).contains("withheld"));

@@ -43,10 +43,10 @@ impl Kind for ControlResults {
         // Ledger time is UTC: in the east, the month begins up to fourteen hours earlier.
         let last = Month::of(Date::of_ms(context.time_ms + DAY_MS));
         if !(Month::FIRST..=last).contains(month) {
-            return Err(bad_argument("facts.month", "not before 1990, not in the future"));
+            return Err(bad_argument("facts.month", "must not be before 1990 or in the future"));
         }
         if *chapter > LAST_CHAPTER || *chapter == FREE_CHAPTER {
-            return Err(bad_argument("facts.chapter", "1 to 97 without 77; 0 for none or several"));
+            return Err(bad_argument("facts.chapter", "must be 1 to 97 except 77, or 0 for none or several"));
         }
         check_set("facts.categories", 0, categories)?;
         let irregular = matches!(finding, Finding::Minor | Finding::Discrepancy);
@@ -54,7 +54,7 @@ impl Kind for ControlResults {
             true => Ok(()),
             false => Err(bad_argument(
                 "facts.categories",
-                "at least one if something was found (minor, discrepancy), none otherwise",
+                "required if the finding is minor or discrepancy; otherwise must be empty",
             )),
         }
     }

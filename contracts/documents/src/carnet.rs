@@ -24,7 +24,7 @@ pub const MAX_ITEMS: usize = 400;
 pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
     let Issue { digest, valid_from, items, .. } = issue;
     if !(1..=MAX_ITEMS).contains(&items.len()) || items.contains(&0) {
-        return Err(bad_argument("items", "1 to 400, each of at least one piece"));
+        return Err(bad_argument("items", "must list 1 to 400 items, each with at least one piece"));
     }
     let home = Stock { since: *valid_from, pieces: items.clone() };
     host.write(&keys::stock(digest, issuer), &home);
@@ -37,7 +37,7 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Re
     if !by.items.is_empty() {
         return Err(bad_argument(
             "items",
-            "empty: the goods are those of the carnet that is replaced",
+            "must be empty: the goods are carried over from the replaced carnet",
         ));
     }
     for (key, stock) in scan::all(host, &keys::stocks(replaced)) {
@@ -63,7 +63,7 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let at_home = matches!(args.movement, Movement::Export | Movement::ReImport);
     if at_home != (member == carnet.issuer) {
         let message = format!(
-            "goods leave and come back at {}, and are elsewhere for a time in between",
+            "only the issuer, {}, records export and re-import; only other members record import and re-export",
             carnet.issuer
         );
         return Err(Rejection::new(code::WRONG_COUNTRY, message));
@@ -82,13 +82,13 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// Whether anything may move under the carnet on that day; `today` is that of ledger time.
 fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     if carnet.kind != DocumentKind::AtaCarnet {
-        let message = format!("nothing moves under a document of kind {}", carnet.kind);
+        let message = format!("the document is of kind {}, not an ATA carnet", carnet.kind);
         return Err(Rejection::new(code::NOT_A_CARNET, message));
     }
     record::check_in_force(carnet)?;
     // East of Greenwich the next day begins earlier.
     if args.day.0 > today.0 + 1 {
-        return Err(bad_argument("day", "not in the future"));
+        return Err(bad_argument("day", "must not be in the future"));
     }
     let last = carnet.valid_until.unwrap_or(Date::LAST);
     if !(carnet.valid_from..=last).contains(&args.day) {
@@ -99,7 +99,7 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     if args.goods.is_empty() || !sorted || args.goods.iter().any(|it| it.pieces == 0) {
         return Err(bad_argument(
             "goods",
-            "at least one item, by number, each once and of at least one piece",
+            "must list at least one item, sorted by number, without duplicates, each with at least one piece",
         ));
     }
     Ok(())
@@ -179,16 +179,16 @@ fn nothing(items: usize) -> Stock {
 /// More pieces move than are `present` where they should come from.
 fn contradiction(args: &Move, item: u32, pieces: u32, present: u32) -> Rejection {
     let (code, place) = match (args.movement, present) {
-        (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "at home"),
-        (Movement::Import, 0) => (code::IMPORT_BEFORE_EXPORT, "on their way"),
-        (Movement::Import, _) => (code::IMPORT_EXCEEDS_EXPORT, "on their way"),
+        (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "in the home country"),
+        (Movement::Import, 0) => (code::IMPORT_BEFORE_EXPORT, "en route"),
+        (Movement::Import, _) => (code::IMPORT_EXCEEDS_EXPORT, "en route"),
         (Movement::ReExport, 0) => (code::RE_EXPORT_BEFORE_IMPORT, "in the country"),
         (Movement::ReExport, _) => (code::RE_EXPORT_EXCEEDS_IMPORT, "in the country"),
-        (Movement::ReImport, 0) => (code::RE_IMPORT_BEFORE_EXPORT, "on their way back"),
-        (Movement::ReImport, _) => (code::RE_IMPORT_EXCEEDS_EXPORT, "on their way back"),
+        (Movement::ReImport, 0) => (code::RE_IMPORT_BEFORE_EXPORT, "en route home"),
+        (Movement::ReImport, _) => (code::RE_IMPORT_EXCEEDS_EXPORT, "en route home"),
     };
     let Move { movement, day, .. } = args;
     let message =
-        format!("item {item}: {movement} of {pieces}, but on {day} {present} are {place}");
+        format!("item {item}: cannot {movement} {pieces} piece(s) on {day}: {present} {place}");
     Rejection::new(code, message)
 }

@@ -8,14 +8,14 @@ pub(crate) fn check_issue(issue: &Issue) -> Result<()> {
     check_validity("", issue.valid_from, issue.valid_until)?;
     let carnet = issue.kind == DocumentKind::AtaCarnet;
     if carnet && issue.valid_until.is_none() {
-        return Err(bad_argument("valid_until", "an ATA carnet has a last day"));
+        return Err(bad_argument("valid_until", "required for an ATA carnet"));
     }
     if !carnet && !issue.items.is_empty() {
-        return Err(bad_argument("items", "only an ATA carnet has them"));
+        return Err(bad_argument("items", "allowed only for an ATA carnet"));
     }
     let transferable = matches!(issue.kind, DocumentKind::BillOfLading | DocumentKind::Other);
     if !transferable && issue.holder.is_some() {
-        return Err(bad_argument("holder", "only a bill-of-lading or other can be handed over"));
+        return Err(bad_argument("holder", "allowed only for the kinds bill-of-lading and other"));
     }
     Ok(())
 }

@@ -33,12 +33,12 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         if replaced.title.is_some() {
             return Err(Rejection::new(
                 code::TITLE_OUTSTANDING,
-                "its holder must surrender the title first; a lost one is revoked and issued anew",
+                "the holder must surrender the title first; if it is lost, revoke the document and issue a new one",
             ));
         }
     }
     if by.kind != replaced.kind {
-        return Err(bad_argument("by.kind", "the kind of the document that is replaced"));
+        return Err(bad_argument("by.kind", "must be the kind of the replaced document"));
     }
     let replaced =
         Document { status: DocumentStatus::Replaced, replaced_by: Some(by.digest), ..replaced };
@@ -53,7 +53,7 @@ fn add(host: &mut dyn Host, issue: Issue, replaces: Option<Hash>) -> Result<Vec<
     if host.get(&keys::document(&issue.digest)).is_some() {
         return Err(Rejection::new(
             code::DOCUMENT_EXISTS,
-            "a document with this digest was issued before: one file is issued once",
+            "a document with this digest was already issued: a file can be issued only once",
         ));
     }
     match replaces {

@@ -81,7 +81,7 @@ fn indexed(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Result<Vec
         let digest = key.components().last().and_then(|it| it.try_into().ok()).map(Hash);
         let document = digest.map(|digest| host.read(&keys::document(&digest))).transpose()?;
         document.flatten().ok_or_else(|| {
-            Rejection::new(Rejection::CORRUPT_STATE, "an index names an unknown document")
+            Rejection::new(Rejection::CORRUPT_STATE, "an index refers to an unknown document")
         })
     };
     let items: Result<_> = found.iter().map(document).collect();
@@ -95,7 +95,7 @@ pub(crate) fn carnet(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     for (key, stock) in scan::all(host, &keys::stocks(&carnet)) {
         let place = key.components().last().unwrap_or_default();
         let place = String::from_utf8(place)
-            .map_err(|_| Rejection::new(Rejection::CORRUPT_STATE, "a place is no member"))?;
+            .map_err(|_| Rejection::new(Rejection::CORRUPT_STATE, "invalid stored location"))?;
         places.push(PlaceStock { place, stock: decode_stored(&stock)? });
     }
     encode_result(&CarnetAnswer { places })

@@ -22,7 +22,7 @@ pub(crate) fn own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     let author = author(&host.context())?.member.clone();
     let document = existing(host, digest)?;
     if document.issuer != author {
-        let message = format!("only {}, which issued the document, may do this", document.issuer);
+        let message = format!("only the document's issuer, {}, may do this", document.issuer);
         return Err(Rejection::new(code::NOT_THE_ISSUER, message));
     }
     Ok(document)
@@ -32,10 +32,10 @@ pub(crate) fn own(host: &dyn Host, digest: &Hash) -> Result<Document> {
 pub(crate) fn check_in_force(document: &Document) -> Result<()> {
     let (code, message) = match document.status {
         DocumentStatus::Valid => return Ok(()),
-        DocumentStatus::Revoked => (code::DOCUMENT_REVOKED, "the document is revoked, for ever"),
-        DocumentStatus::Replaced => (code::DOCUMENT_REPLACED, "another document took its place"),
+        DocumentStatus::Revoked => (code::DOCUMENT_REVOKED, "the document is permanently revoked"),
+        DocumentStatus::Replaced => (code::DOCUMENT_REPLACED, "the document has been replaced"),
         DocumentStatus::Surrendered => {
-            (code::DOCUMENT_SURRENDERED, "its title was surrendered: it can only be replaced")
+            (code::DOCUMENT_SURRENDERED, "the title was surrendered: the document can only be replaced")
         }
     };
     Err(Rejection::new(code, message))

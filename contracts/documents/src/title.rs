@@ -52,10 +52,10 @@ fn handed_over(
 ) -> Result<HandOver> {
     record::check_in_force(document)?;
     let title = document.title.as_ref().ok_or_else(|| {
-        Rejection::new(code::NO_TITLE, "the document has no holder and cannot be handed over")
+        Rejection::new(code::NO_TITLE, "the document has no holder and cannot be transferred")
     })?;
     if number.checked_sub(1) != Some(title.number) {
-        let message = format!("number: the title's last hand-over has the number {}", title.number);
+        let message = format!("number: must follow the title's last transfer, number {}", title.number);
         return Err(Rejection::new(code::STALE_TRANSFER, message));
     }
     let (channel, document) = (host.context().channel, document.digest);
@@ -64,7 +64,7 @@ fn handed_over(
     if !host.verify_signature(&title.holder, message.as_bytes(), signature) {
         return Err(Rejection::new(
             code::NOT_THE_HOLDER,
-            "signature: not the present holder's over this hand-over",
+            "signature: not the current holder's signature of this transfer",
         ));
     }
     Ok(hand_over)
@@ -76,7 +76,7 @@ fn check_accepted(host: &dyn Host, hand_over: &HandOver, acceptance: &[u8; 64]) 
         true => Ok(()),
         false => Err(Rejection::new(
             code::NOT_ACCEPTED,
-            "acceptance: not the next holder's signature over this hand-over, or no sound key",
+            "acceptance: not the new holder's signature of this transfer, or the key is invalid",
         )),
     }
 }

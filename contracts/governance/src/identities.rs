@@ -64,7 +64,7 @@ pub(crate) fn require_admin(host: &dyn Host, member: &str, now_ms: u64) -> Resul
     }
     Err(Rejection::new(
         code::LAST_ADMIN,
-        "the member would be left without an admin whose key has no end: rotate this one instead",
+        "the member would have no admin key without an expiry date: rotate this key instead",
     ))
 }
 
@@ -78,12 +78,12 @@ fn remains(identity: &Identity, now_ms: u64) -> bool {
 fn key_id(key: &Key) -> Result<KeyId> {
     let last = key.components().last().unwrap_or_default();
     let bytes: [u8; 32] = last.try_into().map_err(|_| {
-        Rejection::new(Rejection::CORRUPT_STATE, "an entry of the index without a key id")
+        Rejection::new(Rejection::CORRUPT_STATE, "an index entry has no key id")
     })?;
     Ok(KeyId(Hash(bytes)))
 }
 
 /// A key made with a member's id, which is too long only if there is no such member.
 fn member_key<E>(key: core::result::Result<StateKey, E>) -> Result<StateKey> {
-    key.map_err(|_| Rejection::new(Rejection::BAD_ARGUMENTS, "member: longer than any member's id"))
+    key.map_err(|_| Rejection::new(Rejection::BAD_ARGUMENTS, "member: too long for a member id"))
 }

@@ -68,7 +68,7 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     check_roles(&args.roles)?;
     if args.valid_from_ms > context.time_ms.saturating_add(MAX_START_AHEAD_MS) {
-        return Err(bad_argument("valid_from_ms", "at most a year from now"));
+        return Err(bad_argument("valid_from_ms", "must be at most a year from now"));
     }
     let identity = Identity {
         public_key: args.public_key,
@@ -94,17 +94,17 @@ pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if old.roles.contains(&Role::Node) {
         return Err(Rejection::new(
             code::NODE_IDENTITY,
-            "old: a node's key comes and goes with its node",
+            "old: a node's key changes only when the node is replaced",
         ));
     }
     if old.valid_until_ms <= now_ms {
         return Err(Rejection::new(
             code::IDENTITY_EXPIRED,
-            "old: no longer valid, enrol the new key instead",
+            "old: the key has expired; enrol the new key instead",
         ));
     }
     if args.old_until_ms > old.valid_until_ms {
-        return Err(bad_argument("old_until_ms", "not later than the old key's present end"));
+        return Err(bad_argument("old_until_ms", "must not be after the old key's current expiry"));
     }
     let new = Identity {
         public_key: args.public_key,
@@ -119,7 +119,7 @@ pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     };
     old.valid_until_ms = args.old_until_ms.max(now_ms);
     if new.valid_until_ms <= old.valid_until_ms {
-        return Err(bad_argument("valid_until_ms", "later than the old key's end"));
+        return Err(bad_argument("valid_until_ms", "must be after the old key's expiry"));
     }
     check_key(host, &context, &new, &args.possession)?;
     identities::change(host, &old, "rotate");
@@ -134,7 +134,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if !is_code(args.reason.as_bytes()) {
         return Err(bad_argument(
             "reason",
-            "a code of 1 to 64 lower-case letters, digits and hyphens",
+            "must be a code of 1 to 64 lower-case letters, digits and hyphens",
         ));
     }
     let mut identity = own_active(host, &context, &args.key_id)?;
@@ -169,24 +169,24 @@ pub(crate) fn check_possession(
     if host.verify_signature(key, message.as_bytes(), signature) {
         return Ok(());
     }
-    let message = format!("{field}: its proof of possession is not a signature by this key");
+    let message = format!("{field}: the proof of possession is not signed by this key");
     Err(Rejection::new(code::NO_POSSESSION, message))
 }
 
 /// Writes a new identity, if its key is new and its validity makes sense.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     if identity.valid_until_ms <= identity.valid_from_ms {
-        return Err(bad_argument("valid_until_ms", "later than now and than valid_from_ms"));
+        return Err(bad_argument("valid_until_ms", "must be in the future and after valid_from_ms"));
     }
     let endless = identity.valid_until_ms == NO_END_MS
         && identity.roles.iter().any(|role| matches!(role, Role::Admin | Role::Node));
     if !endless && identity.valid_until_ms - identity.valid_from_ms > MAX_VALIDITY_MS {
-        return Err(bad_argument("valid_until_ms", "at most five years after the validity begins"));
+        return Err(bad_argument("valid_until_ms", "must be at most five years after the start of validity"));
     }
     if identities::read(host, &KeyId::of(&identity.public_key))?.is_some() {
         return Err(Rejection::new(
             code::ALREADY_ENROLLED,
-            "public_key: enrolled before, every enrolment needs a new key",
+            "public_key: already enrolled; every enrolment needs a new key",
         ));
     }
     identities::add(host, identity)
@@ -197,22 +197,22 @@ fn own_active(host: &dyn Host, context: &CallContext, id: &KeyId) -> Result<Iden
     let member = &author(context)?.member;
     let identity = identities::read(host, id)?.filter(|identity| identity.member == *member);
     let identity = identity.ok_or_else(|| {
-        Rejection::new(code::UNKNOWN_IDENTITY, "the author's member has no such key")
+        Rejection::new(code::UNKNOWN_IDENTITY, "your administration has no such key")
     })?;
     if identity.status != IdentityStatus::Active {
-        return Err(Rejection::new(code::ALREADY_REVOKED, "the key is revoked, for ever"));
+        return Err(Rejection::new(code::ALREADY_REVOKED, "the key is permanently revoked"));
     }
     Ok(identity)
 }
 
 fn check_roles(roles: &[Role]) -> Result<()> {
     if roles.is_empty() || !roles.is_sorted_by(|a, b| a < b) {
-        return Err(bad_argument("roles", "at least one, sorted, each once"));
+        return Err(bad_argument("roles", "must list at least one role, sorted, without duplicates"));
     }
     if roles.contains(&Role::Node) {
         return Err(Rejection::new(
             code::NODE_IDENTITY,
-            "roles: a node's key comes and goes with its node",
+            "roles: a node's key is enrolled only when the node is registered",
         ));
     }
     Ok(())

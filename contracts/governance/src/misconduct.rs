@@ -19,7 +19,7 @@ pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let misconduct = evidence.misconduct.code();
     for entry in (0..host.log_len(&log)).filter_map(|index| host.log_read(&log, index)) {
         if decode_stored::<Evidence>(&entry.payload)?.misconduct.code() == misconduct {
-            let message = format!("node {}: {misconduct} is on record", evidence.node);
+            let message = format!("node {}: {misconduct} is already recorded", evidence.node);
             return Err(Rejection::new(code::ALREADY_REPORTED, message));
         }
     }
@@ -32,7 +32,7 @@ pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         .verify_with(&channel, &nodes, &check)
         .map_err(|error| Rejection::new(code::BAD_EVIDENCE, error.to_string()))?;
     let accused = accused.ok_or_else(|| {
-        Rejection::new(code::BAD_EVIDENCE, "the key that signed is no node's of this channel")
+        Rejection::new(code::BAD_EVIDENCE, "the signing key belongs to no node of this channel")
     })?;
     host.append(&log, &evidence);
     let event = MisconductEvent {

@@ -89,7 +89,7 @@ pub(crate) fn promote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut node = nodes.own_active(&member, node)?;
     if node.role != NodeRole::Joining {
         let message =
-            format!("node {}: only a node that replaced a voter has a seat to take", node.id);
+            format!("node {}: only a joining node that replaced a voter can be promoted", node.id);
         return Err(Rejection::new(code::NO_SEAT, message));
     }
     nodes.check_settled()?;
@@ -118,15 +118,15 @@ fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()> {
 
 fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
     let taken =
-        |what: &str| Err(Rejection::new(code::ALREADY_REGISTERED, format!("{what}: used before")));
+        |what: &str| Err(Rejection::new(code::ALREADY_REGISTERED, format!("{what}: already used")));
     let highest = nodes.all.iter().map(|node| node.id).max().unwrap_or_default();
     if successor.id <= highest {
         let next = highest.saturating_add(1);
-        let message = format!("id: ids are never used again, the next is {next}");
+        let message = format!("id: node ids cannot be reused; the next id is {next}");
         return Err(Rejection::new(code::ALREADY_REGISTERED, message));
     }
     if successor.id - highest > MAX_ID_STEP {
-        return Err(bad_argument("id", "at most 1000 above the highest so far"));
+        return Err(bad_argument("id", "must be at most 1000 above the highest node id"));
     }
     if nodes.all.iter().any(|node| node.storage_id == successor.storage_id) {
         return taken("storage_id");
@@ -140,7 +140,7 @@ fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
     let sound = |address: &str| address.len() <= MAX_ADDRESS_BYTES && is_address(address);
     let addresses = &successor.addresses;
     if !(1..=MAX_ADDRESSES).contains(&addresses.len()) || !addresses.iter().all(|a| sound(a)) {
-        return Err(bad_argument("addresses", "1 to 8, each host:port"));
+        return Err(bad_argument("addresses", "must list 1 to 8 addresses as host:port"));
     }
     Ok(())
 }
@@ -181,7 +181,7 @@ impl Nodes {
         let own = |node: &&Node| node.id == id && node.member == member && node.is_active();
         let node = self.all.iter().find(own).cloned();
         node.ok_or_else(|| {
-            let message = format!("node {id} is no active node of the author's member");
+            let message = format!("node {id} is not an active node of your administration");
             Rejection::new(code::UNKNOWN_NODE, message)
         })
     }
@@ -194,7 +194,7 @@ impl Nodes {
         if self.all.iter().all(|node| in_force(node) == node.is_active()) {
             return Ok(());
         }
-        Err(Rejection::new(code::CHANGE_PENDING, "the last change of nodes is not in force yet"))
+        Err(Rejection::new(code::CHANGE_PENDING, "the previous node change is not in force yet"))
     }
 
     /// Refuses unless a majority of the channel's seats is left to voters in force that are meant
@@ -211,7 +211,7 @@ impl Nodes {
         if 2 * left > seats {
             return Ok(());
         }
-        let message = format!("only {left} of {seats} voters would be left: let others join first");
+        let message = format!("only {left} of {seats} voters would remain: let other nodes join first");
         Err(Rejection::new(code::WOULD_LOSE_QUORUM, message))
     }
 }

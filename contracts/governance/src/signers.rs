@@ -22,7 +22,7 @@ pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     })?;
     let next: Option<SignerSet> = host.read(&Key::from(&RegistryKey::next_signer_set()))?;
     if next.as_ref() != Some(&seal.next) {
-        let message = "the registry asks for no change of the signer set, or for another one";
+        let message = "the seal does not match a pending change of the signer set";
         return Err(Rejection::new(code::NOT_TO_BE_SEALED, message));
     }
     let channel = host.context().channel;

@@ -65,7 +65,7 @@ impl Kind for Models {
     fn check(facts: &ModelFacts, _: &CallContext) -> Result<()> {
         match facts.status {
             ModelStatus::Candidate => Ok(()),
-            _ => Err(bad_argument("facts.status", "a new model is a candidate")),
+            _ => Err(bad_argument("facts.status", "must be `candidate` for a new model")),
         }
     }
 }

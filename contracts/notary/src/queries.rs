@@ -53,7 +53,7 @@ fn tagged<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (found, next) = scan::page(host, &prefix, &after, page_size(limit)?)?;
     let newest = found.iter().map(|(tag, _)| {
         host.read::<Version<K::Facts>>(&keys::record_of(tag))?.ok_or_else(|| {
-            Rejection::new(Rejection::CORRUPT_STATE, "the index of tags names an unknown record")
+            Rejection::new(Rejection::CORRUPT_STATE, "the tag index refers to an unknown record")
         })
     });
     encode_result(&RecordPage { items: newest.collect::<Result<_>>()?, next })

@@ -69,7 +69,7 @@ fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     check_new(&present, &args.commitment)?;
     Err(Rejection::new(
         code::RECORD_EXISTS,
-        format!("there is a record of this id, in version {}: correct it", present.number),
+        format!("a record with this id already exists (version {}): correct it instead", present.number),
     ))
 }
 
@@ -86,7 +86,7 @@ fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if present.number != supersedes {
         return Err(Rejection::new(
             code::NOT_NEWEST,
-            format!("version {} is the newest: look at it before you correct it", present.number),
+            format!("version {} is the latest: review it before you correct the record", present.number),
         ));
     }
     add::<K>(host, &context, Change::Corrected, version, Some(present))
@@ -108,18 +108,18 @@ pub fn agree<K: Kind>(
     let context = host.context();
     let agreeing = &author(&context)?.member;
     if *agreeing == member {
-        let message = "someone of another member than the owner's must agree";
+        let message = "only a member other than the owner can agree with a record";
         return Err(Rejection::new(code::OWN_RECORD, message));
     }
     let mut version = standing::<K>(host, &member, &id)?.ok_or_else(|| {
-        Rejection::new(code::UNKNOWN_RECORD, "the member has no record of this id")
+        Rejection::new(code::UNKNOWN_RECORD, "that member has no record with this id")
     })?;
     if version.commitment != commitment {
-        let message = "the record was corrected: look at the newest version before you agree";
+        let message = "the record was corrected: review the latest version before you agree";
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
     let Err(place) = version.endorsed_by.binary_search(agreeing) else {
-        return Err(Rejection::new(code::ALREADY_AGREED, "the member agrees with it already"));
+        return Err(Rejection::new(code::ALREADY_AGREED, "your administration has already agreed with this record"));
     };
     mark(&mut version.facts)?;
     version.endorsed_by.insert(place, agreeing.clone());
@@ -202,7 +202,7 @@ fn standing<K: Kind>(
         None => Ok(present),
         Some(reason) => Err(Rejection::new(
             code::RECORD_WITHDRAWN,
-            format!("the record was withdrawn ({reason}), for ever: notarize it under another id"),
+            format!("the record was permanently withdrawn ({reason}): notarize it under another id"),
         )),
     }
 }
@@ -213,7 +213,7 @@ fn existing<K: Kind>(
     id: &RecordId,
 ) -> Result<Version<K::Facts>> {
     newest::<K>(host, context, id)?.ok_or_else(|| {
-        Rejection::new(code::UNKNOWN_RECORD, "the author's member has no record of this id")
+        Rejection::new(code::UNKNOWN_RECORD, "your administration has no record with this id")
     })
 }
 
@@ -224,7 +224,7 @@ fn check_new<F>(present: &Version<F>, commitment: &Hash) -> Result<()> {
     }
     Err(Rejection::new(
         code::ALREADY_NOTARIZED,
-        format!("version {} of the record has this commitment", present.number),
+        format!("version {} of the record already has this commitment", present.number),
     ))
 }
 
@@ -289,9 +289,9 @@ fn write<K: Kind>(
 fn check_approval(context: &CallContext, approved_by: Option<[u8; 16]>) -> Result<()> {
     let Some(approver) = approved_by else { return Ok(()) };
     match author(context)?.pseudonym {
-        None => Err(bad_argument("approved_by", "only where a node signs for an officer")),
+        None => Err(bad_argument("approved_by", "allowed only when a node signs for an officer")),
         Some(first) if first == approver => {
-            let message = "who asks for it cannot approve it: another person of the member must";
+            let message = "you cannot approve your own request: another person in your administration must approve it";
             Err(Rejection::new(code::SAME_PERSON, message))
         }
         Some(_) => Ok(()),
@@ -301,6 +301,6 @@ fn check_approval(context: &CallContext, approved_by: Option<[u8; 16]>) -> Resul
 fn check_tags(tags: &[Hash]) -> Result<()> {
     match tags.len() <= MAX_TAGS && tags.is_sorted_by(|a, b| a < b) {
         true => Ok(()),
-        false => Err(bad_argument("tags", "at most 8, sorted, each once")),
+        false => Err(bad_argument("tags", "must list at most 8 tags, sorted, without duplicates")),
     }
 }

@@ -43,10 +43,10 @@ impl Kind for ReferenceData {
 
     fn check(facts: &ReferenceFacts, _: &CallContext) -> Result<()> {
         if facts.images == 0 {
-            return Err(bad_argument("facts.images", "at least 1"));
+            return Err(bad_argument("facts.images", "must be at least 1"));
         }
         if facts.annotation == Annotation::Agreed {
-            let rule = "agreed only once another member has called `agree`";
+            let rule = "becomes `agreed` only when another member calls `agree`";
             return Err(bad_argument("facts.annotation", rule));
         }
         check_set("facts.categories", 0, &facts.categories)
@@ -55,7 +55,7 @@ impl Kind for ReferenceData {
 
 fn mark_agreed(facts: &mut ReferenceFacts) -> Result<()> {
     if facts.annotation == Annotation::None {
-        return Err(Rejection::new(NOT_ANNOTATED, "there are no annotations to agree with"));
+        return Err(Rejection::new(NOT_ANNOTATED, "the record has no annotations to agree with"));
     }
     facts.annotation = Annotation::Agreed;
     Ok(())

@@ -22,11 +22,11 @@ pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
     let label = &edition.label;
     let printable = label.bytes().all(|byte| (b' '..=b'~').contains(&byte));
     if !(1..=MAX_LABEL_BYTES).contains(&label.len()) || !printable {
-        return Err(bad_argument("label", "1 to 32 printable ASCII characters"));
+        return Err(bad_argument("label", "must be 1 to 32 printable ASCII characters"));
     }
     let last_ms = now_ms + u64::from(MAX_DAYS_AHEAD) * DAY_MS;
     if edition.effective > Date::LAST || edition.effective.start_ms() > last_ms {
-        return Err(bad_argument("effective", "at most ten years ahead, in days since 1970"));
+        return Err(bad_argument("effective", "must be at most ten years ahead (days since 1970-01-01)"));
     }
     check_text("source", &edition.source)
 }
@@ -35,7 +35,7 @@ pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
 pub(crate) fn check_text(field: &str, text: &str) -> Result<()> {
     match text.len() <= MAX_TEXT_BYTES && !text.chars().any(char::is_control) {
         true => Ok(()),
-        false => Err(bad_argument(field, "at most 200 bytes, without control characters")),
+        false => Err(bad_argument(field, "must be at most 200 bytes, without control characters")),
     }
 }
 
@@ -48,6 +48,6 @@ pub(crate) fn check_name(name: &str) -> Result<()> {
 pub(crate) fn check_owner(owner: &str) -> Result<()> {
     match owner == COMMON || is_member_id(owner) {
         true => Ok(()),
-        false => Err(bad_argument("owner", "a member's id, or empty for a common table")),
+        false => Err(bad_argument("owner", "must be a member id, or empty for a common table")),
     }
 }

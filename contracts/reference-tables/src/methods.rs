@@ -18,7 +18,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     fields::check_edition(&edition, now_ms)?;
     let table: Option<Table> = host.read(&keys::table(&owner, &name))?;
     if let Some(other) = table.map(|table| table.kind).filter(|it| *it != kind) {
-        let message = format!("kind: the table is one of {other}, and stays so");
+        let message = format!("kind: the table's kind is {other} and cannot be changed");
         return Err(Rejection::new(code::KIND_DIFFERS, message));
     }
     // The newest of that day: a job that publishes the same every night publishes it once.
@@ -26,7 +26,7 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     if let Some((_, newest)) = host.scan(&of_day, None, 1).first() {
         let newest: TableVersion = decode_stored(newest)?;
         if newest.withdrawn.is_none() && newest.edition == edition {
-            let message = format!("version {} is the same, from the same day on", newest.number);
+            let message = format!("already published as version {}, with the same effective date", newest.number);
             return Err(Rejection::new(code::ALREADY_PUBLISHED, message));
         }
     }
@@ -47,10 +47,10 @@ pub(crate) fn withdraw(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Res
     let table: Option<Table> = host.read(&keys::table(&owner, &name))?;
     let (table, mut version) =
         table.zip(numbered(host, &owner, &name, number)?).ok_or_else(|| {
-            Rejection::new(code::UNKNOWN_VERSION, "the table has no version of this number")
+            Rejection::new(code::UNKNOWN_VERSION, "the table has no version with this number")
         })?;
     if version.withdrawn.is_some() {
-        return Err(Rejection::new(code::ALREADY_WITHDRAWN, "the version was withdrawn before"));
+        return Err(Rejection::new(code::ALREADY_WITHDRAWN, "the version is already withdrawn"));
     }
     version.withdrawn = Some(Withdrawal { recorded_ms: host.context().time_ms, reason });
     record(host, table.kind, "reference-tables.withdrawn", version);

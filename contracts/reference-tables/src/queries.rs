@@ -46,7 +46,7 @@ pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     Err(Rejection::new(
         code::TOO_MANY_CHANGES,
-        "1000 versions up to this day were withdrawn or not yet published then: ask for an earlier day",
+        "the last 1000 versions up to this day were withdrawn or unpublished at that time: query an earlier day",
     ))
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
     let tables = keys::tables_with(&digest);
     let (found, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
-    let corrupt = || Rejection::new(Rejection::CORRUPT_STATE, "the index names an unknown version");
+    let corrupt = || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");
     let mut items = Vec::new();
     for (key, value) in found {
         let (day, number): (Date, u64) = decode_stored(&value)?;

@@ -32,7 +32,7 @@ pub enum AdmissionError {
     #[error("the transaction has expired")]
     Expired,
     /// It was executed before: its status is the answer.
-    #[error("transaction {0} was executed before")]
+    #[error("transaction {0} has already been executed")]
     Duplicate(TransactionId),
     /// Would be rejected in a block, with this code.
     #[error("{}", codes::explain(.0))]
@@ -60,14 +60,14 @@ impl AdmissionError {
     pub fn hint(&self) -> &'static str {
         match self {
             AdmissionError::Malformed(error) if too_large(error) => {
-                "put large documents elsewhere and notarize their hash"
+                "store large documents outside the ledger and notarize their hash"
             }
             AdmissionError::Malformed(_) => codes::void_hint(VoidReason::Malformed),
             AdmissionError::Void(reason) => codes::void_hint(*reason),
             AdmissionError::Expired => "sign the call again with a later `expires_ms`",
-            AdmissionError::Duplicate(_) => "ask for the transaction's status",
+            AdmissionError::Duplicate(_) => "query the transaction's status",
             AdmissionError::Rejected(code) => codes::rejection_hint(code),
-            AdmissionError::Unavailable(_) => "try again, or ask another node",
+            AdmissionError::Unavailable(_) => "try again, or use another node",
         }
     }
 }

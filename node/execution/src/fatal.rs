@@ -14,13 +14,13 @@ pub enum Fatal {
     #[error("contract runtime: {0}")]
     Runtime(String),
     /// The code of an active contract is not here. It is to be fetched before the node goes on.
-    #[error("the code {0} of an active contract is not here")]
+    #[error("code {0} of an active contract is missing on this node")]
     MissingCode(Hash),
     /// The block does not continue this ledger, although it was committed.
     #[error("a committed block does not continue the ledger: {0}")]
     Discontinuous(&'static str),
     /// The genesis is unsound, in words.
-    #[error("unsound genesis: {}", .0.join("; "))]
+    #[error("invalid genesis: {}", .0.join("; "))]
     Genesis(Vec<String>),
     /// The persisted state does not have the root that was persisted with it.
     #[error("the persisted state has root {found}, not {expected}")]
@@ -31,6 +31,6 @@ pub enum Fatal {
         found: Hash,
     },
     /// The persisted keys are not in strictly ascending order.
-    #[error("the persisted state is not in order")]
+    #[error("the keys of the persisted state are not in ascending order")]
     NotAscending,
 }

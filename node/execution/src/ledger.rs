@@ -216,16 +216,16 @@ impl Ledger {
     fn place(&self, prepared: &PreparedBlock) -> Result<BlockAt, Fatal> {
         let (header, content) = (&prepared.block.header, &prepared.content);
         if header.origin != self.tip.origin {
-            return Err(Fatal::Discontinuous("it is of another channel or epoch"));
+            return Err(Fatal::Discontinuous("it belongs to another channel or epoch"));
         }
         if header.previous != self.tip.content {
-            return Err(Fatal::Discontinuous("another block precedes it"));
+            return Err(Fatal::Discontinuous("its previous block is not the ledger's last block"));
         }
         if content.time_ms <= self.tip.time_ms {
             return Err(Fatal::Discontinuous("its time is not after the last block's"));
         }
         if content.version != PROTOCOL_VERSION {
-            return Err(Fatal::Discontinuous("it is of another protocol version"));
+            return Err(Fatal::Discontinuous("it has a different protocol version"));
         }
         Ok(BlockAt { origin: header.origin, height: self.tip.height + 1, time_ms: content.time_ms })
     }

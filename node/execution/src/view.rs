@@ -9,10 +9,10 @@ use precinto_protocol::{
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ViewError {
     /// The store failed.
-    #[error("the state could not be read: {0}")]
+    #[error("failed to read the state: {0}")]
     Io(String),
     /// What the store holds is not what the state tree commits to.
-    #[error("the state holds something else under key {0:?} than the state tree")]
+    #[error("the stored value of key {0:?} does not match the state tree")]
     Corrupt(StateKey),
 }
 

@@ -73,7 +73,7 @@ impl Admitted {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AdmissionError {
     /// Not a valid module of the allowed features.
-    #[error("not a valid module without floats and later features: {0}")]
+    #[error("the module is invalid, or uses floats or unsupported WebAssembly features: {0}")]
     Invalid(String),
     /// More of something than is allowed.
     #[error("the module has {found} {what}; at most {limit} are allowed")]
@@ -86,7 +86,7 @@ pub enum AdmissionError {
         limit: u64,
     },
     /// An import that the interface does not have.
-    #[error("the interface has no function {module:?} {name:?} of the imported type")]
+    #[error("the host interface has no function {module:?} {name:?} of the imported type")]
     Import {
         /// The imported module.
         module: String,
@@ -94,7 +94,7 @@ pub enum AdmissionError {
         name: String,
     },
     /// An export the interface needs is missing or of another type.
-    #[error("the module must export {0:?} with the interface's type")]
+    #[error("the module must export {0:?} with the type that the host interface requires")]
     Export(&'static str),
     /// An export's name is the meter's.
     #[error("the export {STACK_EXPORT:?} is reserved")]
@@ -322,7 +322,7 @@ impl<'a> Admission<'a> {
                 ExternalKind::Global => ExportKind::Global,
                 ExternalKind::Table => ExportKind::Table,
                 ExternalKind::Tag | ExternalKind::FuncExact => {
-                    return Err(AdmissionError::Invalid("export of a later feature".into()));
+                    return Err(AdmissionError::Invalid("unsupported kind of export".into()));
                 }
             };
             exports.export(found.name, kind, found.index);
@@ -349,7 +349,7 @@ impl<'a> Admission<'a> {
             let (ElementKind::Active { offset_expr, .. }, ElementItems::Functions(items)) =
                 (&element.kind, &element.items)
             else {
-                return Err(AdmissionError::Invalid("element segment of a later feature".into()));
+                return Err(AdmissionError::Invalid("unsupported kind of element segment".into()));
             };
             in_bounds(offset_expr, items.count().into(), self.table_elements)?;
         }
@@ -362,7 +362,7 @@ impl<'a> Admission<'a> {
         for data in section {
             let data = data?;
             let DataKind::Active { offset_expr, .. } = &data.kind else {
-                return Err(AdmissionError::Invalid("data segment of a later feature".into()));
+                return Err(AdmissionError::Invalid("unsupported kind of data segment".into()));
             };
             in_bounds(offset_expr, data.data.len() as u64, self.memory_bytes)?;
         }
@@ -438,7 +438,7 @@ fn encoded(value: ValType) -> Result<EncodedType> {
     match value {
         ValType::I32 => Ok(EncodedType::I32),
         ValType::I64 => Ok(EncodedType::I64),
-        _ => Err(AdmissionError::Invalid("a type of a later feature".into())),
+        _ => Err(AdmissionError::Invalid("unsupported type".into())),
     }
 }
 

@@ -49,7 +49,7 @@ pub struct CallResult {
 
 /// This node cannot tell what the outcome is, and must stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("a contract call ended in a condition of this machine, not of the call: {0}")]
+#[error("a contract call failed because of a problem on this machine, not in the call: {0}")]
 pub struct Fatal(pub String);
 
 /// An admitted module could not be compiled or loaded.

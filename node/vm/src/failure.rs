@@ -22,7 +22,7 @@ pub enum Failure {
     #[error("the contract trapped: {0}")]
     Trapped(#[from] TrapCode),
     /// The call used up its fuel.
-    #[error("the call used up its fuel")]
+    #[error("the call ran out of fuel")]
     OutOfFuel,
     /// Calls within the contract are nested too deeply.
     #[error("calls within the contract are nested too deeply")]
@@ -31,7 +31,7 @@ pub enum Failure {
     #[error("the contract's output is malformed or too large")]
     BadOutput,
     /// The contract took the bytes of a host call when there were none.
-    #[error("the contract took the result of a host call that had none")]
+    #[error("the contract tried to read a host call's result, but none was available")]
     NothingToTake,
     /// The contract has no export `migrate`.
     #[error("the contract has no migration")]

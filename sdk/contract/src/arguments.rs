@@ -35,7 +35,7 @@ pub fn check_member(field: &str, member: &str) -> Result<()> {
         true => Ok(()),
         false => Err(bad_argument(
             field,
-            "a member's id: 1 to 16 lower-case letters, digits and hyphens",
+            "must be a member id: 1 to 16 lower-case letters, digits and hyphens",
         )),
     }
 }
@@ -49,7 +49,7 @@ pub fn check_name(field: &str, name: &str, most: usize) -> Result<()> {
     match (1..=most).contains(&name.len()) && name.bytes().all(allowed) {
         true => Ok(()),
         false => {
-            let rule = format!("1 to {most} lower-case letters, digits and hyphens");
+            let rule = format!("must be 1 to {most} lower-case letters, digits and hyphens");
             Err(bad_argument(field, &rule))
         }
     }
@@ -63,7 +63,7 @@ pub fn check_number(field: &str, number: &str) -> Result<()> {
     let allowed = |b: u8| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'-';
     match (1..=MAX_NUMBER_BYTES).contains(&number.len()) && number.bytes().all(allowed) {
         true => Ok(()),
-        false => Err(bad_argument(field, "1 to 24 capital letters, digits and hyphens")),
+        false => Err(bad_argument(field, "must be 1 to 24 capital letters, digits and hyphens")),
     }
 }
 
@@ -74,8 +74,8 @@ pub fn check_number(field: &str, number: &str) -> Result<()> {
 pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
     match items.len() >= least && items.is_sorted_by(|a, b| a < b) {
         true => Ok(()),
-        false if least == 0 => Err(bad_argument(field, "sorted, each once")),
-        false => Err(bad_argument(field, &format!("at least {least}, sorted, each once"))),
+        false if least == 0 => Err(bad_argument(field, "must be sorted, without duplicates")),
+        false => Err(bad_argument(field, &format!("must list at least {least}, sorted, without duplicates"))),
     }
 }
 
@@ -85,12 +85,12 @@ pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
 /// [`Rejection::BAD_ARGUMENTS`].
 pub fn check_validity(place: &str, from: Date, until: Option<Date>) -> Result<()> {
     if from > Date::LAST {
-        return Err(bad_argument(&format!("{place}valid_from"), "not after 9999-12-31"));
+        return Err(bad_argument(&format!("{place}valid_from"), "must not be after 9999-12-31"));
     }
     match until.is_none_or(|last| (from..=Date::LAST).contains(&last)) {
         true => Ok(()),
         false => {
-            let rule = "not before valid_from, not after 9999-12-31";
+            let rule = "must not be before valid_from or after 9999-12-31";
             Err(bad_argument(&format!("{place}valid_until"), rule))
         }
     }
@@ -103,7 +103,7 @@ pub fn check_validity(place: &str, from: Date, until: Option<Date>) -> Result<()
 pub fn page_size(limit: u32) -> Result<usize> {
     match (1..=MAX_PAGE).contains(&limit) {
         true => Ok(limit as usize),
-        false => Err(bad_argument("limit", "1 to 100")),
+        false => Err(bad_argument("limit", "must be 1 to 100")),
     }
 }
 

@@ -29,7 +29,7 @@ impl Rejection {
 
     /// What [`Contract`](crate::Contract) answers to a method it does not have.
     pub fn unknown_method(method: &str) -> Rejection {
-        Rejection::new(Rejection::UNKNOWN_METHOD, format!("there is no method {method:?}"))
+        Rejection::new(Rejection::UNKNOWN_METHOD, format!("unknown method {method:?}"))
     }
 }
 

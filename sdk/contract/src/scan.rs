@@ -67,5 +67,5 @@ fn cursor(prefix: &Key, after: &[u8]) -> Result<Option<Key>> {
     let key = StateKey::from_suffix(0, after).ok();
     let key = key.filter(|_| after.starts_with(prefix.as_bytes()));
     key.map(|key| Some(Key::from(&key)))
-        .ok_or_else(|| bad_argument("after", "not a cursor of this list"))
+        .ok_or_else(|| bad_argument("after", "not a valid cursor for this list"))
 }

@@ -9,11 +9,11 @@ use minicbor::{Decode, Encode};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CborError {
     /// Not CBOR, or not of the expected shape.
-    #[error("not CBOR of the expected shape")]
+    #[error("malformed CBOR or unexpected structure")]
     Malformed,
     /// Well-formed, but another encoding of the same value is the deterministic one, or bytes
     /// follow the value.
-    #[error("not the deterministic encoding (RFC 8949 section 4.2)")]
+    #[error("not deterministically encoded CBOR (RFC 8949 section 4.2)")]
     NotCanonical,
 }
 

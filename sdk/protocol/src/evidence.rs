@@ -174,7 +174,7 @@ impl Evidence {
             Misconduct::Outvoted { checkpoint, other, path, cosignatures } => {
                 case.signed_checkpoint(checkpoint)?;
                 let conflict = conflict(&checkpoint.checkpoint, other, path);
-                guilty_if(conflict, "what the others signed does not contradict it")?;
+                guilty_if(conflict, "its checkpoint does not contradict the one that the others signed")?;
                 case.majority(other, cosignatures, nodes)?;
             }
         }
@@ -220,7 +220,7 @@ impl Case<'_> {
         self.signed_block(second)?;
         let place = |it: &SignedHeader| (it.header.origin, it.header.term, it.header.raft_index);
         let conflict = place(first) == place(second) && first.header != second.header;
-        guilty_if(conflict, "its blocks are one, or have places of their own")
+        guilty_if(conflict, "its blocks are identical, or are at different log positions")
     }
 
     fn bad_item(
@@ -229,11 +229,11 @@ impl Case<'_> {
         item: u32,
         author: Option<&ByteArray<32>>,
     ) -> Result<(), ProofError> {
-        let block = Block::decode(block).map_err(|_| ProofError::Mismatch("the block is none"))?;
+        let block = Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
         self.signed_block(&block.signed_header())?;
         let content = block.content();
         if content.version != PROTOCOL_VERSION {
-            return Err(ProofError::Mismatch("the block is of another protocol version"));
+            return Err(ProofError::Mismatch("the block has a different protocol version"));
         }
         let item = usize::try_from(item).ok().and_then(|item| content.items.get(item));
         let item = item.ok_or(ProofError::Mismatch("the block has no such item"))?;
@@ -246,7 +246,7 @@ impl Case<'_> {
             }
             (Err(_), Some(_)) => return Err(ProofError::Unneeded),
         };
-        guilty_if(!good, "nothing is wrong with the item")
+        guilty_if(!good, "the block item shows no violation")
     }
 
     /// That more than half of the members of `nodes` signed it.

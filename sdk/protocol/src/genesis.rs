@@ -77,7 +77,7 @@ impl Genesis {
         let mut problems = Vec::new();
         if self.version != PROTOCOL_VERSION {
             problems.push(format!(
-                "protocol version {} is not {PROTOCOL_VERSION}, the one this program executes",
+                "protocol version {} is not supported: this binary executes version {PROTOCOL_VERSION}",
                 self.version
             ));
         }
@@ -101,14 +101,14 @@ impl Genesis {
         for member in &self.members {
             if !is_member_id(&member.id) {
                 problems.push(format!(
-                    "member {:?}: ids are 1 to {MAX_MEMBER_ID_BYTES} lower-case letters, digits and hyphens",
+                    "member {:?}: id must be 1 to {MAX_MEMBER_ID_BYTES} lower-case letters, digits and hyphens",
                     member.id
                 ));
             }
             if member.country.len() != 2 || !member.country.bytes().all(|b| b.is_ascii_uppercase())
             {
                 problems.push(format!(
-                    "member {}: country {:?} is no ISO 3166-1 alpha-2 code",
+                    "member {}: country {:?} is not a valid ISO 3166-1 alpha-2 code",
                     member.id, member.country
                 ));
             }
@@ -132,12 +132,12 @@ impl Genesis {
                 problems.push(format!("node {}: no address", node.id));
             }
             if !node.is_active() || node.role == NodeRole::Joining {
-                problems.push(format!("node {}: retired or joining from the start", node.id));
+                problems.push(format!("node {}: must not be retired or joining at genesis", node.id));
             }
             for key in [node.identity_key, node.network_key, node.attestation_key] {
                 if let Some(other) = keys.insert(key, node.id) {
                     problems.push(format!(
-                        "node {}: a key is also node {other}'s or used twice",
+                        "node {}: duplicate key, already used by node {other}",
                         node.id
                     ));
                 }
@@ -174,7 +174,7 @@ impl Genesis {
                 problems.push(format!("identity {id}: its validity ends before it begins"));
             }
             if identity.status != IdentityStatus::Active {
-                problems.push(format!("identity {id}: revoked from the start"));
+                problems.push(format!("identity {id}: must not be revoked at genesis"));
             }
         }
     }
@@ -194,7 +194,7 @@ impl Genesis {
         for contract in &self.contracts {
             if contract.name.is_empty() || contract.name.len() > MAX_NAME_BYTES {
                 problems.push(format!(
-                    "contract {:?}: names have 1 to {MAX_NAME_BYTES} bytes",
+                    "contract {:?}: name must have 1 to {MAX_NAME_BYTES} bytes",
                     contract.name
                 ));
             }

@@ -36,10 +36,10 @@ pub enum Refusal {
     #[error("a plain key was used as a record log, or a record log as a plain key")]
     KindMismatch,
     /// A write or an event in a query.
-    #[error("a query cannot write or emit")]
+    #[error("a query cannot write state or emit events")]
     ReadOnly,
     /// A topic that is not 1 to 64 characters of `a-z`, `0-9`, `-` and `.`.
-    #[error("a topic has 1 to 64 characters of a-z, 0-9, hyphen and full stop")]
+    #[error("a topic must have 1 to 64 characters: a-z, 0-9, hyphen or full stop")]
     TopicInvalid,
     /// An event's payload above the limit.
     #[error("an event's payload is too large")]

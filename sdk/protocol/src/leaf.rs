@@ -131,7 +131,7 @@ fn leaf_version<C>(d: &mut Decoder<'_>, _: &mut C) -> Result<u32, decode::Error>
     if version == LEAF_VERSION {
         Ok(version)
     } else {
-        Err(decode::Error::message("unknown version of a leaf"))
+        Err(decode::Error::message("unknown leaf version"))
     }
 }
 
@@ -149,7 +149,7 @@ fn kind<C>(
     ctx: &mut C,
 ) -> Result<LeafKind, decode::Error> {
     let kind = LeafKind::decode(d, ctx)?;
-    if kind == demanded { Ok(kind) } else { Err(decode::Error::message("a leaf of another kind")) }
+    if kind == demanded { Ok(kind) } else { Err(decode::Error::message("unexpected leaf kind")) }
 }
 
 /// SHA-256(tag "precinto/events", encoded array of a transaction's events).

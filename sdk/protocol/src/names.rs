@@ -47,7 +47,7 @@ pub(crate) use named;
 
 /// The text is none of the names.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is none of {}", known.join(", "))]
+#[error("{text:?} is not one of {}", known.join(", "))]
 pub struct UnknownName {
     /// What was written.
     pub text: alloc::string::String,

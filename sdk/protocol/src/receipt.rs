@@ -41,16 +41,16 @@ pub enum ReceiptError {
     #[error(transparent)]
     Statement(#[from] StatementError),
     /// No receipt, or more than [`MAX_RECEIPTS`].
-    #[error("a transparent statement has 1 to {MAX_RECEIPTS} receipts")]
+    #[error("a transparent statement must have 1 to {MAX_RECEIPTS} receipts")]
     Count,
     /// It proves another kind of thing.
-    #[error("the receipt proves something else")]
+    #[error("the receipt has the wrong kind of proof")]
     WrongKind,
     /// The proof does not fit what it should prove.
-    #[error("the receipt's proof: {0}")]
+    #[error("invalid proof in the receipt: {0}")]
     Proof(#[from] LogProofError),
     /// Not signed by the key over what the proof leads to.
-    #[error("the receipt's signature does not fit the key and the proof")]
+    #[error("the receipt's signature does not match the key and the proof")]
     Signature,
 }
 

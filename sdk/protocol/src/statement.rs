@@ -75,7 +75,7 @@ pub enum StatementError {
     )]
     Header,
     /// A contract or method name that is empty or longer than [`MAX_NAME_BYTES`].
-    #[error("contract and method names have 1 to {MAX_NAME_BYTES} bytes")]
+    #[error("contract and method names must have 1 to {MAX_NAME_BYTES} bytes")]
     Name,
 }
 

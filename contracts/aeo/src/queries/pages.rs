@@ -43,7 +43,7 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             Some(keys::alias(&Hash(alias.try_into().ok()?), &member, &operator))
         });
         let alias = alias.and_then(|key| host.get(&key)).ok_or_else(|| {
-            Rejection::new(Rejection::CORRUPT_STATE, "the index of aliases names an unknown one")
+            Rejection::new(Rejection::CORRUPT_STATE, "the alias index refers to an unknown alias")
         })?;
         declared.push(decode_stored(&alias)?);
     }

@@ -61,7 +61,7 @@ named! {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IdentifierError {
     /// Characters or length do not fit.
-    #[error("{text:?} is no {scheme}: expected {expected}")]
+    #[error("{text:?} is not a valid {scheme}: expected {expected}")]
     Shape {
         /// What was written.
         text: String,
@@ -71,7 +71,7 @@ pub enum IdentifierError {
         expected: &'static str,
     },
     /// The check digit does not fit the rest: a typing error.
-    #[error("{text:?} is no {scheme}: its check digit does not fit the rest")]
+    #[error("{text:?} is not a valid {scheme}: wrong check digit")]
     CheckDigit {
         /// What was written.
         text: String,

@@ -56,13 +56,13 @@ pub struct DisclosedField {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DisclosureError {
     /// It is of another record or version, or something in it was changed.
-    #[error("it does not belong to the record on the ledger, or something in it was changed")]
+    #[error("the disclosure does not belong to the record on the ledger, or was altered")]
     WrongCommitment,
     /// Truncated, or not in the one form that is allowed.
     #[error("the disclosure cannot be read: {0}")]
     Encoding(#[from] CborError),
     /// No record has such a tree or such fields.
-    #[error("no record has such fields: {0}")]
+    #[error("invalid disclosure: {0}")]
     Impossible(&'static str),
 }
 
@@ -158,19 +158,19 @@ impl Disclosure {
     pub fn commitment(&self) -> Result<Hash, DisclosureError> {
         let leaves = self.leaves;
         if !leaves.is_power_of_two() || leaves as usize > MAX_FIELDS {
-            return Err(DisclosureError::Impossible("the number of leaves"));
+            return Err(DisclosureError::Impossible("invalid number of leaves"));
         }
         let ascend =
             self.fields.is_sorted_by(|a, b| a.index < b.index && a.field.pointer < b.field.pointer);
         if !ascend || self.fields.last().is_none_or(|last| last.index >= leaves) {
-            return Err(DisclosureError::Impossible("the order of the fields"));
+            return Err(DisclosureError::Impossible("fields are missing, out of order or out of range"));
         }
         let mut problems = Vec::new();
         field::check(self.fields.iter().map(|shown| &shown.field), &mut problems);
         if !problems.is_empty() {
-            return Err(DisclosureError::Impossible("a field that cannot be committed to"));
+            return Err(DisclosureError::Impossible("a field is not allowed in a record"));
         }
-        let root = self.root().ok_or(DisclosureError::Impossible("the number of hashes"))?;
+        let root = self.root().ok_or(DisclosureError::Impossible("wrong number of hashes"))?;
         Ok(commitment(self.record_type, &self.schema, leaves, &root))
     }
 

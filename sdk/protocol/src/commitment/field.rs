@@ -157,7 +157,7 @@ impl<'b, C> Decode<'b, C> for Value {
     fn decode(d: &mut Decoder<'b>, _: &mut C) -> Result<Self, decode::Error> {
         let empty = |length, value| match length {
             Some(0) => Ok(value),
-            _ => Err(decode::Error::message("only an empty list or object is a value")),
+            _ => Err(decode::Error::message("a list or object used as a value must be empty")),
         };
         match d.datatype()? {
             Type::String => Ok(Value::Text(d.str()?.into())),

@@ -11,43 +11,43 @@ pub const MAX_PROBLEMS: usize = 100;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
     /// The document is no JSON.
-    #[error("this is no JSON document: {0}")]
+    #[error("not a valid JSON document: {0}")]
     NotJson(String),
     /// A text or name that no UTF-8 can have.
-    #[error("a text with half of a surrogate pair: write the whole character")]
+    #[error("string has an unpaired surrogate: write the whole character")]
     HalfCharacter,
     /// A number with a fraction or an exponent.
-    #[error("a number with a fraction or an exponent: write decimals as text, \"12.50\"")]
+    #[error("number has a fraction or an exponent: write decimals as strings, such as \"12.50\"")]
     Decimal,
     /// An integer that not every program reads exactly.
-    #[error("an integer beyond 2^53 - 1: write it as text")]
+    #[error("integer is beyond 2^53 - 1: write it as a string")]
     LargeInteger,
     /// The same place twice: equal names in an object.
-    #[error("this stands there more than once: leave one of them")]
+    #[error("duplicate field: keep only one")]
     Repeated,
     /// No JSON pointer.
-    #[error("this is no JSON pointer (RFC 6901)")]
+    #[error("not a valid JSON pointer (RFC 6901)")]
     NoPointer,
     /// More than [`MAX_POINTER_BYTES`].
-    #[error("the names that lead here have more than {MAX_POINTER_BYTES} bytes together")]
+    #[error("the field's path is longer than {MAX_POINTER_BYTES} bytes")]
     LongPointer,
     /// More than [`MAX_DEPTH`].
-    #[error("more than {MAX_DEPTH} objects and lists within each other")]
+    #[error("objects and lists are nested more than {MAX_DEPTH} levels deep")]
     Deep,
     /// More than [`MAX_TEXT_BYTES`].
-    #[error("a text of more than {MAX_TEXT_BYTES} bytes: keep it as a file and record its hash")]
+    #[error("string is longer than {MAX_TEXT_BYTES} bytes: store it as a file and record its hash")]
     LongText,
     /// No field at all.
-    #[error("there must be at least one field")]
+    #[error("at least one field is required")]
     Empty,
     /// To be shown, but not in the record.
-    #[error("the record has nothing there")]
+    #[error("the record has no such field")]
     Missing,
     /// More than [`MAX_FIELDS`].
-    #[error("more than {MAX_FIELDS} fields: divide the record")]
+    #[error("more than {MAX_FIELDS} fields: split the record")]
     ManyFields,
     /// More than [`MAX_RECORD_BYTES`].
-    #[error("more than {MAX_RECORD_BYTES} bytes: divide the record, or keep parts of it as files")]
+    #[error("more than {MAX_RECORD_BYTES} bytes: split the record, or store parts of it as files")]
     Large,
 }
 

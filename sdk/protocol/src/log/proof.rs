@@ -20,7 +20,7 @@ pub enum LogProofError {
         index: u64,
     },
     /// The path has more or fewer hashes than index and sizes demand.
-    #[error("the path has a wrong length")]
+    #[error("the path has the wrong length")]
     WrongLength,
     /// The path leads to another root.
     #[error("the path leads to another root")]

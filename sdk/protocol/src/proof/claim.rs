@@ -168,7 +168,7 @@ impl TransactionClaim {
             included(block.index, &block.path, cbor::encode(&block.leaf))?;
         }
         if self.block(head).height != self.outcome.height {
-            return Err(ProofError::Mismatch("the block is not the one that executed it"));
+            return Err(ProofError::Mismatch("the transaction was executed in a different block"));
         }
         self.verify_statement(check)
     }
@@ -176,9 +176,9 @@ impl TransactionClaim {
     /// Checks that the statement is the one that was executed, signed by its author.
     fn verify_statement(&self, check: CheckSignature<'_>) -> Result<(), ProofError> {
         let statement = Statement::decode(&self.statement)
-            .map_err(|_| ProofError::Mismatch("the statement is none"))?;
+            .map_err(|_| ProofError::Mismatch("the statement is malformed"))?;
         if statement.id() != self.outcome.transaction {
-            return Err(ProofError::Mismatch("the outcome is another statement's"));
+            return Err(ProofError::Mismatch("the outcome belongs to a different statement"));
         }
         if KeyId::of(&self.author) != self.outcome.author {
             return Err(ProofError::Mismatch("the key is not the author's"));

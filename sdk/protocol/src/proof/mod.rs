@@ -149,7 +149,7 @@ pub enum ProofError {
     #[error("the file is larger than {MAX_BUNDLE_BYTES} bytes")]
     TooLarge,
     /// Something else, or of another version.
-    #[error("not a Precinto proof of a version that this program knows")]
+    #[error("not a Precinto proof, or its version is not supported")]
     UnknownFormat,
     /// Truncated, or not in the one form that is allowed.
     #[error("the proof cannot be read: {0}")]
@@ -158,22 +158,22 @@ pub enum ProofError {
     #[error("the file was damaged or altered")]
     Damaged,
     /// Of another channel than the one that is trusted.
-    #[error("the proof is about another channel: {0}")]
+    #[error("the proof is for another channel: {0}")]
     WrongChannel(Hash),
     /// The head or a seal is not signed by the set that is in force there.
-    #[error("the proof does not lead from the genesis to the nodes that signed it")]
+    #[error("the proof does not link its signers to the genesis")]
     WrongSigners,
     /// A cosignature by a node that is not in the set.
-    #[error("node {0} is none of those whose signature counts")]
+    #[error("node {0} is not an authorized signer")]
     UnknownSigner(u64),
     /// Signers out of order, or two of one member.
-    #[error("the signatures are not in order, or two are of one member")]
+    #[error("the signatures are out of order, or two are from the same member")]
     RepeatedSigner,
     /// A cosignature is invalid.
-    #[error("the signature of node {0} does not fit")]
+    #[error("the signature of node {0} is invalid")]
     BadSignature(u64),
     /// Fewer members than demanded.
-    #[error("{found} members signed it, {needed} are demanded")]
+    #[error("too few members signed: {found} of {needed} required")]
     TooFewMembers {
         /// Members that signed.
         found: usize,
@@ -183,8 +183,8 @@ pub enum ProofError {
     /// Fewer members than demanded signed a change of the signers: with fewer, those who sealed it could have put
     /// anybody in the others' place.
     #[error(
-        "{found} members signed the change to signer set {version}; whoever demands {needed} signatures of the \
-         proof demands as many of every change of the signers"
+        "{found} members signed the change to signer set {version}, but {needed} are required: the required \
+         number of signatures also applies to every change of the signer set"
     )]
     WeakSeal {
         /// Version of the set that was put in force.
@@ -195,7 +195,7 @@ pub enum ProofError {
         needed: usize,
     },
     /// Older than what the verifier knows, or another history.
-    #[error("the proof contradicts, or is older than, what is already known of the channel")]
+    #[error("the proof contradicts, or is older than, the channel's known history")]
     BehindPin,
     /// A path in the log leads elsewhere.
     #[error("the log does not contain what is claimed: {0}")]
@@ -213,7 +213,7 @@ pub enum ProofError {
     #[error("the disclosed fields are not proven: {0}")]
     Disclosure(#[from] DisclosureError),
     /// Evidence of nothing that an honest node would not do.
-    #[error("it shows nothing against a node: {0}")]
+    #[error("the evidence does not prove misconduct by the node: {0}")]
     Innocent(&'static str),
 }
 

@@ -21,7 +21,7 @@ impl fmt::Display for RecordId {
 
 /// The text is not 32 lower-case hex characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a record's id: expected 32 lower-case hexadecimal characters")]
+#[error("invalid record id: expected 32 lower-case hexadecimal characters")]
 pub struct ParseRecordIdError;
 
 impl FromStr for RecordId {

@@ -31,7 +31,7 @@ impl fmt::Display for Month {
 
 /// The text is no `YYYY-MM`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("expected a month from 1970 on as YYYY-MM")]
+#[error("expected a month as YYYY-MM, 1970 or later")]
 pub struct ParseMonthError;
 
 impl FromStr for Month {

@@ -21,16 +21,16 @@ pub struct StateKey(Vec<u8>);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StateKeyError {
     /// More than [`MAX_STATE_KEY_BYTES`].
-    #[error("a state key has at most {MAX_STATE_KEY_BYTES} bytes")]
+    #[error("a state key must have at most {MAX_STATE_KEY_BYTES} bytes")]
     TooLong,
     /// Fewer than the four bytes of the contract id.
-    #[error("a state key begins with the four bytes of its contract id")]
+    #[error("a state key must begin with the four bytes of its contract id")]
     NoContract,
     /// A `00` that is followed neither by `FF` nor by `01`.
-    #[error("a zero byte in a state key is followed by FF or 01")]
+    #[error("a zero byte in a state key must be followed by FF or 01")]
     BadEscape,
     /// The last component is not ended by `00 01`.
-    #[error("the last component of a state key is not ended by 00 01")]
+    #[error("the last component of a state key must end with 00 01")]
     Unterminated,
 }
 

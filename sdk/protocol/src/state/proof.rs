@@ -85,13 +85,13 @@ pub enum StateProofError {
     #[error("the proof leads to another root")]
     WrongRoot,
     /// Bit indices do not rise from the root down, or reach into a subtree listed in full.
-    #[error("the bit indices of the path do not rise, or reach beyond the prefix")]
+    #[error("the bit indices of the path are not ascending, or reach beyond the prefix")]
     BadBits,
     /// The leaf shown lies in another direction than the key asked for.
-    #[error("the leaf shown is not where the look-up of the key ends")]
+    #[error("the proof's leaf is not on the key's lookup path")]
     WrongDirection,
     /// Listed keys are not in order or lack the prefix, or a list that should have some is empty.
-    #[error("the listed keys are not in order, lack the prefix, or are none")]
+    #[error("the key list is empty, out of order, or has a key without the prefix")]
     BadListing,
     /// Keys with the prefix exist, but the proof claims there are none.
     #[error("keys with the prefix exist, although the proof lists none")]

@@ -67,7 +67,7 @@ fn a_message_says_where_and_what_to_do_and_steers_no_terminal() {
     let text = error.to_string();
     assert_eq!(
         text,
-        r#""/a\u{1b}[2J": a number with a fraction or an exponent: write decimals as text, "12.50""#
+        r#""/a\u{1b}[2J": number has a fraction or an exponent: write decimals as strings, such as "12.50""#
     );
 }
 
