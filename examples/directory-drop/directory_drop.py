@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Files control results from a folder, and puts what partners share into another one (README.md)."""
+"""File control results from one directory, and write partners' results to another (README.md)."""
 
 from __future__ import annotations
 
@@ -25,10 +25,12 @@ READERS = (".csv", ".json", ".jsonl")
 def main() -> int:
     """Runs the program."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=Path, help="where in, filed, refused and out are, or are made")
+    parser.add_argument(
+        "folder", type=Path, help="parent of in, filed, refused and out (created if missing)"
+    )
     parser.add_argument("--node", required=True, metavar="URL", help="address of the administration's node")
     parser.add_argument("--token-file", required=True, type=Path, help="file with the account's token")
-    parser.add_argument("--once", action="store_true", help="look once, and end")
+    parser.add_argument("--once", action="store_true", help="run one pass, then exit")
     asked = parser.parse_args()
     for name in ("in", "filed", "refused", "out"):
         (asked.folder / name).mkdir(parents=True, exist_ok=True)
@@ -67,7 +69,7 @@ def file_whole(client: Client, file: Path) -> list[str]:
     except (TableError, ValueError) as error:
         return [str(error)]
     if not found:
-        return ["there is nothing in it"]
+        return ["the file has no records"]
     places, documents = zip(*found, strict=True)
     checked = client.control_results.file(documents, mode=BatchMode.CHECK)
     problems = [
@@ -110,7 +112,7 @@ def read_given(folder: Path) -> dict[str, State]:
             content = json.loads(file.read_text(encoding="utf-8"))
             given[file.name] = (content["commitment"], content["withdrawn"], content["partial"])
         except (ValueError, KeyError, TypeError):
-            print(f"{file}: was changed by somebody, and is written anew", file=sys.stderr)
+            print(f"{file}: was modified externally and will be rewritten", file=sys.stderr)
     return given
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Trains a risk model on an exported feature table with XGBoost on a Dask cluster."""
+"""Train a risk model on an exported feature table with XGBoost on a Dask cluster."""
 
 from __future__ import annotations
 

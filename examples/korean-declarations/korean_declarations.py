@@ -99,7 +99,7 @@ def control_result(row: Mapping[str, str]) -> dict[str, Any]:
     midnight = _midnight(row)
     label = row["Fraud"], row["Critical Fraud"]
     if label not in RESULTS:
-        raise RowError(f"Fraud, Critical Fraud: {label[0]!r}, {label[1]!r} is no result")
+        raise RowError(f"Fraud, Critical Fraud: {label[0]!r}, {label[1]!r} is not a valid combination")
     result, severity = RESULTS[label]
     record = {
         "reference": _matching(row, "Declaration ID", r"\d{8}"),
@@ -165,7 +165,7 @@ def _line(row: Mapping[str, str]) -> dict[str, Any]:
 def _matching(row: Mapping[str, str], column: str, form: str) -> str:
     value = row[column] or ""
     if not re.fullmatch(form, value, re.ASCII):
-        raise RowError(f"{column}: {value[:40]!r} is not as it should be ({form})")
+        raise RowError(f"{column}: {value[:40]!r} does not match the pattern {form}")
     return value
 
 
@@ -190,7 +190,7 @@ def read(path: Path, report: Callable[[str], None]) -> Iterator[tuple[int, dict[
     with path.open(encoding="utf-8-sig", newline="") as file:
         rows = csv.DictReader(file)
         if missing := [it for it in COLUMNS if it not in (rows.fieldnames or ())]:
-            report(f"{path}: is none of the data set's files: there is no column {', '.join(missing)}")
+            report(f"{path}: is not a file of the data set: missing column {', '.join(missing)}")
             return
         for row in rows:
             yield rows.line_num, row
@@ -230,10 +230,10 @@ def _part(text: str) -> tuple[int, int]:
 def main() -> int:
     """The command line."""
     parser = argparse.ArgumentParser(
-        description="Makes declarations or control results (JSON Lines) of the open Korean data set.",
-        epilog="Exit status 1 if some rows could not be converted; they are named, and left out.",
+        description="Convert the open Korean data set to declarations or control results (JSON Lines).",
+        epilog="Exit status 1 if some rows could not be converted; those rows are reported and skipped.",
     )
-    parser.add_argument("what", choices=MAKERS, help="what to make")
+    parser.add_argument("what", choices=MAKERS, help="type of record to generate")
     parser.add_argument("files", type=Path, nargs="+", help="df_syn_train_eng.csv and others")
     parser.add_argument(
         "--part", type=_part, metavar="K/N", help="write only the K-th of N groups of customs offices"

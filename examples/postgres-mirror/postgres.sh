@@ -17,7 +17,7 @@ fail() {
 
 bin="$(compgen -G '/usr/lib/postgresql/*/bin' | sort -V | tail -1)" || true
 [ -n "$bin" ] || bin="$(pg_config --bindir 2>/dev/null)" ||
-  fail "there is no PostgreSQL: apt-get install postgresql"
+  fail "PostgreSQL is not installed: apt-get install postgresql"
 
 # PostgreSQL refuses to run as root: there, Debian's user for it does.
 as_owner() {
@@ -42,7 +42,7 @@ unix_socket_directories = '$dir'
 CONF
   fi
   ctl status || ctl --log "$dir/postgres.log" --wait start ||
-    fail "it does not start: see $dir/postgres.log"
+    fail "the server failed to start: see $dir/postgres.log"
   printf 'postgresql:///postgres?host=%s&user=precinto\n' "$dir"
 }
 

@@ -1,4 +1,4 @@
-"""Mirrors AEO authorizations and control results from a Precinto node into PostgreSQL, as they change.
+"""Mirror AEO authorizations and control results from a Precinto node into PostgreSQL, as they change.
 
 Mental model: the ledger's list, as of one height, is loaded page by page with each authorization's
 history; from the next height on, events are applied one by one. Every page and every event is one
@@ -82,12 +82,12 @@ def keep_on(database: str, session: Session, failures: SimpleQueue[Exception]) -
                     connection.execute(SCHEMA.read_bytes())
                 session(connection)
         except psycopg.OperationalError as error:
-            log.warning("the database is away: %s", str(error).strip())
+            log.warning("the database is unavailable: %s", str(error).strip())
         except Exception as error:
             if not isinstance(error, PrecintoError) or error.retry is Retry.NEVER:
                 failures.put(error)
                 return
-            log.warning("the node is away: %s", error)
+            log.warning("the node is unavailable: %s", error)
         time.sleep(PAUSE)
 
 
@@ -118,7 +118,7 @@ class Mirror:
                 connection.execute("SET LOCAL lock_timeout = '10s'")
                 connection.execute("SELECT pg_advisory_lock(%s)", [LOCK])
         except psycopg.errors.LockNotAvailable as error:
-            message = "another mirror writes into this database"
+            message = "another mirror is writing to this database"
             raise MirrorError(message) from error
         state = self.read_state(connection)
         if state is None or state.load_cursor is not None:
@@ -129,7 +129,7 @@ class Mirror:
         """Where the mirror is; `None` for an empty database. One of another channel is refused."""
         state, channel = read_state(connection), self.client.status().channel
         if state is not None and state.channel != channel:
-            message = f"the database mirrors channel {state.channel}, the node is of {channel}"
+            message = f"the database mirrors channel {state.channel}, but the node serves {channel}"
             raise MirrorError(message)
         return state
 

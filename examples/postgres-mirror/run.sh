@@ -14,7 +14,7 @@ fail() {
   exit 1
 }
 [ -e "$node/node.toml" ] ||
-  fail "$node is no node's directory: start a network (make run), or name one"
+  fail "$node is not a node directory: start a network (make run), or specify a node directory"
 
 scripts/setup.sh python postgresql
 python="$(scripts/python.sh --venv)/bin/python"

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""A receiver of a node's webhooks, with nothing but Python's standard library.
+"""Receive a node's webhooks, using only Python's standard library.
 
     ./receiver.py PORT SECRET
 
-prints one line of JSON per event, each event once. The secret is what `precinto webhook add` showed.
-A real receiver does what this one does, in this order: check the signature over the bytes as they
-came, refuse what is old, do its work, remember the event's id together with it, and answer 2xx only
-then. Events come in order and at least once: the ones it has already seen are skipped.
+Prints each event once, as one line of JSON. SECRET is the secret that `precinto webhook add` printed.
+A production receiver follows the same steps, in this order: verify the signature over the raw body,
+refuse old deliveries, process the event, store the event's id with the result, and only then respond
+with 2xx. Events arrive in order and at least once, so the receiver skips duplicates.
 """
 
 import base64

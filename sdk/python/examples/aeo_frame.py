@@ -16,7 +16,7 @@ from precinto import Client, PrecintoError
 
 
 def main(arguments: list[str]) -> int:
-    parser = argparse.ArgumentParser(description="A summary of all authorizations.")
+    parser = argparse.ArgumentParser(description="Summarize all authorizations.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
     asked = parser.parse_args(arguments)
@@ -33,7 +33,7 @@ def main(arguments: list[str]) -> int:
     print(pd.crosstab(frame["member"], standing, margins=True, margins_name="all"))
     today = pd.Timestamp.now("UTC").tz_localize(None).normalize()
     soon = frame[frame["in_force"] & (frame["valid_until"] <= today + pd.Timedelta(days=90))]
-    print(f"\n{len(soon)} in force end within 90 days")
+    print(f"\n{len(soon)} in force expire within 90 days")
     print(soon.sort_values("valid_until")[["member", "number", "valid_until"]].to_string(index=False))
     return 0
 

@@ -15,7 +15,7 @@ from precinto import Client, PrecintoError
 
 
 def main(arguments: list[str]) -> int:
-    parser = argparse.ArgumentParser(description="Is a benefit due, and why?")
+    parser = argparse.ArgumentParser(description="Check whether an operator is eligible for MRA benefits.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
     for name in ("mra", "partner", "scheme", "identifier", "role", "type"):
@@ -34,7 +34,7 @@ def main(arguments: list[str]) -> int:
     except PrecintoError as error:
         print(f"error: {error}", file=sys.stderr)
         return 2
-    print(f"{'due' if answer.due else 'not due'}: {answer.explanation}")
+    print(f"{'eligible' if answer.due else 'not eligible'}: {answer.explanation}")
     print(f"as of height {answer.height}, {answer.time:%Y-%m-%d %H:%M:%S} UTC")
     return 0 if answer.due else 1
 

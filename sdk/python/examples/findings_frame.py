@@ -16,7 +16,7 @@ from precinto import Client
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description="How often do controls find something?")
+    parser = argparse.ArgumentParser(description="Show how often controls find an irregularity.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
     asked = parser.parse_args()
@@ -27,14 +27,14 @@ def main() -> None:
     found = pd.DataFrame(
         {
             "member": known["member"],
-            "selected": known["selection"].where(known["selection"] == "random", "for a reason"),
+            "selected": known["selection"].where(known["selection"] == "random", "targeted"),
             "irregular": known["finding"] != "conforming",
         }
     )
     rates = found.groupby(["member", "selected"])["irregular"].agg(["size", "sum", "mean"])
     rates.columns = pd.Index(["controls", "irregular", "share"])
     print(rates.round(3).reset_index().to_string(index=False))
-    print(f"{len(frame) - len(known)} other results say nothing of the goods")
+    print(f"{len(frame) - len(known)} other results have no finding about the goods")
 
 
 if __name__ == "__main__":

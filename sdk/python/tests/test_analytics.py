@@ -47,7 +47,7 @@ def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations)
         model = models.get(first)
         assert (model.status, model.card["parameters"]["trees"]) == (ModelStatus.CANDIDATE, 20)
         for unknown in ("cycle/9", "CYCLE/1"):
-            with pytest.raises(PrecintoError, match=f"no model '{unknown}'"):
+            with pytest.raises(PrecintoError, match=f"model '{unknown}' not found"):
                 models.get(unknown)
         with pytest.raises(PrecintoError, match="no-active-model"):
             analyst.analytics.score(declarations[0])

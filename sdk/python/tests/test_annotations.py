@@ -151,7 +151,9 @@ def test_voc_counts_pixels_from_1_and_names_the_last_one_inside() -> None:
     assert sides.format(1) in to_voc(corner)["truck.xml"]
     from_edge = to_voc(corner, edges=True)
     assert sides.format(0) in from_edge["truck.xml"]
-    with pytest.raises(AnnotationError, match=r"^truck.xml: object 1.bndbox: 0 is no pixel"):
+    with pytest.raises(
+        AnnotationError, match=r"^truck.xml: object 1.bndbox: 0 is below 1, the first pixel"
+    ):
         from_voc(from_edge)
 
 
@@ -211,16 +213,18 @@ def test_all_that_is_wrong_with_a_coco_file_is_told() -> None:
         from_coco(json.dumps(coco))
     assert problems(error) == [
         "images[1].file_name: is missing",
-        "images[1].width: 0 is no whole number from 1 to 1000000",
+        "images[1].width: 0 is not an integer from 1 to 1000000",
         "images[1].height: is missing",
         "annotations[0].bbox: x = 70 is outside a.png, which has 64 x 48 pixels",
-        "annotations[1].image_id: nothing has the id 7",
-        "annotations[1].category_id: nothing has the id 9",
-        "annotations[2].bbox[2]: 'x' is no number",
+        "annotations[1].image_id: unknown id 7",
+        "annotations[1].category_id: unknown id 9",
+        "annotations[2].bbox[2]: 'x' is not a valid number",
         "annotations[2].bbox[3]: is missing",
-        "annotations[3].bbox: is no [x, y, width, height]",
-        "annotations[4].segmentation: is a mask or several polygons, not one; boxes alone can be taken",
-        "annotations[5].segmentation[0]: 3 numbers are no polygon: x and y of 3 to 1000 points",
+        "annotations[3].bbox: expected [x, y, width, height]",
+        "annotations[4].segmentation: is a mask or several polygons, not one polygon;"
+        " use --boxes to import only boxes",
+        "annotations[5].segmentation[0]: 3 numbers are not a valid polygon:"
+        " expected x and y of 3 to 1000 points",
         "annotations[6].bbox: the box has no area",
     ]
 
@@ -228,17 +232,19 @@ def test_all_that_is_wrong_with_a_coco_file_is_told() -> None:
 def test_names_are_of_one_thing_each() -> None:
     coco = json.loads(to_coco(AnnotationSet((TRUCK, replace(TRUCK, name="car.png")), ())))
     coco["images"][1]["id"] = 1
-    with pytest.raises(AnnotationError, match=r"^images\[1\].id: 1 is the id of another one, too$"):
+    with pytest.raises(AnnotationError, match=r"^images\[1\].id: duplicate id 1$"):
         from_coco(json.dumps(coco))
     thing = one(box("1", "1", "1", "1")).annotations[0]
     with pytest.raises(AnnotationError) as error:
         from_json(to_json(AnnotationSet((TRUCK, TRUCK), (thing, thing))))
-    assert problems(error) == ["2 images are called truck.png", "2 annotations are called 1"]
+    assert problems(error) == ["2 images are named truck.png", "2 annotations are named 1"]
 
 
 def test_confidence_is_a_share() -> None:
     sure = replace(one(box("1", "1", "1", "1")).annotations[0], confidence=Decimal("1.01"))
-    with pytest.raises(AnnotationError, match=r"^annotations\[0\].confidence: 1.01 is not from 0 to 1$"):
+    with pytest.raises(
+        AnnotationError, match=r"^annotations\[0\].confidence: 1.01 is not between 0 and 1$"
+    ):
         from_json(to_json(AnnotationSet((TRUCK,), (sure,))))
 
 
@@ -251,10 +257,10 @@ def test_all_that_is_wrong_with_yolo_files_is_told() -> None:
     with pytest.raises(AnnotationError) as error:
         from_yolo(files, [TRUCK])
     assert problems(error) == [
-        "car.txt: there is no image of this name",
-        "truck.txt, line 3: 1 is no whole number from 0 to 0",
+        "car.txt: no image with this name found",
+        "truck.txt, line 3: 1 is not an integer from 0 to 0",
         "truck.txt, line 4: x = 201600 is outside truck.png, which has 640 x 480 pixels",
-        "truck.txt, line 5: 2 numbers are no polygon: x and y of 3 to 1000 points",
+        "truck.txt, line 5: 2 numbers are not a valid polygon: expected x and y of 3 to 1000 points",
     ]
 
 
@@ -271,9 +277,9 @@ def test_all_that_is_wrong_with_voc_files_is_told() -> None:
     with pytest.raises(AnnotationError) as error:
         from_voc(files)
     assert problems(error) == [
-        "a.xml: no XML: no element found: line 1, column 12",
-        "b.xml: has a document type, which no Pascal VOC file has",
-        "c.xml: object 1.bndbox.xmax: 'x' is no number",
+        "a.xml: invalid XML: no element found: line 1, column 12",
+        "b.xml: has a DOCTYPE, which is not allowed in a Pascal VOC file",
+        "c.xml: object 1.bndbox.xmax: 'x' is not a valid number",
         "c.xml: object 1.name: is missing",
         "d.xml.filename: is missing",
         "d.xml: size.width: is missing",
@@ -347,7 +353,7 @@ def test_labels_follow_a_taxonomy() -> None:
         assert with_labels_of(taxonomy, one(thing, spelling)) == one(thing, label)
     with pytest.raises(AnnotationError, match=r"label clothess \(1 times\).* did you mean clothes\?"):
         with_labels_of(taxonomy, one(thing, "clothess"))
-    with pytest.raises(AnnotationError, match="line 2: gun stands for pistol already"):
+    with pytest.raises(AnnotationError, match="line 2: gun is already a spelling of pistol"):
         read_taxonomy("pistol,gun\nrifle,gun\n")
 
 
@@ -401,7 +407,7 @@ def test_the_command_tells_what_is_wrong_and_writes_nothing(
 
     assert refused("from-coco") == [f"{source}: No such file or directory"]
     source.write_bytes(b"\xff\xfe{")
-    assert refused("from-coco") == [f"{source}: is no text in UTF-8"]
+    assert refused("from-coco") == [f"{source}: is not valid UTF-8 text"]
     source.write_text(json.dumps({"images": [{}] * 100, "annotations": []}))
     errors = refused("to-coco")
     assert errors[0] == f"{source}: images[0].name: is missing"
@@ -420,4 +426,4 @@ def test_the_command_tells_what_is_wrong_and_writes_nothing(
 def test_an_overlap_is_a_share(overlap: str, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit, match="2"):
         main(["compare", "a.json", "b.json", "--overlap", overlap])
-    assert "a number above 0, and at most 1" in capsys.readouterr().err
+    assert "expected a number above 0 and at most 1" in capsys.readouterr().err

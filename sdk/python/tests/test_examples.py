@@ -69,12 +69,12 @@ def test_benefit_check(network: Network) -> None:
             eventually("it is known", lambda: brazil.status().height >= (proposed.height or 0))
             brazil.aeo.accept_mra("uy-br")
             status, output = run(network, "benefit_check.py", *question)
-            assert (status, output.split(":")[0]) == (0, "due")
+            assert (status, output.split(":")[0]) == (0, "eligible")
             suspended = uruguay.aeo.suspend(suspension(1))
             eventually("it is known", lambda: brazil.status().height >= (suspended.height or 0))
     status, output = run(network, "benefit_check.py", *question)
     assert status == 1
-    assert output.startswith("not due:")
+    assert output.startswith("not eligible:")
     assert "suspended" in output
     status, output = run(network, "benefit_check.py", "uy-br", "uy-dna", "rut", "1", "importer", "AEOS")
     assert status == 2
@@ -110,7 +110,7 @@ def test_aeo_frame(network: Network) -> None:
     status, output = run(network, "aeo_frame.py")
     assert status == 0, output
     assert "uy-dna" in output
-    assert "0 in force end within 90 days" in output
+    assert "0 in force expire within 90 days" in output
 
 
 def test_findings_frame(network: Network) -> None:
@@ -120,4 +120,4 @@ def test_findings_frame(network: Network) -> None:
         brazil.control_results.file(documents)
     status, output = run(network, "findings_frame.py")
     assert status == 0, output
-    assert output.splitlines()[-1] == "1 other results say nothing of the goods"
+    assert output.splitlines()[-1] == "1 other results have no finding about the goods"

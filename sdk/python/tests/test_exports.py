@@ -97,14 +97,14 @@ def test_an_export_is_complete_or_says_what_is_missing(
             with pytest.raises(IncompleteError, match="records-missing") as refused:
                 results.frame(wait=0)
             assert refused.value.missing == {"pe-sunat": 120}
-            with pytest.warns(UserWarning, match="still to come: 120 records of pe-sunat"):
+            with pytest.warns(UserWarning, match="not yet received: 120 records from pe-sunat"):
                 assert results.frame(allow_incomplete=True).attrs["missing"] == {"pe-sunat": 120}
 
         Path("t.csv").write_text("yesterday")
         status, shown, errors = export(CHILE, "t.csv", "--wait", "0.3", "--proofs")
         assert (status, shown) == (1, "")
-        assert errors.startswith("Waiting up to 0.3 s; still to come: 120 records of pe-sunat\n")
-        assert "still to come: 120 records of pe-sunat [records-missing]" in errors
+        assert errors.startswith("Waiting up to 0.3 s; not yet received: 120 records from pe-sunat\n")
+        assert "not yet received: 120 records from pe-sunat [records-missing]" in errors
         with monkeypatch.context() as terminal:
             terminal.setattr("sys.stderr.isatty", lambda: True)
             status, _, errors = export(CHILE, "new.csv", "--wait", "0.3", "--state", "state.json")
@@ -117,7 +117,7 @@ def test_an_export_is_complete_or_says_what_is_missing(
         assert export(CHILE, "first.csv", "--allow-incomplete", "--state", "state.json") == (
             0,
             "first.csv: 1 rows\n",
-            "The table is incomplete; still to come: 120 records of pe-sunat.\n",
+            "The table is incomplete; not yet received: 120 records from pe-sunat.\n",
         )
     finally:
         network.start(PERU)
@@ -191,7 +191,7 @@ def test_since_is_the_day_of_the_control_and_changed_since_that_of_recording(
 def test_withdrawn_results_are_left_out_unless_asked_for(network: Network, export: Export) -> None:
     (own,) = file(network, PERU, "W-1", like=COCAINE)
     supervise(network, "pe-sunat", "record", "withdraw", "control-result", own, "--reason", "mistake")
-    left_out = "Left out: 1 withdrawn results (see --withdrawn).\n"
+    left_out = "Omitted: 1 withdrawn results (see --withdrawn).\n"
     assert export(PERU, "t.csv", "--reference", "W-1", "--lines") == (0, "t.csv: 0 rows\n", left_out)
     assert export(PERU, "t.csv", "--reference", "W-1", "--lines", "--withdrawn")[0] == 0
     assert cells("t.csv", "withdrawn", "result", "irregularities", "hs_verdict") == {
@@ -221,7 +221,7 @@ def test_rows_name_their_terms_of_use(network: Network, export: Export) -> None:
         options = ["--member", "br-rfb", "--purpose", "risk-model-training", "--state", "state.json"]
         return export(CHILE, table, *options)
 
-    left_out = "Left out: 1 results that are not shared for risk-model-training.\n"
+    left_out = "Omitted: 1 results that are not shared for risk-model-training.\n"
     assert pull("1.csv") == (0, "1.csv: 0 rows\n", left_out)
 
     # The record does not change, but a second agreement allows more, with fewer fields.
@@ -229,7 +229,7 @@ def test_rows_name_their_terms_of_use(network: Network, export: Export) -> None:
         network, "models", "br-rfb", "cl-sna", "--purpose", "risk-model-training", "--withhold", "/author"
     )
     supervise(network, "cl-sna", "agreement", "sign", "models")
-    assert "all results again, because of the agreement models (br-rfb)" in pull("2.csv")[2]
+    assert "all results again: the agreement models (br-rfb) is new or resumed" in pull("2.csv")[2]
     assert cells("2.csv", "id", "partial", "author", "drug") == {(shared, True, None, "cocaine")}
 
     for name in ("school", "models"):

@@ -84,15 +84,15 @@ def test_rows_become_documents(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        (b"a,b,a\n", "'a' is there twice"),
-        (b"lines/0/hs,lines\n", "is within column 'lines'"),
+        (b"a,b,a\n", "'a' appears twice"),
+        (b"lines/0/hs,lines\n", "is nested in column 'lines'"),
         (b"a,/b\n", "expected the name of a field"),
         (b"a" + b"/a" * 5000 + b"\n", "expected the name of a field"),
         (b"a,b\n1\n", "row 2 has 1 cells, not 2"),
         (b"a,b,\n1,2,3\n", "row 2 has 3 cells, not 2"),
         (b"", "names of columns"),
         (b"a\n\xe9\n", "UTF-8"),
-        (b'a\n"x\n', "no CSV file"),
+        (b'a\n"x\n', "not a valid CSV file"),
     ],
 )
 def test_what_is_no_table_of_records_is_refused(tmp_path: Path, text: bytes, said: str) -> None:
@@ -127,7 +127,7 @@ def test_parquet_keeps_what_was_written(tmp_path: Path) -> None:
     with pytest.raises(TableError, match="controls/0"):
         list(read_table(table))
     table.write_text("reference\n")
-    with pytest.raises(TableError, match="no Parquet file"):
+    with pytest.raises(TableError, match="not a valid Parquet file"):
         list(read_table(table))
 
 
@@ -199,6 +199,6 @@ def test_an_answer_that_is_no_record_is_an_error() -> None:
     answers = httpx.MockTransport(lambda _: httpx.Response(200, json={"id": "1"}))
     with (
         Client("http://node", "t", http=answers) as client,
-        pytest.raises(PrecintoError, match="no record"),
+        pytest.raises(PrecintoError, match="not a valid record"),
     ):
         client.control_results.show("1")

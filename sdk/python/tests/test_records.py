@@ -113,7 +113,7 @@ def test_a_table_is_filed_whole_or_not_at_all(
 
     write(["100630"] * 300 + ["1006.30"])
     status, shown, problems = run("import", "control-result", str(table))
-    assert (status, shown) == (1, f"{table}: 301 rows, 1 bad; nothing was filed\n")
+    assert (status, shown) == (1, f"{table}: 301 rows, 1 invalid; nothing was filed\n")
     assert problems.startswith('row 302, lines/0/hs: "1006.30": ')
     write(["100630"] * 301)
     assert run("import", "control-result", str(table))[:2] == (
@@ -154,7 +154,7 @@ def test_documents_and_what_tables_are_are_rows_too(
     second = {**first, "number": "CO-2026-5513", "file/sha256": "ab" * 32}
     bad = {**second, "items/0/hs": "1006.30", "issued": "10/02/2026", "file/bytes": "some"}
     status, shown, problems = run("document", first, bad)
-    assert (status, shown) == (1, "2 rows, 1 bad; nothing was filed")
+    assert (status, shown) == (1, "2 rows, 1 invalid; nothing was filed")
     places = [it.split(":")[0] for it in problems]
     assert places == ["row 3, file/bytes", "row 3, issued", "row 3, items/0/hs"]
     assert run("document", first, second) == (0, "2 filed, 0 unchanged, 0 refused", [])

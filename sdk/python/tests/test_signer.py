@@ -77,7 +77,7 @@ def test_what_no_node_takes_is_refused_before_it_is_sent() -> None:
         args=bytes(MAX_STATEMENT_BYTES),
         expires_ms=1,
     )
-    with pytest.raises(ValueError, match="at most 61440 bytes"):
+    with pytest.raises(ValueError, match="bytes; the limit is 61440"):
         signer.sign(call)
 
 

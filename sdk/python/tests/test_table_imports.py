@@ -68,7 +68,7 @@ def test_a_table_is_compared_with_the_ledger_offline(
     capsys.readouterr()
     assert main(["verify", str(table), *genesis]) == 0
     said = capsys.readouterr()
-    assert (said.err, said.out.startswith(f"{table}: {ROWS} rows, 0 not as")) == ("", True)
+    assert (said.err, said.out.startswith(f"{table}: {ROWS} rows, 0 mismatches")) == ("", True)
 
     # Somebody improves a label, and a row is of no record.
     lines = table.read_text().splitlines()
@@ -79,9 +79,9 @@ def test_a_table_is_compared_with_the_ledger_offline(
     assert main(["verify", str(table), *genesis]) == 1
     problems = capsys.readouterr().err.splitlines()
     assert problems == [
-        "row 2: finding discrepancy, which the ledger has as conforming",
-        "row 3: no proof has this version of this record",
-        f"result {replaced} of uy-dna: the table has no row of it",
+        "row 2: finding is discrepancy, but the ledger has conforming",
+        "row 3: no proof covers this version of the record",
+        f"result {replaced} of uy-dna: the table has no row for this result",
     ]
     (tmp_path / "rice.proofs/0001.precinto").write_bytes(b"\0")
     assert main(["verify", str(table), *genesis]) == 1

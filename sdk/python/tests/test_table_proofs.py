@@ -120,7 +120,7 @@ def test_every_altered_cell_is_reported(command, ids, table, options):
     frame = read_export(table)
     status, shown, errors = command.verify(table)
     assert (status, errors) == (0, "")
-    assert shown.startswith(f"{table}: {len(frame)} rows, 0 not as the ledger has them\n")
+    assert shown.startswith(f"{table}: {len(frame)} rows, 0 mismatches with the ledger\n")
     # An erased result has no document to disclose.
     (erased,) = frame.index[frame["id"] == ids["gone"]]
     (note,) = (it for it in shown.splitlines() if it.startswith(f"Not checked in row {erased + 2} (the"))
@@ -145,7 +145,7 @@ def test_every_emptied_cell_is_reported(command):
     for name in (name for name, cell in row.items() if cell and name not in ("member", "id")):
         save([{**row, name: ""}])
         status, _, errors = command.verify("t.csv")
-        assert (status, errors.startswith(f"row 2: {name} nothing, which ")) == (1, True), errors
+        assert (status, errors.startswith(f"row 2: {name} is (empty), but ")) == (1, True), errors
 
 
 def test_all_differences_of_a_row_are_named(command):
@@ -153,11 +153,11 @@ def test_all_differences_of_a_row_are_named(command):
     changes = {"withdrawn": "mistake", "category_weapons": "True", "result": "A1\x1b", "hs": "930200"}
     save([{**load()[0], **changes}])
     status, shown, errors = command.verify("t.csv")
-    assert (status, shown.splitlines()[0]) == (1, "t.csv: 1 rows, 1 not as the ledger has them")
+    assert (status, shown.splitlines()[0]) == (1, "t.csv: 1 rows, 1 mismatches with the ledger")
     assert errors == (
-        "row 2: withdrawn mistake, which the ledger has as nothing;"
-        " category_weapons True, which the ledger has as False;"
-        ' result "A1\\u001b", which the proofs have as B1; hs 930200, which the proofs have as 080390\n'
+        "row 2: withdrawn is mistake, but the ledger has (empty);"
+        " category_weapons is True, but the ledger has False;"
+        ' result is "A1\\u001b", but the proofs have B1; hs is 930200, but the proofs have 080390\n'
     )
 
 
@@ -188,7 +188,7 @@ def test_a_partners_result_is_checked_against_the_ledger_and_the_rest_is_named(c
     assert shown.splitlines()[-1].startswith(
         "Not checked in all rows (the proofs have only the ledger entry"
     )
-    assert shown.endswith(f": all columns but {', '.join(checked)}\n")
+    assert shown.endswith(f": all columns except {', '.join(checked)}\n")
     for name in checked:
         write_export(altered(frame, name), "t.csv")
         assert command.verify("t.csv")[0] == 1, name
@@ -252,7 +252,7 @@ def test_the_proofs_disclose_no_more_than_the_table(command):
 def test_values_that_are_removed_from_the_proofs_too_do_not_count_as_checked(command):
     command.export("t.csv", "--lines", "--reference", "drugs")
     omit("/irregularities/0/concealment")
-    assert "concealment reefer-unit, which the proofs have as nothing" in command.verify("t.csv")[2]
+    assert "concealment is reefer-unit, but the proofs have (empty)" in command.verify("t.csv")[2]
     save([{**load()[0], "concealment": ""}])
     reason, _, named = command.verify("t.csv")[1].splitlines()[-1].partition("): ")
     assert reason.endswith("cannot show that none was removed")
@@ -271,8 +271,11 @@ def test_an_altered_manifest_is_refused(command):
     header, entry = manifest()
     forged = entry["disclosure"].replace(b"cocaine".hex(), b"caffein".hex())
     for entries, said in (
-        ([header, {**entry, "disclosure": forged}], "the disclosure is not of this record, or was changed"),
-        ([header, {**entry, "version": 2}], "no proof has this version of this record"),
+        (
+            [header, {**entry, "disclosure": forged}],
+            "the disclosure does not belong to this record, or was modified",
+        ),
+        ([header, {**entry, "version": 2}], "no proof covers this version of the record"),
         ([header, {**entry, "rows": "1"}], "the manifest is damaged"),
         ([header], "the manifest does not list result"),
         ([], "the manifest is damaged"),
@@ -286,7 +289,7 @@ def test_an_altered_manifest_is_refused(command):
 def test_an_empty_export_verifies(command):
     command.export("t.csv", "--reference", "no such")
     status, shown, _ = command.verify("t.csv")
-    assert (status, shown.splitlines()[0]) == (0, "t.csv: 0 rows, 0 not as the ledger has them")
+    assert (status, shown.splitlines()[0]) == (0, "t.csv: 0 rows, 0 mismatches with the ledger")
 
 
 def test_a_later_version_in_the_proofs_is_named(command, network):
@@ -311,7 +314,7 @@ def test_proofs_of_release_8103445_verify_and_say_what_they_cover(table, tmp_pat
     reason, _, named = capsys.readouterr().out.splitlines()[-1].partition("): ")
     assert reason.startswith("Not checked in all rows (proofs of format 1, without manifest.jsonl")
     others = [it for it in frame.columns if it not in checked]
-    assert named in (", ".join(others), f"all columns but {', '.join(checked)}")
+    assert named in (", ".join(others), f"all columns except {', '.join(checked)}")
     for other in (frame[1:], pd.concat([frame, frame[:1]]), *(altered(frame, it) for it in checked)):
         write_export(other, folder / table)
         assert main(verify) == 1

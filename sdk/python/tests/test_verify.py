@@ -230,7 +230,7 @@ def test_hostile_input_is_refused(hostile: bytes) -> None:
 
 
 def test_a_bundle_has_a_largest_size() -> None:
-    with pytest.raises(ProofError, match="at most 4194304 bytes"):
+    with pytest.raises(ProofError, match="exceeds the limit of 4194304 bytes"):
         verify(bytes(MAX_BYTES + 1), trust_of(ONE_AUTHORIZATION))
 
 
@@ -239,7 +239,7 @@ def test_a_number_has_one_form() -> None:
     body = body_of(vector)
     assert body.startswith(b"\x83\x80\x84\x14\x83\x83\x02\x1a")
     for size in (b"\x18\x14", b"\x19\x00\x14", b"\xc2\x41\x14"):
-        with pytest.raises(ProofError, match=r"longer form|a tag"):
+        with pytest.raises(ProofError, match=r"shortest encoding|a tag"):
             verify(with_body(body[:3] + size + body[4:]), trust_of(vector))
 
 
@@ -285,11 +285,11 @@ def test_a_pin_refuses_what_is_older_and_what_forked() -> None:
     assert verify(bundle_of(newer), pinned).pin == pin
     early = verify(bundle_of(older), trust).pin
     assert verify(bundle_of(newer), replace(trust, pin=early)).pin == pin
-    with pytest.raises(ProofError, match="does not know the pinned signer set"):
+    with pytest.raises(ProofError, match="does not include the pinned signer set"):
         verify(bundle_of(older), pinned)
     with pytest.raises(ProofError, match="older than the pin"):
         verify(bundle_of(older), replace(trust, pin=replace(early, size=early.size + 1)))
-    with pytest.raises(ProofError, match="does not know the pinned signer set"):
+    with pytest.raises(ProofError, match="does not include the pinned signer set"):
         verify(bundle_of(newer), replace(trust, pin=replace(pin, signers=early.signers)))
     with pytest.raises(ProofError, match="contradicts the pin"):
         verify(bundle_of(newer), replace(trust, pin=replace(pin, root=early.root)))
@@ -336,7 +336,7 @@ def test_the_command_for_programs(capsys: pytest.CaptureFixture[str]) -> None:
 
     assert main([*asked, "--members", "4"]) == 1
     block = ONE_AUTHORIZATION["proves"]["height"]
-    reason = f"only 3 members signed block {block}; 4 are demanded, also where signers changed"
+    reason = f"only 3 members signed block {block}; 4 are required, also when the signer set changes"
     assert json.loads(capsys.readouterr().out) == {"verified": False, "reason": reason}
 
 

@@ -63,7 +63,7 @@ def test_a_statement_that_somebody_else_signed_proves_nothing() -> None:
     signature = FORGER.sign(signed_structure(protected, payload))
     claim[5] = b"\xd2" + encode([protected, headers, payload, signature])
     claim[4] = FORGER.public_key().public_bytes_raw()
-    with pytest.raises(ProofError, match="key or statement are not those"):
+    with pytest.raises(ProofError, match="the key or the statement does not belong"):
         verify(closed(body), trust)
 
 
@@ -72,5 +72,5 @@ def test_a_true_claim_has_one_form() -> None:
     size, _, block, path = body[1]
     assert verify(closed(body), trust).size == size
     body[2][1][1][0][3] = [size - 1, path, block]
-    with pytest.raises(ProofError, match="without the block that executed it"):
+    with pytest.raises(ProofError, match=r"block that executed transaction .* is missing or duplicated"):
         verify(closed(body), trust)

@@ -95,7 +95,7 @@ def test_the_largest_statement() -> None:
         return b"\xd2" + encode([protected_header(key_id, "aeo"), {}, payload, bytes(64)])
 
     assert len(read_statement(statement(args), key_id).call.args) == args
-    with pytest.raises(ProofError, match="at most 61440 bytes"):
+    with pytest.raises(ProofError, match="exceeds the limit of 61440 bytes"):
         read_statement(statement(args + 1), key_id)
 
 

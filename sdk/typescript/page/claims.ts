@@ -23,12 +23,12 @@ export function transaction(it: ProvenTransaction): HTMLElement {
     "article",
     element("h3", `${it.member}: ${it.method}`),
     it.rejected === null
-      ? element("p.standing.valid", "Done")
-      : element("p.standing.ended", "Rejected: it changed nothing"),
+      ? element("p.standing.valid", "Committed")
+      : element("p.standing.ended", "Rejected: nothing was changed"),
     facts(
-      ["When", `${time(it.timeMs)}, in block ${it.height}`],
-      ["Why rejected", it.rejected],
-      ["Signed by", it.onBehalf ? `a node, for its ${it.onBehalf.role}` : list(it.roles)],
+      ["Recorded at", `${time(it.timeMs)}, in block ${it.height}`],
+      ["Reason for rejection", it.rejected],
+      ["Signed by", it.onBehalf ? `a node, on behalf of its ${it.onBehalf.role}` : list(it.roles)],
       ["Contract", it.contract],
       ["Transaction", element("code", it.transaction)],
     ),
@@ -43,20 +43,20 @@ export function listing(
   if (authorizations === null) return other(prefix, records);
   const { operator, member, number, found } = authorizations;
   const scope = [
-    `${number ? ` ${number}` : ""} of ${member ?? "any administration"} for `,
+    `${number ? ` ${number}` : ""} issued by ${member ?? "any administration"} for `,
     ...(operator ? ["the operator with the tag ", element("code", operator)] : ["any operator"]),
   ];
   if (found.length === 0) {
     return element(
       "article",
       element("h3", "No authorization"),
-      element("p.standing.ended", "There is none, and there never was one"),
+      element("p.standing.ended", "No such authorization was ever recorded"),
       element("p", "The ledger has no authorization", ...scope, "."),
     );
   }
   return element(
     "section",
-    element("p", "All authorizations", ...scope, "; none is left out:"),
+    element("p", "All authorizations", ...scope, " (complete list):"),
     ...found.map((it) => authorization(it, times)),
   );
 }
@@ -70,7 +70,7 @@ function version({ member, id, number, facts: known, recordedMs, withdrawn }: Re
   return element(
     "article",
     element("h3", `Record of ${member}, version ${number}`),
-    facts(["Recorded", time(recordedMs)], ["Withdrawn", withdrawn], ...named, [
+    facts(["Recorded at", time(recordedMs)], ["Withdrawn", withdrawn], ...named, [
       "Record",
       element("code", id),
     ]),
@@ -85,8 +85,8 @@ export function disclosed({ version: { member, number }, disclosure }: Disclosed
   ]);
   return element(
     "article",
-    element("h3", `From the record itself, version ${number}`),
-    element("p", `These fields are as ${member} had them when it recorded that version:`),
+    element("h3", `Disclosed fields, version ${number}`),
+    element("p", `${member} recorded these values in that version of the record:`),
     facts(...fields),
   );
 }
@@ -94,16 +94,16 @@ export function disclosed({ version: { member, number }, disclosure }: Disclosed
 function authorization(it: Authorization, { effectiveMs, knownMs }: Times): HTMLElement {
   const stood = it.standing(effectiveMs, knownMs);
   const { terms } = stood ?? (it.history[0] as Transition);
-  const until = terms.validUntil === null ? ", without an end" : ` to ${day(terms.validUntil)}`;
+  const until = terms.validUntil === null ? ", with no end date" : ` to ${day(terms.validUntil)}`;
   const known = it.history.filter(({ recordedMs }) => recordedMs <= knownMs);
   return element(
     "article",
-    element("h3", `${it.number}, granted by ${it.member}`),
+    element("h3", `${it.number}, issued by ${it.member}`),
     element(`p.standing.${stood?.standing === "valid" ? "valid" : "ended"}`, standing(stood)),
     facts(
       ["Operator", terms.identifier?.join(" ") ?? element("code", it.operator)],
       ["Validity", `from ${day(it.validFrom)}${until}`],
-      ["For", `${list(terms.types.map((type) => TYPES[type]))}, as ${list(terms.roles)}`],
+      ["Scope", `${list(terms.types.map((type) => TYPES[type]))}, as ${list(terms.roles)}`],
     ),
     element("h4", "History"),
     facts(...known.map((change): [string, string] => [ACTIONS[change.action], transition(change)])),
@@ -118,7 +118,7 @@ function transition({ effectiveMs, recordedMs, reason, reference }: Transition):
 
 /** Records that this page has no words for. */
 function other(prefix: Uint8Array, records: StateRecord[]): HTMLElement {
-  const found = `The ledger has ${records.length} under the key `;
+  const found = `The ledger has ${records.length} record(s) under the key `;
   return element(
     "article",
     element("h3", "Other records"),

@@ -23,7 +23,9 @@ async function check(): Promise<void> {
   );
   if (proofBytes === null || trust instanceof Refused) return;
   if (trust === null) {
-    trustState.append(element("p.problem", "Choose whom you trust, too: without that, nothing is proven."));
+    trustState.append(
+      element("p.problem", "Also choose a trust file. It is required to verify the proof."),
+    );
     return;
   }
   const proven = orRefused(() => verify(proofBytes, trust));
@@ -53,7 +55,7 @@ function network({ channel, signers }: Trust): HTMLElement {
   const members = [...new Set(signers.signers.map(({ member }) => member))].sort();
   return element(
     "p.hint",
-    `The network of ${list(members)}. Its fingerprint: `,
+    `Network members: ${list(members)}. Network fingerprint: `,
     element("code", toHex(channel)),
   );
 }
@@ -67,7 +69,9 @@ function put(file: File | undefined, input: HTMLInputElement): void {
 
 function start(): void {
   check().catch((error: unknown) => {
-    result.replaceChildren(element("p.problem", `Nothing was checked: ${error}. Choose the files again.`));
+    result.replaceChildren(
+      element("p.problem", `Verification could not run: ${error}. Choose the files again.`),
+    );
   });
 }
 

@@ -11,7 +11,7 @@ export function refusal({ reason, message }: Refused): HTMLElement {
     element("h2", "Refused"),
     element("p.lead", `This file proves nothing. ${meaning}`),
     element("p", advice),
-    element("p.hint", `In detail: ${message}.`),
+    element("p.hint", `Details: ${message}.`),
   );
 }
 
@@ -21,7 +21,7 @@ export function answer(proven: Proven): HTMLElement {
   const said = element("div", ...say(proven, present));
   said.ariaLive = "polite";
   const asked = (times: Times): void => {
-    const when = `As it stood on ${time(times.effectiveMs)}, by what was known on ${time(times.knownMs)}:`;
+    const when = `Status on ${time(times.effectiveMs)}, according to data recorded by ${time(times.knownMs)}:`;
     said.replaceChildren(element("p.asked", when), ...say(proven, times));
   };
   const hasHistory = claims.some((it) => it.kind === "listing" && it.authorizations?.found.length);
@@ -32,7 +32,7 @@ export function answer(proven: Proven): HTMLElement {
       element("h2", "Genuine"),
       element(
         "p.lead",
-        `${list(signedBy.map(({ member }) => member))} signed what the ledger said on ${time(timeMs)}:`,
+        `${list(signedBy.map(({ member }) => member))} signed the ledger's content as of ${time(timeMs)}:`,
       ),
     ),
     ...(hasHistory ? [question(Number(timeMs), asked)] : []),
@@ -42,7 +42,7 @@ export function answer(proven: Proven): HTMLElement {
 }
 
 function say({ claims, disclosed: fields }: Proven, times: Times): HTMLElement[] {
-  if (claims.length === 0) return [element("p", "This file claims nothing but that this ledger exists.")];
+  if (claims.length === 0) return [element("p", "This file proves only that this ledger exists.")];
   const said = claims.map((it) => (it.kind === "transaction" ? transaction(it) : listing(it, times)));
   return fields === null ? said : [...said, disclosed(fields)];
 }
@@ -64,26 +64,26 @@ function question(latest: number, ask: (times: Times) => void): HTMLElement {
   const known = input();
   return element(
     "details",
-    element("summary", "How did it stand at another time?"),
-    element("label", "On this date (UTC)", effective),
-    element("label", "by what was known on (UTC)", known),
+    element("summary", "Show the status at another time"),
+    element("label", "Status on (UTC)", effective),
+    element("label", "according to data recorded by (UTC)", known),
   );
 }
 
 function limits({ claims, height, root, timeMs }: Proven): HTMLElement {
   const tags = element(
     "li",
-    "Which firm a tag stands for. The administrations can tell, from the firm’s number.",
+    "Which company a tag identifies. The administrations can determine this from the company’s identifier.",
   );
   return element(
     "section.limits",
     element("h3", "What this does not prove"),
     element(
       "ul",
-      element("li", `Anything recorded after ${time(timeMs)}. For the present, ask for a new proof.`),
-      element("li", "That a record is right, only that the administration named made it."),
+      element("li", `Anything recorded after ${time(timeMs)}. For current data, request a new proof.`),
+      element("li", "That a record is true. It proves only that the named administration recorded it."),
       ...(claims.some(({ kind }) => kind === "listing") ? [tags] : []),
     ),
-    facts(["Block", `${height}`], ["Root of its log", element("code", toHex(root))]),
+    facts(["Block", `${height}`], ["Log root hash", element("code", toHex(root))]),
   );
 }

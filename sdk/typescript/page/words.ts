@@ -9,9 +9,7 @@ const LIST = new Intl.ListFormat("en-GB");
 /** Dates end in the year 275760; ledgers may say anything. */
 function format(formatter: Intl.DateTimeFormat, ms: number): string {
   // The day stays with its month.
-  return Math.abs(ms) <= 8.64e15
-    ? formatter.format(ms).replace(" ", "\u00a0")
-    : "a time beyond all calendars";
+  return Math.abs(ms) <= 8.64e15 ? formatter.format(ms).replace(" ", "\u00a0") : "a date out of range";
 }
 
 export function time(ms: bigint): string {
@@ -27,7 +25,7 @@ export function list(items: Iterable<string>): string {
 }
 
 export function standing(stood: Standing | null): string {
-  if (stood === null) return "Nothing was recorded yet";
+  if (stood === null) return "Not recorded yet";
   const { standing, sinceMs } = stood;
   if (standing === "not-yet-valid") return "Not yet valid";
   if (standing === "annulled") return "Annulled: void from the beginning";
@@ -39,8 +37,8 @@ export const TYPES = { AEOC: "customs simplifications", AEOS: "security and safe
 
 /** What happened to an authorization. */
 export const ACTIONS: Record<Action, string> = {
-  certify: "Granted",
-  amend: "New terms",
+  certify: "Issued",
+  amend: "Amended",
   suspend: "Suspended",
   reinstate: "Reinstated",
   revoke: "Revoked",
@@ -51,25 +49,25 @@ export const ACTIONS: Record<Action, string> = {
 /** What each reason means to somebody who has nothing but the file, and what to do. */
 export const REFUSALS: Record<Reason, [meaning: string, advice: string]> = {
   damaged: [
-    "It is no proof file, or it was changed or cut off on its way.",
-    "Ask for the file again, and have it sent as an attachment or on a medium, not copied as text.",
+    "It is not a proof file, or it was modified or truncated in transfer.",
+    "Request the file again, as an attachment or on a storage device, not copied as text.",
   ],
   malformed: [
-    "It is not written the way proofs are.",
-    "Do not rely on it. Ask an administration of the network for the proof.",
+    "It does not follow the proof format.",
+    "Do not rely on this file. Request the proof from a member administration.",
   ],
-  trust: ["What you trust cannot be used.", "Choose another trust file."],
+  trust: ["The trust file cannot be used.", "Choose another trust file."],
   "other-network": [
-    "It is about another network than the one you trust.",
+    "It belongs to a different network than your trust file.",
     "If you trust that other network too, choose its trust file.",
   ],
   signatures: [
     "The administrations you trust did not sign it, or too few of them did.",
-    "Do not rely on it. Ask an administration of the network for the proof.",
+    "Do not rely on this file. Request the proof from a member administration.",
   ],
-  outdated: ["It is older than what your trust file knows, or contradicts it.", "Ask for a new proof."],
+  outdated: ["It is older than your trust file, or contradicts the trust file.", "Request a new proof."],
   unproven: [
-    "What it claims is not what the administrations signed.",
-    "Do not rely on it. Ask an administration of the network for the proof.",
+    "Its claims do not match what the administrations signed.",
+    "Do not rely on this file. Request the proof from a member administration.",
   ],
 };

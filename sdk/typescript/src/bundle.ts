@@ -74,10 +74,10 @@ export function verify(file: Uint8Array, trust: Trust): Proven {
   const { root, signedBy } = checkHead(head, signers, trust);
   const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
   if (trust.pin !== null && head.size < trust.pin.size) {
-    throw new Refused("outdated", `its log has ${head.size} leaves, but ${trust.pin.size} are known`);
+    throw new Refused("outdated", `the log has ${head.size} leaves, but the pin has ${trust.pin.size}`);
   }
   if (trust.pin?.root && head.size === trust.pin.size && !equal(root, trust.pin.root)) {
-    throw new Refused("outdated", "its log has as many leaves as the known one, and others");
+    throw new Refused("outdated", "the log has the same size as the pin but a different root");
   }
   const { block } = head;
   const proven = claims.map((claim) =>
@@ -105,12 +105,12 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
   );
   const found = listed.find((it) => equal(it.commitment, commitment) && equal(it.schema, schema));
   if (found !== undefined) return found;
-  throw new Refused("unproven", "the disclosed fields are of no record that is listed");
+  throw new Refused("unproven", "the disclosed fields do not belong to any record in the bundle");
 }
 
 /** The body of an undamaged file. */
 function readFile(file: Uint8Array): Uint8Array {
-  if (file.length > LARGEST) throw new Refused("malformed", `it has more than ${LARGEST} bytes`);
+  if (file.length > LARGEST) throw new Refused("malformed", `the file is larger than ${LARGEST} bytes`);
   return decode(
     file,
     "the file",
@@ -118,7 +118,7 @@ function readFile(file: Uint8Array): Uint8Array {
       reader.literal(BEGINNING, "a proof bundle of version 1");
       const body = reader.bytes();
       const hash = reader.bytes(32);
-      return equal(hash, tagged("precinto/proof", body)) ? body : reader.fail("its hash does not fit");
+      return equal(hash, tagged("precinto/proof", body)) ? body : reader.fail("hash mismatch");
     },
     "damaged",
   );
@@ -163,10 +163,10 @@ function checkSeals(seals: Seal[], trust: Trust): SignerSet {
     const proven =
       next.version === signers.version + 1n &&
       isValue(proof, NEXT_SIGNER_SET, encoded, head.block.stateRoot);
-    if (!proven) throw new Refused("signatures", `nothing signed shows signer set ${next.version}`);
+    if (!proven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
     signers = next;
     pinned ||= isPinned(signers);
   }
-  if (!pinned) throw new Refused("outdated", `it does not lead to the known signers (set ${pin?.version})`);
+  if (!pinned) throw new Refused("outdated", `the bundle lacks the pinned signer set ${pin?.version}`);
   return signers;
 }

@@ -19,7 +19,7 @@ const FALSE = 0xf4;
 const TRUE = 0xf5;
 const NULL = 0xf6;
 
-const NAMES = ["a number", "a negative number", "a byte string", "a text", "an array"];
+const NAMES = ["a number", "a negative number", "a byte string", "a text string", "an array"];
 /** The smallest values that need 1, 2, 4 and 8 bytes. */
 const SMALLEST = [24n, 0x100n, 0x1_0000n, 0x1_0000_0000n];
 
@@ -41,14 +41,14 @@ export class Reader {
   }
 
   #take(length: number): Uint8Array {
-    if (length > this.#bytes.length - this.#at) this.fail("it is cut off");
+    if (length > this.#bytes.length - this.#at) this.fail("unexpected end of data");
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
   #argument(major: number): bigint {
     const initial = this.#bytes[this.#at];
-    if (initial === undefined) this.fail("it is cut off");
+    if (initial === undefined) this.fail("unexpected end of data");
     if (initial >> 5 !== major) this.fail(`${NAMES[major]} is expected`);
     const short = initial & 31;
     const smallest = SMALLEST[short - 24];
@@ -57,14 +57,14 @@ export class Reader {
     if (smallest === undefined) return BigInt(short);
     let value = 0n;
     for (const byte of this.#take(1 << (short - 24))) value = (value << 8n) | BigInt(byte);
-    if (value < smallest) this.fail("the shortest form is expected");
+    if (value < smallest) this.fail("the shortest encoding is expected");
     return value;
   }
 
   #length(major: number): number {
     const length = this.#argument(major);
     // Even one byte for each is more than there is.
-    if (length > BigInt(this.#bytes.length - this.#at)) this.fail("it is cut off");
+    if (length > BigInt(this.#bytes.length - this.#at)) this.fail("unexpected end of data");
     return Number(length);
   }
 
@@ -114,7 +114,7 @@ export class Reader {
   optional<T>(index: number, length: number, read: () => T): T | null {
     if (index >= length) return null;
     const value = this.nullable(read);
-    if (value === null && index === length - 1) this.fail("what is absent at the end is left out");
+    if (value === null && index === length - 1) this.fail("a trailing null must be omitted");
     return value;
   }
 
@@ -127,7 +127,7 @@ export class Reader {
   /** The beginning of an array of `least` to `most` elements, which the caller reads; their number. */
   array(least: number, most = least): number {
     const length = this.#length(ARRAY);
-    if (length < least || length > most) this.fail(`an array of ${least} to ${most} is expected`);
+    if (length < least || length > most) this.fail(`an array of ${least} to ${most} items is expected`);
     return length;
   }
 
@@ -148,7 +148,7 @@ export class Reader {
 
   /** A text, an integer that a `number` carries exactly, true, false, null, or an empty array or map. */
   scalar(): Scalar {
-    const initial = this.#bytes[this.#at] ?? this.fail("it is cut off");
+    const initial = this.#bytes[this.#at] ?? this.fail("unexpected end of data");
     if (initial >> 5 === TEXT) return this.text();
     if (initial >> 5 === UNSIGNED) return this.number(Number.MAX_SAFE_INTEGER);
     if (initial >> 5 === NEGATIVE) {
@@ -163,7 +163,7 @@ export class Reader {
   /** Passes over one item, whatever it holds. */
   skip(): void {
     for (let left = 1; left > 0; left -= 1) {
-      const major = (this.#bytes[this.#at] ?? this.fail("it is cut off")) >> 5;
+      const major = (this.#bytes[this.#at] ?? this.fail("unexpected end of data")) >> 5;
       if (major === ARRAY) left += this.#length(ARRAY);
       else if (major === BYTES) this.bytes();
       else this.scalar();
@@ -185,7 +185,7 @@ export class Reader {
 
   /** Refuses bytes that follow. */
   end(): void {
-    if (this.#at !== this.#bytes.length) this.fail("more bytes follow");
+    if (this.#at !== this.#bytes.length) this.fail("unexpected trailing bytes");
   }
 }
 

@@ -65,7 +65,7 @@ export function commitmentOf(
 export function verifyDisclosure(disclosure: Uint8Array, commitment: Uint8Array): Disclosure {
   const shown = decode(disclosure, "the disclosure", readDisclosure);
   if (equal(shown.commitment, commitment)) return shown;
-  throw new Refused("unproven", "the disclosure is not of this record, or was changed");
+  throw new Refused("unproven", "the disclosure does not belong to this record, or was modified");
 }
 
 /** A disclosure, with the commitment that follows from it. */
@@ -74,7 +74,7 @@ export function readDisclosure(reader: Reader): Disclosure {
   const recordType = reader.oneOf(RECORD_TYPES);
   const schema = reader.bytes(32);
   const leaves = reader.number();
-  if (!isPowerOfTwo(leaves) || leaves > MAX_FIELDS) reader.fail(`no record has ${leaves} leaves`);
+  if (!isPowerOfTwo(leaves) || leaves > MAX_FIELDS) reader.fail(`invalid number of leaves: ${leaves}`);
   const shown = reader.list(() => readShown(reader));
   checkOrder(shown, leaves, reader);
   const root = rootFrom(
@@ -87,7 +87,7 @@ export function readDisclosure(reader: Reader): Disclosure {
     schema,
     mostFields: leaves,
     fields: new Map(shown.map(({ pointer, value }) => [pointer, value])),
-    commitment: commitment(recordType, schema, leaves, root ?? reader.fail("hashes that do not fit")),
+    commitment: commitment(recordType, schema, leaves, root ?? reader.fail("wrong number of hashes")),
   };
 }
 
@@ -99,7 +99,7 @@ function readShown(reader: Reader): Shown {
   const pointer = reader.text();
   const value = reader.scalar();
   const unfit = unfitField(pointer, value);
-  if (unfit !== null) reader.fail(`a field that no record has: ${unfit}`);
+  if (unfit !== null) reader.fail(`invalid field: ${unfit}`);
   return { index, pointer, value, leaf: fieldLeaf(salt, pointer, value) };
 }
 
@@ -114,7 +114,7 @@ function checkOrder(shown: Shown[], leaves: number, reader: Reader): void {
       reader.fail("fields out of order");
     const names = pointer.split("/");
     if (names.some((_, length) => length > 0 && pointers.has(names.slice(0, length).join("/"))))
-      reader.fail("a field within another");
+      reader.fail("a field is nested in another field");
   });
 }
 

@@ -18,7 +18,7 @@ export class Fields {
     this.#fields = value as Record<string, unknown>;
     const unknown = this.names().find((name) => known !== null && !known.includes(name));
     if (unknown !== undefined)
-      this.#fail(unknown, `there is no such field; there are ${known?.join(", ")}`);
+      this.#fail(unknown, `unknown field; the valid fields are ${known?.join(", ")}`);
   }
 
   #fail(name: string, problem: string): never {
@@ -36,14 +36,14 @@ export class Fields {
 
   text(name: string): string {
     const value = this.#fields[name];
-    return typeof value === "string" ? value : this.#fail(name, "a text is expected");
+    return typeof value === "string" ? value : this.#fail(name, "a string is expected");
   }
 
   /** A whole number that JSON carries exactly. */
   number(name: string): bigint {
     const value = this.#fields[name];
     if (Number.isSafeInteger(value) && (value as number) >= 0) return BigInt(value as number);
-    return this.#fail(name, "a whole number is expected");
+    return this.#fail(name, "a non-negative integer is expected");
   }
 
   /** 32 bytes in hex. */

@@ -54,14 +54,14 @@ export function checkHead(
 ): { root: Uint8Array; signedBy: Cosigner[] } {
   const { block, size } = head;
   if (!equal(block.channel, channel)) {
-    throw new Refused("other-network", `it is about the network ${toHex(block.channel)}`);
+    throw new Refused("other-network", `the bundle belongs to the network ${toHex(block.channel)}`);
   }
   if (block.signerSetVersion !== signers.version || !equal(block.signerSetHash, signerSetHash(signers))) {
     const named = `block ${block.height} names signer set ${block.signerSetVersion}`;
-    throw new Refused("signatures", `${named}, which is not set ${signers.version} that is in force`);
+    throw new Refused("signatures", `${named}, which differs from the set in force (${signers.version})`);
   }
   const root = rootFromPath(block.encoded, { index: size - 1n, path: head.path }, size);
-  if (root === null) throw new Refused("unproven", `block ${block.height} is not the last of the log`);
+  if (root === null) throw new Refused("unproven", `block ${block.height} is not the last leaf of the log`);
 
   // First who signed, which bounds how many signatures there are to verify.
   const signedBy = cosigners(head, signers, Math.max(1, members ?? majority(signers)));
@@ -69,7 +69,7 @@ export function checkHead(
   head.cosignatures.forEach(({ node, timeS, signature }, at) => {
     const { key, member } = signedBy[at] as Signer;
     if (!isSigned(utf8(cosignedText(checkpoint, timeS)), signature, key)) {
-      throw new Refused("signatures", `node ${node} of ${member} did not sign this`);
+      throw new Refused("signatures", `the signature of node ${node} (${member}) is not valid`);
     }
   });
   return { root, signedBy: signedBy.map(({ node, member }) => ({ node, member })) };
@@ -83,14 +83,14 @@ function cosigners({ block, cosignatures }: Head, { signers }: SignerSet, wanted
   const found = cosignatures.map(({ node }, at) => {
     const before = cosignatures[at - 1];
     if (before !== undefined && before.node >= node) refuse("the signatures are not in order");
-    return signers.find((it) => it.node === node) ?? refuse(`node ${node} is none of the signers`);
+    return signers.find((it) => it.node === node) ?? refuse(`node ${node} is not in the signer set`);
   });
   const members = new Set(found.map(({ member }) => member));
-  if (members.size < found.length) refuse("two signatures are of one member");
+  if (members.size < found.length) refuse("two signatures are from the same member");
   // Not `<`: if what is wanted is no number, it is not met.
   if (!(found.length >= wanted)) {
     refuse(
-      `${found.length} members signed block ${block.height}, ${wanted} are needed, also where signers changed`,
+      `${found.length} members signed block ${block.height}; ${wanted} are required, also when the signer set changes`,
     );
   }
   return found;

@@ -90,9 +90,9 @@ function readLeaf<T>(
   const [leaf, encoded] = reader.encoded(() => {
     reader.array(fields);
     if (reader.number() !== VERSION || reader.number() !== kind)
-      reader.fail("a leaf of another version or kind");
+      reader.fail("unexpected leaf version or kind");
     return read();
   });
-  if (encoded.length > LARGEST) reader.fail("a leaf that is too large");
+  if (encoded.length > LARGEST) reader.fail("the leaf is too large");
   return { ...leaf, encoded };
 }

@@ -112,7 +112,7 @@ export function checkListing(
     "absence" in found
       ? isAbsent(found.absence, prefix, stateRoot)
       : isAllOf(found.records, found.steps, prefix, stateRoot);
-  if (!proven) throw new Refused("unproven", `the state has something else under ${toHex(prefix)}`);
+  if (!proven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
   const records =
     "absence" in found ? [] : found.records.map(({ key, value, entries }) => ({ key, value, entries }));
   const aeo = contracts.get("aeo");

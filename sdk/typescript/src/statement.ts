@@ -34,7 +34,7 @@ export interface Statement {
 /** Reads a statement of canonical form; its signature is not checked. */
 export function readStatement(bytes: Uint8Array): Statement {
   return decode(bytes, "the statement", (reader) => {
-    if (bytes.length > LARGEST) reader.fail("it is too large");
+    if (bytes.length > LARGEST) reader.fail("the statement is too large");
     reader.literal(TAGGED_ARRAY_OF_4, "a signed message");
     const header = reader.bytes();
     reader.literal(EMPTY_MAP, "an empty unprotected header");

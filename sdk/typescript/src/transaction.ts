@@ -68,12 +68,12 @@ export function checkTransaction(
 
   if (!isInLog(outcome.encoded, claim)) refuse("its outcome is not in the log");
   if (included && !isInLog(included.block.encoded, included)) refuse("its block is not in the log");
-  if (included && included.block.height === head.height) refuse("its block is shown twice");
+  if (included && included.block.height === head.height) refuse("its block is included twice");
   const block = included?.block ?? head;
-  if (block.height !== outcome.height) refuse("another block executed it");
+  if (block.height !== outcome.height) refuse("it was executed in a different block");
 
   const statement = readStatement(claim.statement);
-  if (!equal(statement.id, outcome.transaction)) refuse("the statement is another one's");
+  if (!equal(statement.id, outcome.transaction)) refuse("the statement belongs to another transaction");
   const isAuthor = equal(keyId(key), outcome.author);
   if (!isAuthor || !isSigned(statement.signed, statement.signature, key))
     refuse("its author did not sign it");

@@ -79,7 +79,7 @@ function parse(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw new Refused("trust", "it is neither a trust file nor a genesis");
+    throw new Refused("trust", "the file is neither a trust file nor a genesis");
   }
 }
 

@@ -40,7 +40,7 @@ test("the head's block shown again with a transaction", () => {
   const head = readHead(new Reader(body.subarray(2), "the body", "malformed"));
   const block = concat([hex("83"), encode(head.size - 1n), encode(head.path), head.block.encoded]);
   const shown = replaced(body, hex("f65820"), concat([block, hex("5820")]));
-  assert.throws(() => verify(withBody(shown), transactions.trust), /its block is shown twice/);
+  assert.throws(() => verify(withBody(shown), transactions.trust), /its block is included twice/);
 });
 
 test("listings out of order", () => {

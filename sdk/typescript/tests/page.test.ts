@@ -66,26 +66,26 @@ test("the page says what is proven, and what is refused", { skip, timeout: 60_00
     const genuine = await answer(page, "Genuine");
     assert.match(
       genuine,
-      /br-rfb, cl-sna and pe-sunat signed what the ledger said on 8 January 2026 at 00:00 UTC/,
+      /br-rfb, cl-sna and pe-sunat signed the ledger's content as of 8 January 2026 at 00:00 UTC/,
     );
-    assert.match(genuine, /UY-REVOKED, granted by uy-dna Revoked since 6 January 2026 at 00:00 UTC/);
+    assert.match(genuine, /UY-REVOKED, issued by uy-dna Revoked since 6 January 2026 at 00:00 UTC/);
 
     await page.click("summary");
-    await page.getByLabel("On this date").fill("2026-01-04T12:00");
-    await page.getByText("As it stood on 4 January 2026").waitFor();
-    assert.match(await answer(page, "Genuine"), /UY-REVOKED, granted by uy-dna Valid since 1 January 2026/);
+    await page.getByLabel("Status on (UTC)").fill("2026-01-04T12:00");
+    await page.getByText("Status on 4 January 2026").waitFor();
+    assert.match(await answer(page, "Genuine"), /UY-REVOKED, issued by uy-dna Valid since 1 January 2026/);
 
     const none = bundle("no authorization");
-    await page.getByLabel("The proof").setInputFiles({
+    await page.getByLabel("Proof file").setInputFiles({
       name: "none.precinto",
       mimeType: "application/octet-stream",
       buffer: Buffer.from(none.bytes),
     });
-    await page.getByText("There is none, and there never was one").waitFor();
+    await page.getByText("No such authorization was ever recorded").waitFor();
 
     const shown = bundle("fields of the newest version of a record");
     await drop(page, shown, shown.bytes);
-    await page.getByText("From the record itself, version 2").waitFor();
+    await page.getByText("Disclosed fields, version 2").waitFor();
     assert.match(await answer(page, "Genuine"), /\/finding discrepancy \/found 8528520000/);
 
     const changed = Uint8Array.from(revoked.bytes);
@@ -93,7 +93,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 60_00
     await drop(page, revoked, changed);
     assert.match(
       await answer(page, "Refused"),
-      /This file proves nothing. It is no proof file, or it was changed/,
+      /This file proves nothing. It is not a proof file, or it was modified/,
     );
     assert.deepEqual(complaints, []);
   } finally {

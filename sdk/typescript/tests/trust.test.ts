@@ -40,12 +40,12 @@ test("a trust file says what is wrong with it", () => {
     [{ channel: "a9" }, "channel: 64 hexadecimal digits are expected"],
     [{ signers: {} }, "signers: a list is expected"],
     [{ signers: [signer, { ...signer, key: 5 }] }, "signers[1].key: 64 hexadecimal digits are expected"],
-    [{ signers: [{ ...signer, node: 2 ** 60 }] }, "signers[0].node: a whole number is expected"],
-    [{ members: -1 }, "members: a whole number is expected"],
-    [{ contracts: { aeo: "2" } }, "contracts.aeo: a whole number is expected"],
+    [{ signers: [{ ...signer, node: 2 ** 60 }] }, "signers[0].node: a non-negative integer is expected"],
+    [{ members: -1 }, "members: a non-negative integer is expected"],
+    [{ contracts: { aeo: "2" } }, "contracts.aeo: a non-negative integer is expected"],
     [
       { member: 4 },
-      "member: there is no such field; there are channel, attest_members, signers, members, contracts, pin",
+      "member: unknown field; the valid fields are channel, attest_members, signers, members, contracts, pin",
     ],
   ];
   for (const [changes, message] of mistakes) assert.throws(read(changes), { reason: "trust", message });

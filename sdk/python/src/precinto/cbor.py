@@ -25,7 +25,7 @@ def decode(encoded: bytes) -> Any:
         # cbor2 5 decodes a stray break code to a marker, which only the encoder refuses.
         canonical = encode(value)
     except (cbor2.CBORError, ValueError, EOFError) as error:
-        raise unexpected(f"no CBOR: {error}") from error
+        raise unexpected(f"invalid CBOR: {error}") from error
     if canonical != encoded:
-        raise unexpected("CBOR that is not deterministic")
+        raise unexpected("the CBOR encoding is not deterministic")
     return value

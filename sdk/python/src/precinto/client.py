@@ -215,7 +215,7 @@ class Client:
         0 for a client that was created with its own `retries`.
         """
         if after is not None and since is not None:
-            message = "give `after` or `since`, not both"
+            message = "pass `after` or `since`, not both"
             raise ValueError(message)
         if reconnect_for is not None and not reconnect_for >= 0:
             message = f"reconnect_for is {reconnect_for}; it must be 0 or more seconds"

@@ -51,7 +51,7 @@ def read(shape: type[T], data: object) -> T:
     try:
         answer: T = _reader_of(shape)(data)
     except (KeyError, TypeError, ValueError, AttributeError, OverflowError) as error:
-        raise unexpected(f"no {shape.__name__}: {error!r}") from error
+        raise unexpected(f"not a valid {shape.__name__}: {error!r}") from error
     return answer
 
 
@@ -72,7 +72,7 @@ def write(value: Any) -> Any:
 
 def unexpected(reason: str, status: int | None = None) -> PrecintoError:
     """The error of an answer that no node of this version gives."""
-    hint = "Check that the address is a Precinto node's, and that this package is as new as the node."
+    hint = "Check that the URL points to a Precinto node, and that this package is not older than the node."
     return PrecintoError("unexpected-answer", reason, hint, status=status)
 
 
@@ -86,7 +86,7 @@ def problem_error(
     try:
         code, detail, hint = problem["code"], problem["detail"], problem["hint"]
     except (KeyError, TypeError) as error:
-        raise unexpected(f"no problem document: {error!r}", status) from error
+        raise unexpected(f"not a valid problem document: {error!r}", status) from error
     retry = Retry.NEVER
     if problem.get("retryable"):
         retry = Retry.AFTER if retry_after is not None else Retry.LATER

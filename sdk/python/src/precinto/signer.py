@@ -89,7 +89,7 @@ class Signer:
         signature = self._key.sign(structure)
         encoded = _COSE_SIGN1 + encode([protected, {}, payload, signature])
         if len(encoded) > MAX_STATEMENT_BYTES:
-            message = f"a statement has at most {MAX_STATEMENT_BYTES} bytes, not {len(encoded)}"
+            message = f"the statement has {len(encoded)} bytes; the limit is {MAX_STATEMENT_BYTES}"
             raise ValueError(message)
         return Statement(encoded, tagged("precinto/transaction", structure).hex())
 
@@ -125,7 +125,7 @@ def read_secret(path: str | Path) -> bytes:
     """The 32 bytes of a secret file, which only its owner may read."""
     file = Path(path)
     if file.stat().st_mode & 0o077:
-        message = f"{file} may be read by others: run `chmod 600 {file}`"
+        message = f"{file} is accessible to other users: run `chmod 600 {file}`"
         raise PermissionError(message)
     secret = bytes.fromhex(file.read_text(encoding="ascii"))
     if len(secret) != _SEED_BYTES:

@@ -123,7 +123,7 @@ class Tables:
             if len(chunk) < CHUNK_BYTES:
                 break
         if hashlib.sha256(content).hexdigest() != digest:
-            raise unexpected(f"what came is not the file {digest}")
+            raise unexpected(f"the downloaded file does not match its SHA-256 digest {digest}")
         return content
 
     def frame(

@@ -60,7 +60,7 @@ class Transport:
         http: httpx.BaseTransport | None = None,
     ) -> None:
         if not token.isascii() or not token.isprintable() or " " in token:
-            message = "the token has characters that no token has"
+            message = "the token contains invalid characters"
             raise ValueError(message)
         self.retries = retries or Retries()
         self.reconnect_for = RECONNECT_SECONDS if retries is None else 0.0
@@ -218,7 +218,7 @@ def _route(http: httpx.BaseTransport | None) -> str:
 
 @contextmanager
 def _transport_errors(route: str) -> Iterator[None]:
-    hint = "Check the node's address and that it runs; then try again."
+    hint = "Check the node's address and that the node is running, then try again."
     try:
         yield
     except (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout, httpx.ProxyError) as error:
@@ -238,7 +238,7 @@ def _json(response: httpx.Response) -> Any:
     try:
         return response.json()
     except ValueError as error:
-        reason = f"no JSON with HTTP status {response.status_code}: {error}"
+        reason = f"the response (HTTP status {response.status_code}) is not valid JSON: {error}"
         raise unexpected(reason, response.status_code) from error
 
 

@@ -30,7 +30,7 @@ class Models:
         if model := next(self.records.find(reference=name), None):
             return model
         hint = "List your administration's models with `analytics.models.list()`."
-        raise PrecintoError("unknown-model", f"there is no model {name!r}", hint)
+        raise PrecintoError("unknown-model", f"model {name!r} not found", hint)
 
     def history(self, name: str) -> tuple[Model, ...]:
         """Returns a model's versions, the oldest first, each with `status`, `recorded`, `approved_by`."""

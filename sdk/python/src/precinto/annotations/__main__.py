@@ -132,7 +132,7 @@ def _read(path: Path, read: Callable[[str], T]) -> T:
         # With the mark that some editors put before a text.
         return read(path.read_text(encoding="utf-8-sig"))
     except UnicodeDecodeError:
-        raise AnnotationError([f"{path}: is no text in UTF-8"]) from None
+        raise AnnotationError([f"{path}: is not valid UTF-8 text"]) from None
     except AnnotationError as error:
         raise AnnotationError([f"{path}: {it}" for it in error.problems]) from None
 
@@ -142,7 +142,7 @@ def _read_folder(
 ) -> AnnotationSet:
     files = {it.name: _read(it, str) for it in folder.iterdir() if it.suffix == ending}
     if not files:
-        raise AnnotationError([f"{folder}: there are no {ending} files"])
+        raise AnnotationError([f"{folder}: no {ending} files found"])
     return read(files)
 
 
@@ -183,7 +183,7 @@ def _compare(asked: Namespace) -> str:
             sets[str(path) if len(parts) == 1 else str(it.annotations[0].author)] = it
     if len(sets) == 1:
         raise AnnotationError(
-            [f"{asked.annotations[0]}: there is one annotator alone; name another file, too"]
+            [f"{asked.annotations[0]}: only one annotator found; specify another annotator's file too"]
         )
     comparison = compare(list(sets.values()), asked.overlap)
     if asked.consensus:

@@ -49,7 +49,7 @@ def adjudicate(
         decided = [it for it in _drawn(finding) if it.id in holds]
         if len(decided) + any(it in nothing for it in ids) != 1:
             said = ", ".join(f"{it.id} ({it.label})" for it in _drawn(finding))
-            problems.append(f"one of these must hold, or nothing be there: {said}")
+            problems.append(f"accept exactly one of these (--holds) or reject all (--nothing): {said}")
         label = decided[0].label if decided else None
         rejected = [it.id for it in _drawn(finding) if it.label != label]
         reviews.update(dict.fromkeys(rejected, Review.REJECTED))
@@ -109,4 +109,4 @@ def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
 def _own(contested: Iterable[Finding], pseudonym: str) -> list[str]:
     """Nobody is judge in his own case."""
     own = [it.id for finding in contested for it in _drawn(finding) if it.author == pseudonym]
-    return [f"{it}: is the adjudicator's own: somebody else must decide" for it in own]
+    return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own]

@@ -87,7 +87,7 @@ def _index(sources: list[Value]) -> dict[str, int]:
     for place, source in enumerate(sources):
         key = source["id"].key()
         if key is not None and places.setdefault(key, place) != place:
-            source["id"].refuse(f"{key} is the id of another one, too")
+            source["id"].refuse(f"duplicate id {key}")
     return places
 
 
@@ -96,7 +96,7 @@ def _find(source: Value, places: dict[str, int]) -> int | None:
     if key is None:
         return None
     if key not in places:
-        source.refuse(f"nothing has the id {key}")
+        source.refuse(f"unknown id {key}")
     return places.get(key)
 
 
@@ -106,7 +106,9 @@ def _read_shape(source: Value, image: Image, *, boxes: bool) -> Shape | None:
         is_mask = isinstance(outline.value, dict)
         parts = [] if is_mask else outline.items()
         if is_mask or len(parts) > 1:
-            outline.refuse("is a mask or several polygons, not one; boxes alone can be taken")
+            outline.refuse(
+                "is a mask or several polygons, not one polygon; use --boxes to import only boxes"
+            )
             return None
         if parts:
             corners = numbers(parts[0].items())
@@ -115,7 +117,7 @@ def _read_shape(source: Value, image: Image, *, boxes: bool) -> Shape | None:
     if box is None:
         return None
     if len(box) != _BOX_NUMBERS:
-        source["bbox"].refuse("is no [x, y, width, height]")
+        source["bbox"].refuse("expected [x, y, width, height]")
         return None
     x, y, width, height = box
     return read_box(source["bbox"], image, (x, y, x + width, y + height))

@@ -24,11 +24,11 @@ def measure_images(folder: Path) -> tuple[Image, ...]:
         with path.open("rb") as file:
             size = _size(file.read(_HEAD_BYTES))
         if size is None:
-            problems.append(f"{path.name}: is no PNG or JPEG image that tells its size")
+            problems.append(f"{path.name}: is not a PNG or JPEG image with a readable size")
         else:
             images.append(Image(path.name, *size))
     if problems or not images:
-        raise AnnotationError(problems or [f"{folder}: there are no PNG or JPEG images"])
+        raise AnnotationError(problems or [f"{folder}: no PNG or JPEG images found"])
     return tuple(images)
 
 

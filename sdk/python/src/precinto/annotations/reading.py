@@ -44,7 +44,7 @@ class Value:
         if self.value == "None":
             return []
         if not isinstance(self.value, list):
-            self.refuse("a list is missing" if self.value is None else "is no list")
+            self.refuse("a list is missing" if self.value is None else "is not a list")
             return []
         return [Value(it, f"{self.place}[{index}]", self.problems) for index, it in enumerate(self.value)]
 
@@ -53,9 +53,9 @@ class Value:
         if self.value is None:
             self.refuse("is missing")
         elif not isinstance(self.value, str) or not self.value.strip():
-            self.refuse("is no text")
+            self.refuse("must be a non-empty string")
         elif len(self.value) > MAX_TEXT or not self.value.isprintable():
-            self.refuse(f"is no text of at most {MAX_TEXT} printable characters")
+            self.refuse(f"must be a string of at most {MAX_TEXT} printable characters")
         else:
             return self.value.strip()
         return None
@@ -71,7 +71,7 @@ class Value:
         if self.value is None:
             self.refuse("is missing")
         elif not _NUMBER.fullmatch(str(self.value).strip()):
-            self.refuse(f"{str(self.value)[:40]!r} is no number")
+            self.refuse(f"{str(self.value)[:40]!r} is not a valid number")
         else:
             return Decimal(str(self.value).strip())
         return None
@@ -82,7 +82,7 @@ class Value:
         if number is None:
             return None
         if number != number.to_integral_value() or not least <= number <= most:
-            self.refuse(f"{number} is no whole number from {least} to {most}")
+            self.refuse(f"{number} is not an integer from {least} to {most}")
             return None
         return int(number)
 
@@ -100,7 +100,7 @@ def read_json(text: str | bytes) -> Value:
         return Value(json.loads(text, parse_float=Decimal), "", [])
     except json.JSONDecodeError as error:
         raise AnnotationError(
-            [f"line {error.lineno}, column {error.colno}: no JSON: {error.msg}"]
+            [f"line {error.lineno}, column {error.colno}: invalid JSON: {error.msg}"]
         ) from None
     except (ValueError, RecursionError) as error:
-        raise AnnotationError([f"no JSON that can be read: {error}"]) from None
+        raise AnnotationError([f"failed to parse JSON: {error}"]) from None

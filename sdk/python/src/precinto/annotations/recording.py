@@ -78,9 +78,13 @@ def _place(
     places = {place: number for number, place in enumerate(found.values())}
     drawn = [replace(it, image=places[it.image]) for it in annotations.annotations if it.image in places]
     for label in sorted({it.label for it in drawn if not _LABEL.fullmatch(it.label)}):
-        problems.append(f"label {label}: records have labels of at most 64 letters, digits and . / _ : -")
+        problems.append(
+            f"label {label}: a record's labels must have at most 64 letters, digits and . / _ : -"
+        )
     for author in sorted({it.author or "" for it in drawn if not _PSEUDONYM.fullmatch(it.author or "")}):
-        problems.append(f"author {author or '(none)'}: records have a pseudonym, 32 hexadecimal characters")
+        problems.append(
+            f"author {author or '(none)'}: a record requires a pseudonym of 32 hexadecimal characters"
+        )
     return AnnotationSet(tuple(found), tuple(drawn))
 
 
@@ -90,7 +94,7 @@ def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
         author for drawn in sets for author in {it.author for it in drawn.annotations} if author
     )
     return [
-        f"author {author}: would count as {count} annotators; read each one's work with its own --author"
+        f"author {author}: would count as {count} annotators; import each with a different --author"
         for author, count in sorted(times.items())
         if count > 1
     ]

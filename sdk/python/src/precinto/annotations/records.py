@@ -83,7 +83,7 @@ class AnnotationSet:
         twice = [stem for stem, times in Counter(stems).items() if times > 1]
         if twice:
             raise AnnotationError(
-                [f"{it}: several images have this name in different folders" for it in twice]
+                [f"{it}: several images have this name in different directories" for it in twice]
             )
         return stems
 
@@ -178,13 +178,13 @@ def read_annotation(
     tool = told["tool"].text() if told["method"].value == "tool" else None
     review = told["review"].value or Review.PROPOSED
     if review not in list(Review):
-        told["review"].refuse(f"is none of {', '.join(Review)}")
+        told["review"].refuse(f"is not one of {', '.join(Review)}")
         return None
     confidence = None
     if told["confidence"].value is not None:
         confidence = told["confidence"].number()
         if confidence is not None and not 0 <= confidence <= 1:
-            told["confidence"].refuse(f"{confidence:.12g} is not from 0 to 1")
+            told["confidence"].refuse(f"{confidence:.12g} is not between 0 and 1")
     if id is None or image is None or label is None or shape is None:
         return None
     return Annotation(id, image, label, shape, author, tool, Review(review), confidence)
@@ -201,7 +201,7 @@ def finish(
     ):
         for name, times in Counter(names).items():
             if times > 1:
-                source.refuse(f"{times} {what}s are called {name}")
+                source.refuse(f"{times} {what}s are named {name}")
     if source.problems:
         raise AnnotationError(source.problems)
     return read

@@ -15,11 +15,11 @@ def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> s
     contested = [it for it in comparison.findings if it.is_contested]
     proposed = sum(it.proposed is not None for it in comparison.findings)
     lines = [
-        f"images that all annotators had: {len(comparison.images)}; left out: {left_out}",
-        f"objects: {len(comparison.findings)}; labelled alike by most: {proposed}; "
+        f"images common to all annotators: {len(comparison.images)}; omitted: {left_out}",
+        f"objects: {len(comparison.findings)}; with a majority label: {proposed}; "
         f"contested: {len(contested)}",
-        f"overlap of the shapes, 0 where one drew nothing (mean IoU): {_rounded(comparison.overlap)}",
-        "agreement on which images show it (kappa: 1 is full, 0 that of chance):",
+        f"shape overlap (mean IoU; 0 where an annotator drew nothing): {_rounded(comparison.overlap)}",
+        "agreement on which images show each label (kappa: 1 is full agreement, 0 is chance):",
         *(f"  {label}: {_rounded(kappa)}" for label, kappa in comparison.kappas.items()),
         *(["contested:"] if contested else []),
         *(f"  {_place(it, comparison)}: {_said(it, annotators)}" for it in contested),

@@ -100,7 +100,8 @@ def read_polygon(source: Value, image: Image, coordinates: Sequence[Decimal]) ->
     """The polygon through x, y, x, y, ...; noted at `source` if there is none on this image."""
     if len(coordinates) % 2 or not _CORNERS <= len(coordinates) // 2 <= MAX_POINTS:
         source.refuse(
-            f"{len(coordinates)} numbers are no polygon: x and y of {_CORNERS} to {MAX_POINTS} points"
+            f"{len(coordinates)} numbers are not a valid polygon:"
+            f" expected x and y of {_CORNERS} to {MAX_POINTS} points"
         )
         return None
     cut = _on_image(source, image, coordinates)

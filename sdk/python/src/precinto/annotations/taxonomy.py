@@ -31,7 +31,7 @@ def read_taxonomy(text: str) -> Taxonomy:
     try:
         rows = list(csv.reader(text.splitlines(), delimiter=separator_of(text)))
     except csv.Error as error:
-        raise AnnotationError([f"no CSV: {error}"]) from None
+        raise AnnotationError([f"invalid CSV: {error}"]) from None
     if rows and _COLUMN in rows[0]:
         at = rows[0].index(_COLUMN)
         # The line of headings stays, so that lines are counted as in the file.
@@ -41,7 +41,7 @@ def read_taxonomy(text: str) -> Taxonomy:
         for it in spellings:
             known = labels.setdefault(_form(it), spellings[0])
             if known != spellings[0]:
-                problems.append(f"line {number}: {it} stands for {known} already")
+                problems.append(f"line {number}: {it} is already a spelling of {known}")
     if problems or not labels:
         raise AnnotationError(problems or ["the taxonomy is empty"])
     return labels

@@ -72,12 +72,12 @@ def from_voc(files: Mapping[str, str], *, edges: bool = False) -> AnnotationSet:
 def _parse(source: Value) -> ET.Element | None:
     # Entities that a document type declares can grow without bound, and no such file has one.
     if "<!DOCTYPE" in source.value:
-        source.refuse("has a document type, which no Pascal VOC file has")
+        source.refuse("has a DOCTYPE, which is not allowed in a Pascal VOC file")
         return None
     try:
         return ET.fromstring(source.value)  # noqa: S314
     except ET.ParseError as error:
-        source.refuse(f"no XML: {error}")
+        source.refuse(f"invalid XML: {error}")
         return None
 
 
@@ -94,7 +94,7 @@ def _read_box(source: Value, image: Image, *, edges: bool) -> Box | None:
     if not edges:
         if min(left, top) < 1:
             source.refuse(
-                f"{min(left, top)} is no pixel if the first is 1: the file seems to tell edges from 0"
+                f"{min(left, top)} is below 1, the first pixel; if coordinates start at 0, use --edges"
             )
             return None
         left, top = left - Decimal(1), top - Decimal(1)

@@ -51,7 +51,7 @@ def from_yolo(files: Mapping[str, str], images: Sequence[Image]) -> AnnotationSe
     lines = enumerate(files.get(CLASSES, "").splitlines(), 1)
     labels = [Value(it, f"{CLASSES}, line {number}", problems).text() for number, it in lines]
     if not labels:
-        problems.append(f"{CLASSES}: is missing or empty; it names the classes, one a line")
+        problems.append(f"{CLASSES}: is missing or empty; it must list the classes, one per line")
     stems = AnnotationSet(tuple(images), ()).stems()
     places = {f"{stem}.txt": place for place, stem in enumerate(stems)}
     annotations: list[Annotation] = []
@@ -59,7 +59,7 @@ def from_yolo(files: Mapping[str, str], images: Sequence[Image]) -> AnnotationSe
         if name == CLASSES:
             continue
         if name not in places:
-            problems.append(f"{name}: there is no image of this name")
+            problems.append(f"{name}: no image with this name found")
             continue
         for number, line in enumerate(text.splitlines(), 1):
             if line.strip():

@@ -22,7 +22,7 @@ from precinto.verify import ProofError, Trust
 
 MAX_SHOWN = 50
 """Problems that are shown: more are of the same kinds."""
-AGAIN = "Start the same import again: what is on record by now stays as it is."
+AGAIN = "Run the same import again: rows that are already filed stay unchanged."
 
 
 def main(arguments: list[str]) -> int:
@@ -54,7 +54,7 @@ def _import(client: Client, asked: Namespace) -> int:
     checked = list(shown("Checking", checking, len(rows)))
     bad = _show_refused(rows, checked)
     if asked.check or (bad and not asked.skip_bad):
-        print(f"{asked.file}: {len(rows)} rows, {bad} bad; nothing was filed")
+        print(f"{asked.file}: {len(rows)} rows, {bad} invalid; nothing was filed")
         return 1 if bad else 0
     good = [row for row, it in zip(rows, checked, strict=True) if it.outcome is Outcome.GOOD]
     filing = records.file_each((it.document for it in good), mode=BatchMode.SKIP_BAD)
@@ -96,7 +96,7 @@ def _verify(asked: Namespace) -> int:
     )
     found = compare(asked.file, trust)
     _show(found.problems)
-    print(f"{asked.file}: {found.rows} rows, {len(found.problems)} not as the ledger has them")
+    print(f"{asked.file}: {found.rows} rows, {len(found.problems)} mismatches with the ledger")
     if found.proofs:
         oldest = min(found.proofs, key=lambda it: it.time)
         signed = ", ".join(it.member for it in oldest.signed_by)

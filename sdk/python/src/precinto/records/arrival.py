@@ -29,8 +29,8 @@ class IncompleteError(PrecintoError):
 
 
 def still_to_come(missing: Mapping[str, int]) -> str:
-    """Describes missing records: `still to come: 12 records of uy-dna`."""
-    return "still to come: " + ", ".join(f"{n} records of {it}" for it, n in sorted(missing.items()))
+    """Describes missing records: `not yet received: 12 records from uy-dna`."""
+    return "not yet received: " + ", ".join(f"{n} records from {it}" for it, n in sorted(missing.items()))
 
 
 def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float) -> dict[str, int]:

@@ -249,7 +249,7 @@ class Records(Generic[R]):
             public = answer["public"]
             flat = {**answer, **public, **public["facts"]}
         except (KeyError, TypeError) as error:
-            raise unexpected(f"no record: {error!r}") from error
+            raise unexpected(f"not a valid record: {error!r}") from error
         return read(self._shape, flat)
 
 

@@ -91,7 +91,7 @@ def compare(table: Path, trust: Trust) -> Compared:
     folder = folder_of(table)
     manifest, files = read_manifest(folder), sorted(folder.glob("*.precinto"))
     if not files and not manifest:
-        raise TableError(f"{folder}: there are no proofs; `export --proofs` writes them")
+        raise TableError(f"{folder}: no proofs found; `export --proofs` writes them")
     if _CONTRACT not in trust.contracts:
         raise ProofError(f"the trust file does not name the contract {_CONTRACT}: use --genesis")
     proofs = tuple(_verified(it, trust) for it in files)
@@ -132,7 +132,9 @@ def scope(found: Compared) -> Iterator[str]:
     for it in found.unchecked:
         rows = "all rows" if len(it.rows) == found.rows else _ranges(it.rows)
         others = [name for name in found.columns if name not in it.columns]
-        named = f"all columns but {_names(others)}" if len(others) < len(it.columns) else _names(it.columns)
+        named = (
+            f"all columns except {_names(others)}" if len(others) < len(it.columns) else _names(it.columns)
+        )
         yield f"Not checked in {rows} ({it.reason}): {named}"
     if not found.unchecked and not found.problems:
         yield "Every column was checked in every row"
@@ -202,14 +204,14 @@ class _Check:
         """Compares the rows of one record, and reports the rows that are missing or repeated."""
         name, exported = f"result {_text(key[1])} of {_text(key[0])}", self.exported.get(key)
         if not rows:
-            self.missing.append(f"{name}: the table has no row of it")
+            self.missing.append(f"{name}: the table has no row for this result")
             return
         result = history.get(exported.version) if exported else _named_version(history, rows)
         if result is None or (self.manifest and not exported):
             problem = (
                 f"the manifest does not list {name}"
                 if result
-                else "no proof has this version of this record"
+                else "no proof covers this version of the record"
             )
             self.problems |= {number: problem for number, _ in rows}
             return
@@ -227,7 +229,7 @@ class _Check:
             if numbered and seen.setdefault(line, number) != number:
                 self.problems[number] = f"repeats row {seen[line]}"
             elif proven is None:
-                self.problems[number] = f"line {_text(cells['line'])}, which {name} does not have"
+                self.problems[number] = f"line {_text(cells['line'])} does not exist in {name}"
             elif matched == expected.count:
                 self.problems[number] = f"the export had only {expected.count} rows of {name}"
             else:
@@ -236,7 +238,7 @@ class _Check:
             if result.version < max(history):
                 self.superseded.append(number)
         if lines := [_text(it) for it in expected.by_line if it is not None and it not in seen]:
-            self.missing.append(f"{name}: the table has no row of line {', '.join(lines)}")
+            self.missing.append(f"{name}: the table has no row for line {', '.join(lines)}")
         elif matched < (expected.count or 0):
             self.missing.append(f"{name}: the table has {matched} of its {expected.count} rows")
 
@@ -263,7 +265,7 @@ class _Check:
                 self._skip(reason, name, number)
             elif _value(cell, self.kinds[name]) != (value := _plain(proven[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
-                differences.append(f"{name} {_text(cell)}, which {source} as {_text(value)}")
+                differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")
             elif isinstance(proven[name], Unproven):
                 self._skip(_ABSENCE, name, number)
         if differences:
@@ -302,7 +304,7 @@ def _plain(value: object) -> object:
 
 def _text(value: object) -> str:
     """Returns a value for a message: short, and without control characters."""
-    text = "nothing" if value is None or value == "" else str(value)
+    text = "(empty)" if value is None or value == "" else str(value)
     text = text if len(text) <= _MAX_TEXT else text[:_MAX_TEXT] + "..."
     return text if text.isprintable() and text == text.strip() else json.dumps(text)
 

@@ -109,7 +109,7 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
         result = replace(result, document=_Object(reads, "", _document(shown)))
         rows = list(columns.rows(result, lines=lines, cell=cell))
     except (AttributeError, TypeError, ValueError, OverflowError) as error:
-        raise ProofError(f"the disclosed fields are not those of a control result: {error}") from None
+        raise ProofError(f"the disclosed fields are not a valid control result: {error}") from None
     check_outside_cells()
     return rows
 

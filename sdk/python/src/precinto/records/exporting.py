@@ -60,7 +60,7 @@ def export(client: Client, asked: Namespace) -> int:
             count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)
     print(f"{asked.file}: {len(frame)} rows")
     if asked.proofs:
-        print(f"{folder_of(asked.file)}: {count} proofs of them")
+        print(f"{folder_of(asked.file)}: {count} proofs")
     for note in (*notes, *_caveats(listing, asked.purpose)):
         print(note, file=sys.stderr)
     return 0
@@ -71,7 +71,7 @@ def _check_output(asked: Namespace) -> None:
     needed = ("pandas", "pyarrow") if asked.file.suffix.lower() == ".parquet" else ("pandas",)
     for package in needed:
         if find_spec(package) is None:
-            raise TableError(f"tables are written with {package}: pip install 'precinto[parquet]'")
+            raise TableError(f"writing tables requires {package}: pip install 'precinto[parquet]'")
     for path in filter(None, (asked.file, asked.state)):
         if not path.parent.is_dir():
             raise TableError(f"{path}: the directory {path.parent} does not exist")
@@ -99,7 +99,7 @@ def _continue_from(before: PullState, agreements: tuple[str, ...], notes: list[s
     if not new:
         return before.resume
     # A new or resumed agreement changes the terms of records that have not changed themselves.
-    notes.append(f"The table has all results again, because of the agreement {', '.join(new)}.")
+    notes.append(f"The table has all results again: the agreement {', '.join(new)} is new or resumed.")
     return date(1970, 1, 1)
 
 
@@ -126,8 +126,8 @@ def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:
     )
     caveats = (
         (listing.missing, f"The table is incomplete; {still_to_come(listing.missing)}."),
-        (listing.excluded, f"Left out: {listing.excluded} results that are not shared for {purpose}."),
-        (listing.withdrawn, f"Left out: {listing.withdrawn} withdrawn results (see --withdrawn)."),
+        (listing.excluded, f"Omitted: {listing.excluded} results that are not shared for {purpose}."),
+        (listing.withdrawn, f"Omitted: {listing.withdrawn} withdrawn results (see --withdrawn)."),
         (uncovered, f"No agreement in force covers {uncovered} of the results (see --purpose)."),
     )
     return [text for applies, text in caveats if applies]

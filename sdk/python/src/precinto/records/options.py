@@ -42,42 +42,42 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     """What is asked: `command` is its name. A wrong question ends the program with a hint."""
     parser = argparse.ArgumentParser(
         prog="python -m precinto.records",
-        description="Files tables whose rows are records, and writes control results as tables.",
-        epilog="COMMAND --help tells more. Files are CSV (.csv) or Parquet (.parquet).",
+        description="Import records from tables, and export control results as tables.",
+        epilog="Run COMMAND --help for details. Files are CSV (.csv) or Parquet (.parquet).",
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
-    _add_import(commands.add_parser("import", help="file the rows of a table"))
+    _add_import(commands.add_parser("import", help="file each row of a table as a record"))
     _add_export(commands.add_parser("export", help="write control results as a table"))
-    _add_verify(commands.add_parser("verify", help="compare such a table with what the ledger has"))
+    _add_verify(commands.add_parser("verify", help="check an exported table against its proofs"))
     asked = parser.parse_args(arguments)
     if asked.command == "export" and asked.state and asked.state.resolve() == asked.file.resolve():
-        parser.error("--state names the table itself; use a file of its own")
+        parser.error("--state names the table itself; use a separate file")
     return asked
 
 
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Files the rows of a table, each a record, once all of them are good. Columns are called by their"
-        " place in the record: reference, result, lines/0/hs (docs/RECORDS.md). Rows that are on record"
-        " already change nothing: an import that was interrupted is started again."
+        "File each row of a table as a record, if all rows are valid. A column's name is the field's"
+        " path in the record: reference, result, lines/0/hs (docs/RECORDS.md). The import is idempotent:"
+        " rows that are already filed change nothing, so you can repeat an interrupted import."
     )
-    parser.add_argument("type", choices=TYPES, help="what the rows are")
-    parser.add_argument("file", type=_table, help="the table")
-    parser.add_argument("--check", action="store_true", help="only tell what is wrong, file nothing")
+    parser.add_argument("type", choices=TYPES, help="record type of the rows")
+    parser.add_argument("file", type=_table, help="table to import")
+    parser.add_argument("--check", action="store_true", help="only validate the rows; file nothing")
     parser.add_argument(
-        "--skip-bad", action="store_true", help="file the good rows although others are bad"
+        "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
     )
     _add_node(parser)
 
 
 def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Writes control results as a table, those that meet every condition. In the columns finding and"
+        "Export the control results that match all filters as a table. In the columns finding and"
         " category_... an empty cell means that nothing is known, not that nothing was found. The export"
         " waits for partners' records that have not arrived yet, and fails if any are still missing. Prefer"
         " Parquet, which keeps the types; read CSV with precinto.records.read_export."
     )
-    parser.add_argument("file", type=_table, help="the table to write")
+    parser.add_argument("file", type=_table, help="table to write")
     parser.add_argument(
         "--lines",
         action="store_true",
@@ -91,19 +91,19 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="write proofs for `verify` beside the table; they contain the table's private values",
     )
-    parser.add_argument("--member", help="whose: all that the node has if not given, also what others gave")
+    parser.add_argument("--member", help="owner of the results (default: all members, including partners)")
     parser.add_argument("--reference", help="the administration's own reference")
     parser.add_argument(
         "--identifier",
         nargs=2,
         metavar=("KIND", "NUMBER"),
-        help="of the consignment: container, mrn, ucr, parcel",
+        help="consignment identifier: container, mrn, ucr, parcel",
     )
     parser.add_argument("--hs", metavar="CODE", help="commodity code: 2, 4 or 6 digits")
     parser.add_argument("--finding", help="conforming, minor, discrepancy or not-verified")
     parser.add_argument("--irregularity", metavar="CODE", help="type of irregularity, such as drugs")
     parser.add_argument("--category", help="category of irregularities, such as narcotics")
-    parser.add_argument("--text", help="words of descriptions and remarks")
+    parser.add_argument("--text", help="words to search for in descriptions and remarks")
     parser.add_argument(
         "--since",
         type=date.fromisoformat,
@@ -116,7 +116,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--purpose",
         choices=[it.value for it in Purpose],
-        help="leave out, and count, partners' results that no agreement in force shares for this purpose",
+        help="omit, and count, partners' results that no agreement in force shares for this purpose",
     )
     changes = parser.add_mutually_exclusive_group()
     changes.add_argument(
@@ -143,21 +143,21 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--allow-incomplete",
         action="store_true",
-        help="write the table although records are missing, and report how many",
+        help="write the table even if records are missing, and report how many",
     )
     _add_node(parser)
 
 
 def _add_verify(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Compares each cell of a table that `export --proofs` wrote with the proofs beside it, without a"
-        " network. Exit status 1 reports altered cells, and missing, repeated or unknown rows. The last"
+        "Compare each cell of a table from `export --proofs` with the proofs beside it. This works"
+        " offline. Exit status 1 reports altered cells, and missing, repeated or unknown rows. The last"
         " lines of the output name the columns and rows that the proofs do not cover."
     )
-    parser.add_argument("file", type=_table, help="the table")
+    parser.add_argument("file", type=_table, help="table to verify")
     trust = parser.add_mutually_exclusive_group(required=True)
-    trust.add_argument("--trust", type=Path, metavar="FILE", help="whom to believe: a trust file")
-    trust.add_argument("--genesis", type=Path, metavar="FILE", help="or the channel's genesis")
+    trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
+    trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
 
 
 def _add_node(parser: argparse.ArgumentParser) -> None:

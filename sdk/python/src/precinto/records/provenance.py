@@ -54,7 +54,7 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
     until = time.monotonic() + SIGNED_WITHIN
     while claimed_time(next(records.prove_all([named]))) < recorded:
         if time.monotonic() >= until:
-            detail = "too few members have signed a state with the newest of these records"
+            detail = "too few members have signed a state that includes the newest of these records"
             hint = "Export again when the nodes of more than half of the members are up to date."
             raise PrecintoError("not-attested", detail, hint, retry=Retry.LATER)
         time.sleep(PAUSE)

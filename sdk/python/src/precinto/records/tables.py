@@ -160,9 +160,9 @@ def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
                 cells = row[: len(names)] + [it for it in row[len(names) :] if it]
                 yield [restored(it) for it in cells] if "".join(cells).strip() else ()
     except UnicodeDecodeError:
-        raise TableError(f"{path}: is no text in UTF-8; save it as CSV UTF-8") from None
+        raise TableError(f"{path}: is not valid UTF-8 text; save it as CSV UTF-8") from None
     except csv.Error as error:
-        raise TableError(f"{path}: is no CSV file: {error}") from None
+        raise TableError(f"{path}: is not a valid CSV file: {error}") from None
 
 
 def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
@@ -177,27 +177,27 @@ def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
             nested = [it.name for it in schema if pa.types.is_nested(it.type)]
             if nested:
                 raise TableError(
-                    f"{path}: {nested[0]} has several values; give each a column: {nested[0]}/0"
+                    f"{path}: {nested[0]} has several values; use a column for each, such as {nested[0]}/0"
                 )
             yield schema.names
             for batch in file.iter_batches():
                 yield from zip(*(it.to_pylist() for it in batch.columns), strict=True)
     except pa.ArrowInvalid as error:
-        raise TableError(f"{path}: is no Parquet file: {error}") from None
+        raise TableError(f"{path}: is not a valid Parquet file: {error}") from None
 
 
 def _check_columns(columns: Sequence[str]) -> None:
     """Each place once, and none within another."""
     twice = [name for name, times in Counter(columns).items() if times > 1]
     if twice:
-        raise TableError(f"column {twice[0]!r} is there twice")
+        raise TableError(f"column {twice[0]!r} appears twice")
     for column in columns:
         names = column.split("/")
         if not all(names) or len(names) > _MAX_NAMES:
             raise TableError(f"column {column!r}: expected the name of a field, such as lines/0/hs")
         for length in range(1, len(names)):
             if (parent := "/".join(names[:length])) in columns:
-                raise TableError(f"column {column!r} is within column {parent!r}: leave one of them out")
+                raise TableError(f"column {column!r} is nested in column {parent!r}: remove one of them")
 
 
 def _written(column: str, value: object) -> str | int | None:

@@ -42,19 +42,21 @@ def main(arguments: list[str]) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m precinto.verify",
-        description="Says what a proof bundle proves, without any network.",
+        description="Verify a proof bundle offline, and show what it proves.",
     )
-    parser.add_argument("file", type=Path, help="the bundle (.precinto)")
+    parser.add_argument("file", type=Path, help="proof bundle (.precinto)")
     trust = parser.add_mutually_exclusive_group(required=True)
-    trust.add_argument("--trust", type=Path, metavar="FILE", help="whom to believe: a trust file")
-    trust.add_argument("--genesis", type=Path, metavar="FILE", help="or the channel's genesis")
-    parser.add_argument("--members", type=_count, metavar="N", help="how many members must have signed")
-    when = "a date (its end) or a time such as 2026-11-22T10:00:00Z; that of the bundle if not given"
+    trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
+    trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
+    parser.add_argument("--members", type=_count, metavar="N", help="required number of signing members")
+    when = "a date (end of that day) or a time such as 2026-11-22T10:00:00Z (default: the bundle's time)"
     parser.add_argument(
-        "--effective", type=_time, metavar="TIME", help=f"how authorizations stood then: {when}"
+        "--effective", type=_time, metavar="TIME", help=f"show authorization status at this time: {when}"
     )
-    parser.add_argument("--known", type=_time, metavar="TIME", help=f"as it was known then: {when}")
-    parser.add_argument("--json", action="store_true", help="everything, for programs")
+    parser.add_argument(
+        "--known", type=_time, metavar="TIME", help=f"use only data recorded by this time: {when}"
+    )
+    parser.add_argument("--json", action="store_true", help="print the full result as JSON")
     return parser
 
 
@@ -69,7 +71,7 @@ def _trust(asked: argparse.Namespace) -> Trust:
 def _count(text: str) -> int:
     number = int(text)
     if number < 1:
-        raise argparse.ArgumentTypeError("at least 1")
+        raise argparse.ArgumentTypeError("must be at least 1")
     return number
 
 
@@ -79,7 +81,7 @@ def _time(text: str) -> datetime:
     except ValueError:
         moment = datetime.fromisoformat(text)
     if moment.tzinfo is None:
-        raise argparse.ArgumentTypeError("a time needs its zone, such as Z")
+        raise argparse.ArgumentTypeError("the time must include a time zone, such as Z")
     return moment
 
 

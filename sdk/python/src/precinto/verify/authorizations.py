@@ -84,10 +84,10 @@ def _start(day: date) -> datetime:
 def read_history(log: bytes | tuple[LogEntry, ...]) -> ProvenAuthorization:
     """The authorization that has this record log of transitions."""
     if isinstance(log, bytes):
-        raise ProofError("a history that is no record log")
+        raise ProofError("an authorization's history is not a valid record log")
     history = tuple(_read_transition(index, entry) for index, entry in enumerate(log))
     if not history or history[0].action is not Action.CERTIFY:
-        raise ProofError("a history that does not begin with a grant")
+        raise ProofError("an authorization's history does not begin with a certification")
     grant = history[0].authorization
     return ProvenAuthorization(
         operator=grant.operator, member=grant.member, number=grant.number, history=history

@@ -56,7 +56,7 @@ def verify(bundle: bytes, trust: Trust) -> Proof:
 
     """
     if len(bundle) > MAX_BYTES:
-        raise ProofError(f"a bundle has at most {MAX_BYTES} bytes")
+        raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
     body = read_all(bundle, "bundle", _read_file)
     return read_all(body, "body of the bundle", lambda it: _read_body(it, trust))
 
@@ -93,10 +93,10 @@ def claimed_disclosure(bundle: bytes) -> bytes:
 def _read_file(reader: Reader) -> bytes:
     reader.array(3)
     if reader.text() != _FORMAT:
-        raise ProofError("no proof bundle of a known version")
+        raise ProofError("the file is not a proof bundle of a supported version")
     body = reader.binary()
     if reader.hash() != tagged("precinto/proof", body):
-        raise ProofError("the bundle is damaged: get it again")
+        raise ProofError("the bundle is damaged: request a new copy")
     return body
 
 
@@ -131,7 +131,7 @@ def _read_disclosed(reader: Reader, listings: tuple[Listing, ...]) -> Disclosed:
         for version in (it for record in listing.records for it in versions(record, listing.contract)):
             if (version.commitment, version.schema) == (disclosure.commitment, disclosure.schema):
                 return Disclosed(version, disclosure)
-    raise ProofError("the disclosed fields are of no record that is listed")
+    raise ProofError("the disclosed fields do not belong to any record in the bundle")
 
 
 def _read_seal(reader: Reader, signers: SignerSet, trust: Trust) -> SignerSet:
@@ -151,11 +151,13 @@ def _check_pin(pin: Pin | None, in_force: list[SignerSet], head: Head) -> None:
     if pin is None:
         return
     if (pin.version, pin.signers) not in [(it.version, it.hash) for it in in_force]:
-        raise ProofError(f"it does not know the pinned signer set of version {pin.version}")
+        raise ProofError(f"the bundle does not include the pinned signer set (version {pin.version})")
     if head.size < pin.size:
-        raise ProofError(f"it is older than the pin: its log has {head.size} leaves, not {pin.size}")
+        raise ProofError(
+            f"the bundle is older than the pin: its log has {head.size} leaves, not {pin.size}"
+        )
     if head.size == pin.size and pin.root not in (None, head.root):
-        raise ProofError("it contradicts the pin: its log has as many leaves, and others")
+        raise ProofError("the bundle contradicts the pin: its log has the same size but a different root")
 
 
 def _read_claim(reader: Reader, head: Head, trust: Trust) -> ProvenTransaction | Listing:
@@ -169,4 +171,4 @@ def _check_order(claims: tuple[ProvenTransaction | Listing, ...]) -> None:
     places = [(0, it.leaf, "") if isinstance(it, ProvenTransaction) else (1, 0, it.prefix) for it in claims]
     for (kind, leaf, prefix), after in pairwise(places):
         if (kind, leaf, prefix) >= after or (kind and after[2].startswith(prefix)):
-            raise ProofError("the claims are not in their order, or one is within another")
+            raise ProofError("the claims are out of order, or one claim contains another")

@@ -67,7 +67,7 @@ def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
     """
     shown = read_all(disclosure, "disclosure", read_disclosure)
     if shown.commitment != commitment:
-        raise ProofError("the disclosure is not of this record, or was changed")
+        raise ProofError("the disclosure does not belong to this record, or was modified")
     return shown
 
 
@@ -76,7 +76,7 @@ def read_disclosure(reader: Reader) -> Disclosure:
     reader.array(5)
     record_type, schema, size = reader.choice(RecordType), reader.hash(), reader.number(MAX_U32)
     if not 0 < size <= MAX_FIELDS or size & (size - 1):
-        raise ProofError(f"no record has {size} leaves")
+        raise ProofError(f"invalid number of leaves for a record: {size}")
     shown = reader.items(_read_shown)
     _check_order([(index, pointer) for index, pointer, _, _ in shown], size)
     level = {index: leaf_hash(leaf) for index, _, _, leaf in shown}
@@ -110,19 +110,19 @@ def _read_shown(reader: Reader) -> tuple[int, str, Scalar, bytes]:
     reader.array(2)
     pointer, value = reader.text(), reader.scalar()
     if unfit_field(pointer, value):
-        raise ProofError(f"no record has such a field at {pointer!a}")
+        raise ProofError(f"invalid field at {pointer!a}")
     return index, pointer, value, _leaf(salt, pointer, value)
 
 
 def _check_order(places: list[tuple[int, str]], size: int) -> None:
     ascend = all(a < b and p.encode() < q.encode() for (a, p), (b, q) in pairwise(places))
     if not places or not ascend or places[-1][0] >= size:
-        raise ProofError("fields that are not in their order")
+        raise ProofError("the disclosed fields are missing, out of order or out of range")
     pointers = {pointer for _, pointer in places}
     for pointer in pointers:
         names = pointer.split("/")
         if any("/".join(names[:length]) in pointers for length in range(1, len(names))):
-            raise ProofError(f"{pointer!a} is within another field")
+            raise ProofError(f"{pointer!a} is nested in another field")
 
 
 def _levels(level: dict[int, bytes], size: int, beside: list[bytes]) -> list[dict[int, bytes]]:
@@ -132,13 +132,13 @@ def _levels(level: dict[int, bytes], size: int, beside: list[bytes]) -> list[dic
     while size > 1:
         for index in [it for it in level if it ^ 1 not in level]:
             if not beside:
-                raise ProofError("a hash is missing")
+                raise ProofError("the disclosure has too few hashes")
             level[index ^ 1] = beside.pop()
         level = {it // 2: node_hash(level[it], level[it + 1]) for it in sorted(level) if it % 2 == 0}
         levels.append(level)
         size //= 2
     if beside:
-        raise ProofError("a hash that is not needed")
+        raise ProofError("the disclosure has too many hashes")
     return levels
 
 

@@ -21,7 +21,7 @@ _D = -121665 * pow(121666, -1, _P) % _P
 def check_key(key: bytes) -> bytes:
     """The public key; one that is not canonical, no point or of small order is refused."""
     if len(key) != KEY_BYTES or not _is_sound(key):
-        raise ProofError(f"{key.hex()} is no acceptable public key")
+        raise ProofError(f"{key.hex()} is not a valid public key")
     return key
 
 

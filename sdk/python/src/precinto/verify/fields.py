@@ -25,15 +25,15 @@ _MAX_DIGITS = len(str(MAX_INTEGER)) + 1
 class Unfit(Enum):
     """Why a place in a document cannot be committed to: a stable code, and what to do."""
 
-    NOT_JSON = "not-json", "this is no JSON document"
-    HALF_CHARACTER = "half-character", "half of a surrogate pair: write the whole character"
-    DECIMAL = "decimal", "a number with a fraction or an exponent: write decimals as text"
-    LARGE_INTEGER = "large-integer", "an integer beyond 2^53 - 1: write it as text"
-    REPEATED = "repeated", "this name is there more than once: leave one of them"
-    NO_POINTER = "no-pointer", "this is no JSON pointer"
-    LONG_POINTER = "long-pointer", f"names of more than {_MAX_POINTER_BYTES} bytes lead here"
-    DEEP = "deep", f"more than {_MAX_DEPTH} objects and lists within each other"
-    LONG_TEXT = "long-text", f"a text of more than {_MAX_TEXT_BYTES} bytes"
+    NOT_JSON = "not-json", "not a valid JSON document"
+    HALF_CHARACTER = "half-character", "unpaired surrogate: write the whole character"
+    DECIMAL = "decimal", "number with a fraction or an exponent: write decimals as strings"
+    LARGE_INTEGER = "large-integer", "integer beyond 2^53 - 1: write it as a string"
+    REPEATED = "repeated", "duplicate field name: keep only one"
+    NO_POINTER = "no-pointer", "not a valid JSON pointer"
+    LONG_POINTER = "long-pointer", f"the field's path is longer than {_MAX_POINTER_BYTES} bytes"
+    DEEP = "deep", f"objects and arrays are nested more than {_MAX_DEPTH} levels deep"
+    LONG_TEXT = "long-text", f"string is longer than {_MAX_TEXT_BYTES} bytes"
     MANY_FIELDS = "many-fields", f"more than {MAX_FIELDS} fields"
     LARGE = "large", f"more than {_MAX_BYTES} bytes"
 
@@ -147,5 +147,5 @@ def _integer(digits: str) -> int | Unfit:
 
 
 def _no_constant(word: str) -> None:
-    message = f"{word} is no JSON"
+    message = f"{word} is not valid JSON"
     raise ValueError(message)

@@ -56,7 +56,7 @@ class Head:
         index, path = reader.number(), reader.items(Reader.hash)
         leaf, encoded = reader.encoding(read)
         if root_by_path(encoded, index, self.size, path) != self.root:
-            raise ProofError(f"the log has something else at {index}")
+            raise ProofError(f"the inclusion proof for log index {index} does not match the root")
         return index, leaf
 
 
@@ -68,7 +68,7 @@ def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
     block, encoded = reader.encoding(read_block_leaf)
     root = root_by_path(encoded, size - 1, size, reader.items(Reader.hash))
     if block.channel != trust.channel:
-        raise ProofError(f"it is of another channel, {block.channel.hex()}")
+        raise ProofError(f"the bundle belongs to another channel, {block.channel.hex()}")
     if block.signer_set != (signers.version, signers.hash):
         raise ProofError(
             f"block {block.height} does not name the known signer set of version {signers.version}"
@@ -79,7 +79,7 @@ def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
     if members < demanded:
         raise ProofError(
             f"only {members} members signed block {block.height};"
-            f" {demanded} are demanded, also where signers changed"
+            f" {demanded} are required, also when the signer set changes"
         )
     return Head(size, root, block, signed_by)
 
@@ -122,15 +122,15 @@ def _check_cosignatures(
     """Whose they are: all are valid, and each is another member's."""
     # First, so that nobody is kept busy with a valid signature a thousand times.
     if any(a.node >= b.node for a, b in pairwise(cosignatures)):
-        raise ProofError("the signatures are not in the order of their nodes")
+        raise ProofError("the signatures are not sorted by node")
     known = {it.node: it for it in signers.signers}
     signed_by = []
     for it in cosignatures:
         signer = known.get(it.node)
         message = f"cosignature/v1\ntime {it.time_s}\n{note}".encode()
         if signer is None or not is_signed(signer.key, message, it.signature):
-            raise ProofError(f"no valid signature of node {it.node}")
+            raise ProofError(f"the signature of node {it.node} is not valid")
         signed_by.append(SignedBy(node=it.node, member=signer.member, time=moment(it.time_s * 1000)))
     if len({it.member for it in signed_by}) < len(signed_by):
-        raise ProofError("two signatures are of one member")
+        raise ProofError("two signatures are from the same member")
     return tuple(signed_by)

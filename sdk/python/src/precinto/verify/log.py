@@ -13,7 +13,7 @@ MAX_SIZE = 2**63 - 1
 def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> bytes:
     """The root of the log of `size` leaves with this leaf at `index` (section 2.1.3.2)."""
     if not 0 <= index < size <= MAX_SIZE:
-        raise ProofError(f"a log of {size} leaves has none at {index}")
+        raise ProofError(f"index {index} is out of range for a log of {size} leaves")
     root, last = leaf_hash(leaf), size - 1
     for sibling in path:
         if last == 0:

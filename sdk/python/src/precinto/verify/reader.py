@@ -33,7 +33,7 @@ _KINDS = (
     "a number",
     "a negative number",
     "a byte string",
-    "a text",
+    "a text string",
     "an array",
     "a map",
     "a tag",
@@ -80,17 +80,17 @@ class Reader:
         """A text, of so many bytes."""
         found = self._take(self._argument(_TEXT))
         if not least <= len(found) <= most:
-            raise self._refused(f"a text of {len(found)} bytes")
+            raise self._refused(f"invalid text length: {len(found)} bytes")
         try:
             return found.decode()
         except UnicodeDecodeError as error:
-            raise self._refused("a text that is not UTF-8") from error
+            raise self._refused("text is not valid UTF-8") from error
 
     def truth(self) -> bool:
         """A truth value."""
         found = self._take(1)
         if found not in (_FALSE, _TRUE):
-            raise self._refused("no truth value")
+            raise self._refused("expected a boolean")
         return found == _TRUE
 
     def scalar(self) -> Scalar:
@@ -119,7 +119,7 @@ class Reader:
         """The beginning of an array of so many items, which the caller then reads; gives their number."""
         length = self._argument(_ARRAY)
         if not least <= length <= (most or least):
-            raise self._refused(f"an array of {length} items")
+            raise self._refused(f"invalid array length: {length} items")
         return length
 
     def items(self, read: Callable[[Reader], T]) -> tuple[T, ...]:
@@ -154,7 +154,7 @@ class Reader:
     def constant(self, expected: bytes) -> None:
         """Exactly these bytes."""
         if self._take(len(expected)) != expected:
-            raise self._refused(f"not {expected.hex()}")
+            raise self._refused(f"expected {expected.hex()}")
 
     def skip(self, items: int) -> None:
         """Passes over items, whatever they hold."""
@@ -178,7 +178,7 @@ class Reader:
     def end(self) -> None:
         """Nothing follows."""
         if self._at != len(self._data):
-            raise self._refused("something follows the end")
+            raise self._refused("unexpected trailing bytes")
 
     def _argument(self, kind: int, most: int = MAX_U64) -> int:
         """The argument of an item of this major type: its value, or how long it is."""
@@ -190,28 +190,28 @@ class Reader:
         if short < _ONE_BYTE_ARGUMENT:
             return self._at_most(short, most)
         if short > _EIGHT_BYTE_ARGUMENT:
-            raise self._refused("an indefinite length")
+            raise self._refused("indefinite lengths are not allowed")
         size = 1 << (short - _ONE_BYTE_ARGUMENT)
         argument = int.from_bytes(self._take(size), "big")
         # What fits in half of the bytes, or in the first one, has a shorter form.
         if argument < (_ONE_BYTE_ARGUMENT if size == 1 else 1 << (4 * size)):
-            raise self._refused("a number or length in a longer form than needed")
+            raise self._refused("number or length is not in its shortest encoding")
         return self._at_most(argument, most)
 
     def _at_most(self, argument: int, most: int) -> int:
         if argument > most:
-            raise self._refused(f"{argument} is more than {most}")
+            raise self._refused(f"{argument} exceeds the maximum of {most}")
         return argument
 
     def _peek(self) -> int:
         if self._at >= len(self._data):
-            raise self._refused("it ends too early")
+            raise self._refused("unexpected end of data")
         return self._data[self._at]
 
     def _take(self, length: int) -> bytes:
         taken = self._data[self._at : self._at + length]
         if len(taken) != length:
-            raise self._refused("it ends too early")
+            raise self._refused("unexpected end of data")
         self._at += length
         return taken
 

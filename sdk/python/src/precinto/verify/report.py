@@ -68,15 +68,15 @@ class Report:
         if proof.disclosed:
             yield from _disclosed_lines(proof.disclosed)
         if not proof.transactions and not proof.listings:
-            yield "  that the log had this size and content then; the bundle claims nothing else"
+            yield "  that the log had this size and content at that time; the bundle claims nothing else"
         yield ""
         yield "Not proven:"
-        yield f"  what happened after {_time(proof.time)}; get a newer bundle if that is too long ago"
-        yield "  that what members recorded is true, only that they recorded it"
+        yield f"  what happened after {_time(proof.time)}; request a newer bundle for later changes"
+        yield "  that the recorded data is true (only that members recorded it)"
         if proof.disclosed:
-            yield "  that the record is valid under its schema, and what its other fields say"
+            yield "  that the record is valid under its schema, and what its other fields contain"
         if any(it.authorizations is not None for it in proof.listings):
-            yield "  which company an operator's tag stands for, and whether it has other tags"
+            yield "  which company an operator tag identifies, and whether that company has other tags"
 
     def _listing_lines(self, listing: Listing) -> Iterator[str]:
         authorizations, versions = listing.authorizations, listing.versions
@@ -90,7 +90,7 @@ class Report:
             return
         yield f"  {_whose(listing)}: {len(authorizations) or 'none'}"
         if authorizations:
-            yield f"  at {_time(self.effective)}, by what was recorded until {_time(self.known)}:"
+            yield f"  status on {_time(self.effective)}, according to data recorded by {_time(self.known)}:"
         for it in authorizations:
             yield from self._authorization_lines(it)
 
@@ -120,7 +120,7 @@ def _version_lines(it: RecordVersion) -> Iterator[str]:
 
 
 def _disclosed_lines(it: Disclosed) -> Iterator[str]:
-    yield f"  fields of record {it.version.id}, version {it.version.number}, as its owner recorded it:"
+    yield f"  fields of record {it.version.id}, version {it.version.number}, as recorded by its owner:"
     yield from (f"    {pointer}: {json.dumps(value)}" for pointer, value in it.disclosure.fields.items())
 
 
@@ -131,7 +131,7 @@ def _history_line(it: HistoryEntry) -> str:
 
 def _whose(listing: Listing) -> str:
     """Which authorizations a listing of histories is about."""
-    words = ("of operator", "by", "with the number")
+    words = ("of operator", "issued by", "with the number")
     named = zip(words, listing.components[1:], strict=False)
     return " ".join(["all authorizations", *(f"{word} {_component(it)}" for word, it in named)])
 

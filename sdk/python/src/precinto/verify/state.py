@@ -103,7 +103,7 @@ def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
     contract = int.from_bytes(key[:_CONTRACT_BYTES], "big")
     components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in ended)
     if len(key) > MAX_KEY_BYTES or state_key(contract, *components) != key:
-        raise ProofError(f"{key.hex()} is no state key")
+        raise ProofError(f"{key.hex()} is not a valid state key")
     return contract, components
 
 
@@ -130,9 +130,9 @@ def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Seq
     """These are all leaves whose keys have this prefix; `steps` lead to the branch above them."""
     ascending = all(a.key < b.key for a, b in pairwise(leaves))
     if not leaves or not ascending or not all(it.key.startswith(prefix) for it in leaves):
-        raise ProofError(f"no list of what the state has under {prefix.hex()}")
+        raise ProofError(f"invalid list of state entries under {prefix.hex()}")
     if steps and steps[-1].bit >= 8 * len(prefix):
-        raise ProofError(f"the list leaves out keys with the prefix {prefix.hex()}")
+        raise ProofError(f"the list omits keys with the prefix {prefix.hex()}")
     _check_climb(root, prefix, _subtree_hash(leaves), steps)
 
 

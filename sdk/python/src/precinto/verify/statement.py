@@ -42,7 +42,7 @@ class Statement:
 def read_statement(encoded: bytes, key_id: bytes) -> Statement:
     """The statement of an author with this key."""
     if len(encoded) > MAX_STATEMENT_BYTES:
-        raise ProofError(f"a statement has at most {MAX_STATEMENT_BYTES} bytes")
+        raise ProofError(f"the statement exceeds the limit of {MAX_STATEMENT_BYTES} bytes")
     reader = Reader(encoded, "statement")
     reader.constant(_COSE_SIGN1)
     protected = reader.binary()
@@ -51,7 +51,7 @@ def read_statement(encoded: bytes, key_id: bytes) -> Statement:
     reader.end()
     call = read_all(payload, "payload of the statement", _read_call)
     if protected != protected_header(key_id, call.contract):
-        raise ProofError(f"a statement with other headers than those for the key {key_id.hex()}")
+        raise ProofError(f"the statement's headers are not the expected headers for key {key_id.hex()}")
     signed = signed_structure(protected, payload)
     return Statement(tagged("precinto/transaction", signed), signed, signature, call)
 

@@ -65,7 +65,7 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     block = included or head.block
     # One form for each: the head's own block is not shown again.
     if block.height != outcome.height or (included and included.height == head.block.height):
-        raise ProofError(f"transaction {outcome.id.hex()} comes without the block that executed it")
+        raise ProofError(f"the block that executed transaction {outcome.id.hex()} is missing or duplicated")
     call = _read_statement(reader, outcome)
     return ProvenTransaction(
         id=outcome.id.hex(),
@@ -107,7 +107,7 @@ def _read_statement(reader: Reader, outcome: _Outcome) -> Call:
     """What the author whom the outcome names signed: the author's key, then the statement."""
     key, statement = check_key(reader.binary()), read_statement(reader.binary(), outcome.author)
     if (tagged("precinto/key-id", key), statement.id) != (outcome.author, outcome.id):
-        raise ProofError(f"key or statement are not those of transaction {outcome.id.hex()}")
+        raise ProofError(f"the key or the statement does not belong to transaction {outcome.id.hex()}")
     if not is_signed(key, statement.signed, statement.signature):
         raise ProofError(f"transaction {outcome.id.hex()} is not signed by its author")
     return statement.call

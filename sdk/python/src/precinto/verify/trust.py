@@ -107,7 +107,7 @@ class Trust:
             reason = error.detail
         except (ValueError, RecursionError) as error:
             reason = str(error)
-        raise ProofError(f"no trust file: {reason}")
+        raise ProofError(f"not a valid trust file: {reason}")
 
     @property
     def signer_set(self) -> SignerSet:
