@@ -2,10 +2,10 @@
 .PHONY: help setup contracts build run test lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
-help: ## what can be made
+help: ## list the targets
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
 
-setup: ## install or explain what this machine lacks
+setup: ## install missing build dependencies, or list what to install
 	@scripts/setup.sh
 
 contracts: setup ## build the contracts to WASM
@@ -17,10 +17,10 @@ build: ## build everything
 run: ## build and run the development network until Ctrl-C
 	@scripts/run.sh
 
-test: ## run every test
+test: ## run all tests
 	@scripts/test.sh
 
-lint: ## check format, clippy, licences and advisories
+lint: ## check formatting, clippy, licences and advisories
 	@scripts/lint.sh
 
 mutations: ## check that simulation finds every deliberate bug
@@ -32,10 +32,10 @@ properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)
 
-bench: ## measure everything and renew docs/BENCHMARKS.md (QUICK=1, BENCH_SIZES)
+bench: ## run all benchmarks and update docs/BENCHMARKS.md (QUICK=1, BENCH_SIZES)
 	@scripts/bench.sh
 
-chaos: ## harm networks of real processes under load (ROUNDS=n, SEED=s) and check what they keep
+chaos: ## inject faults into real nodes under load, then check their data (ROUNDS=n, SEED=s)
 	@scripts/chaos.sh $(or $(ROUNDS),10) $(SEED)
 
 fuzz: ## fuzz one target: make fuzz TARGET=transaction MINUTES=5

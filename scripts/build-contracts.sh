@@ -55,7 +55,7 @@ elif has_debian_recipe; then
   options+=(-Zbuild-std=core,alloc)
 else
   cat >&2 <<EOF
-build-contracts: no compiler for WASM. Install one of:
+build-contracts: no WASM compiler found. Install one of:
   rustup target add $TARGET
   apt-get install rustc-web rust-web-src lld   (Debian)
 EOF

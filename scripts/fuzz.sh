@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Fuzzes one target, or all of them one after the other, for some minutes each (docs/FUZZING.md):
+# Fuzz one target, or all targets in sequence, for MINUTES each (docs/FUZZING.md):
 #   scripts/fuzz.sh TARGET MINUTES
 #   scripts/fuzz.sh --all MINUTES
-# What breaks a target is left in fuzz/artifacts/<target>/. New inputs stay outside the clone;
-# --keep TARGET takes the fewest that reach as much into the corpus.
+# Failing inputs are saved in fuzz/artifacts/<target>/. New inputs are stored outside the clone;
+# --keep TARGET adds the smallest set of them with the same coverage to the corpus.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/env.sh
@@ -69,7 +69,7 @@ case "${1:-}" in
     prepare
     failed=()
     for target in $(targets); do run "$target" "$2" || failed+=("$target"); done
-    [ ${#failed[@]} -eq 0 ] || { echo "fuzz: broken: ${failed[*]}" >&2; exit 1; }
+    [ ${#failed[@]} -eq 0 ] || { echo "fuzz: failed targets: ${failed[*]}" >&2; exit 1; }
     ;;
   --keep)
     [ $# -eq 2 ] || usage

@@ -19,7 +19,7 @@ while read -r _ arguments; do
   case "$arguments" in --from=*) continue ;; esac
   read -ra words <<<"$arguments"
   for source in "${words[@]:0:${#words[@]}-1}"; do
-    [ -e "$source" ] || complain "copies $source, which is not there"
+    [ -e "$source" ] || complain "copies $source, which does not exist"
     copied+=("$source")
   done
 done < <(instructions | grep '^COPY ')
@@ -34,11 +34,11 @@ for source in "${copied[@]}"; do
 done
 
 build="$(instructions | sed '/^FROM debian/,$d')"
-grep -q 'apt-get' <<<"$build" && complain "the build stage installs packages itself: that list is scripts/setup.sh"
+grep -q 'apt-get' <<<"$build" && complain "the build stage installs packages directly: list them in scripts/setup.sh"
 grep -q '^RUN scripts/setup.sh' <<<"$build" || complain "the build stage does not run scripts/setup.sh"
 
 rust="$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
-grep -q "^FROM rust:$rust-" "$FILE" || complain "does not build with rust $rust, as Cargo.toml asks"
+grep -q "^FROM rust:$rust-" "$FILE" || complain "does not build with rust $rust, which Cargo.toml requires"
 
 # The library that setup.sh's librocksdb-dev links the program with.
 for package in $(instructions | sed '1,/^FROM debian/d' | grep -o 'apt-get install[^&]*' | tr ' ' '\n' | grep -Ev '^(apt-get|install|-.*|)$'); do
@@ -52,5 +52,5 @@ done
 for needed in '^USER ' '^HEALTHCHECK ' '^STOPSIGNAL SIGTERM'; do
   instructions | sed '1,/^FROM debian/d' | grep -Eq "$needed" || complain "the image lacks $needed"
 done
-[ "$failed" -eq 0 ] && echo "lint-docker: $FILE fits the repository"
+[ "$failed" -eq 0 ] && echo "lint-docker: $FILE is consistent with the repository"
 exit "$failed"

@@ -19,7 +19,7 @@ make_venv() {
   local wanted
   wanted="$(python3 --version) $(sha256sum <"$REQUIREMENTS")"
   [ "$(cat "$venv/made-of" 2>/dev/null)" != "$wanted" ] || return 0
-  echo "python: installing what $REQUIREMENTS lists in $venv" >&2
+  echo "python: installing the packages of $REQUIREMENTS into $venv" >&2
   # Some ask for a newer Python than they need; what is listed is tested with the oldest that we support.
   python3 -m venv --clear "$venv" &&
     "$venv/bin/pip" install --quiet --disable-pip-version-check --no-deps --ignore-requires-python \

@@ -11,7 +11,7 @@ set -euo pipefail
 readonly RUST_MAJOR=1 RUST_MINOR=95
 # Fetching the wasm target from a server that does not answer must not hold up the set-up.
 readonly RUSTUP_SECONDS=60
-readonly SLOW_ROCKSDB="no RocksDB 7 library here: it is compiled from source, 40 CPU-minutes the first time"
+readonly SLOW_ROCKSDB="RocksDB 7 library not found: the first build compiles it from source (40 CPU-minutes)"
 
 say() { printf 'setup: %s\n' "$*"; }
 fail() {
@@ -81,9 +81,9 @@ apt() {
 
 install_packages() {
   local hint="as root, run: apt-get install $*"
-  [ "$(id -u)" -eq 0 ] || have sudo || fail "packages are missing and there is no sudo: $hint"
+  [ "$(id -u)" -eq 0 ] || have sudo || fail "packages are missing and sudo is not installed: $hint"
   say "installing: $*"
-  apt update || say "apt-get update failed, going on with the package lists there are"
+  apt update || say "apt-get update failed; continuing with the existing package lists"
   apt install -y --no-install-recommends "$@" >/dev/null || fail "apt-get failed: $hint"
 }
 
@@ -120,7 +120,7 @@ install_cargo_deny() {
 }
 
 explain() {
-  fail "this machine lacks: $*" \
+  fail "missing dependencies: $*" \
     "  a C compiler and make    Debian: build-essential; Fedora: gcc make; macOS: xcode-select --install" \
     "  libclang                 Debian: libclang-dev; Fedora: clang-devel" \
     "  protoc                   Debian: protobuf-compiler; Fedora: protobuf-compiler; macOS: brew install protobuf" \
@@ -128,7 +128,7 @@ explain() {
     "  python3-venv             Debian: python3-venv; elsewhere: Python 3.11 or newer" \
     "  postgresql               Debian, Fedora, macOS: postgresql" \
     "  nodejs, npm              Debian, Fedora: nodejs npm; macOS: brew install node; 18 or newer" \
-    "Install them with the system's package manager and run it again."
+    "Install them with the system's package manager, then run this script again."
 }
 
 main() {
@@ -155,7 +155,7 @@ main() {
       if have apt-get && ! have promtool; then install_promtool; fi
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "$part is none of: python, postgresql, chaos, typescript, ops, lint" ;;
+    *) fail "unknown part $part; expected one of: python, postgresql, chaos, typescript, ops, lint" ;;
     esac
   done
   local wasm=yes

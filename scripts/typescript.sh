@@ -12,7 +12,7 @@ install_packages() {
   local wanted
   wanted="$(node --version) $(sha256sum <package-lock.json)"
   [ "$(cat node_modules/made-of 2>/dev/null)" != "$wanted" ] || return 0
-  echo "typescript: installing what sdk/typescript/package-lock.json lists" >&2
+  echo "typescript: installing the packages of sdk/typescript/package-lock.json" >&2
   npm ci --ignore-scripts --no-audit --no-fund --loglevel=error && printf '%s\n' "$wanted" >node_modules/made-of
 }
 
