@@ -25,7 +25,10 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let context = host.context();
     let member = author(&context)?.member.clone();
     if args.alias == args.operator {
-        return Err(Rejection::new(code::ALIAS_OF_ITSELF, "the alias must differ from the operator"));
+        return Err(Rejection::new(
+            code::ALIAS_OF_ITSELF,
+            "the alias must differ from the operator",
+        ));
     }
     args.identifier.as_ref().map_or(Ok(()), fields::check_identifier)?;
     check_mode(host, &args, &member)?;
@@ -94,10 +97,14 @@ fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> 
 fn check_room(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
     let is_full = |prefix: &Key, max: u32| host.scan(prefix, None, max).len() >= max as usize;
     if is_full(&keys::aliases_of(&args.operator).with(member), MAX_ALIASES_PER_OPERATOR) {
-        return Err(too_many("your administration has reached the limit of 16 aliases for this operator"));
+        return Err(too_many(
+            "your administration has reached the limit of 16 aliases for this operator",
+        ));
     }
     if is_full(&keys::meanings(&args.alias).with(member), MAX_OPERATORS_PER_ALIAS) {
-        return Err(too_many("your administration has reached the limit of 4 operators for this alias"));
+        return Err(too_many(
+            "your administration has reached the limit of 4 operators for this alias",
+        ));
     }
     Ok(())
 }

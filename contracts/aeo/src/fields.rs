@@ -33,7 +33,9 @@ pub(crate) fn check_identifier(identifier: &PublicIdentifier) -> Result<()> {
         .map_err(|error| bad_argument("identifier.value", &format!("{error}")))?;
     match normalized == identifier.value {
         true => Ok(()),
-        false => Err(bad_argument("identifier.value", &format!("must be normalized: {normalized:?}"))),
+        false => {
+            Err(bad_argument("identifier.value", &format!("must be normalized: {normalized:?}")))
+        }
     }
 }
 

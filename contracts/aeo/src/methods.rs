@@ -33,7 +33,9 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if host.get(&number_key).is_some() {
         return Err(Rejection::new(
             code::NUMBER_TAKEN,
-            format!("{member} has already used the number {number}: a new authorization needs a new number"),
+            format!(
+                "{member} has already used the number {number}: a new authorization needs a new number"
+            ),
         ));
     }
     let granted = keys::of_operator(&operator).with(&member);
@@ -67,7 +69,10 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
     fields::check_terms(present.valid_from, &terms)?;
     if terms == present.terms {
-        return Err(Rejection::new(code::NOTHING_TO_AMEND, "nothing to amend: the terms are unchanged"));
+        return Err(Rejection::new(
+            code::NOTHING_TO_AMEND,
+            "nothing to amend: the terms are unchanged",
+        ));
     }
     let changed = Authorization { terms, status, ..present.clone() };
     let change = Change {

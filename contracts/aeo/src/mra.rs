@@ -45,7 +45,10 @@ pub(crate) fn accept(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AcceptMra { id } = decode_args(args)?;
     let (key, mut mra, member, now_ms) = own(host, &id)?;
     if mra.acceptances.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::ALREADY_ACCEPTED, "your administration has already accepted this MRA"));
+        return Err(Rejection::new(
+            code::ALREADY_ACCEPTED,
+            "your administration has already accepted this MRA",
+        ));
     }
     mra.acceptances.push(Acceptance { member, accepted_ms: now_ms });
     write(host, &key, "aeo.mra-accepted", &mra)
@@ -56,10 +59,16 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let LeaveMra { id, effective_ms } = decode_args(args)?;
     let (key, mut mra, member, now_ms) = own(host, &id)?;
     if !mra.acceptances.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::NOT_ACCEPTED, "your administration has not accepted this MRA"));
+        return Err(Rejection::new(
+            code::NOT_ACCEPTED,
+            "your administration has not accepted this MRA",
+        ));
     }
     if mra.departures.iter().any(|it| it.member == member) {
-        return Err(Rejection::new(code::ALREADY_LEFT, "your administration has already left this MRA"));
+        return Err(Rejection::new(
+            code::ALREADY_LEFT,
+            "your administration has already left this MRA",
+        ));
     }
     let effective_ms = effective_ms.max(now_ms);
     fields::check_distance(now_ms, effective_ms)?;
@@ -97,7 +106,9 @@ pub(crate) fn check_id(id: &str) -> Result<()> {
 fn check_party(terms: &MraTerms, member: &MemberId) -> Result<()> {
     match terms.parties.contains(member) {
         true => Ok(()),
-        false => Err(Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this MRA")),
+        false => {
+            Err(Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this MRA"))
+        }
     }
 }
 
@@ -130,7 +141,10 @@ fn check_activations(terms: &MraTerms) -> Result<()> {
         }
         let ends = terms.valid_until.unwrap_or(precinto_protocol::aeo::Date::LAST);
         if activation.from <= terms.valid_from || activation.from > ends {
-            return Err(bad_argument("activations", "`from` must be after valid_from and not after valid_until"));
+            return Err(bad_argument(
+                "activations",
+                "`from` must be after valid_from and not after valid_until",
+            ));
         }
     }
     Ok(())

@@ -67,11 +67,16 @@ pub(crate) fn next_status(
     let is_ahead = present.effective_ms > now_ms;
     // What is recorded last counts: a suspension would take the place of the end from its day on.
     if present.status.is_terminal() && is_ahead && !ends {
-        return refuse(code::TERMINAL_STATUS, "the authorization is already set to end: it can only be ended earlier");
+        return refuse(
+            code::TERMINAL_STATUS,
+            "the authorization is already set to end: it can only be ended earlier",
+        );
     }
     if present.status.is_terminal() && !is_ahead {
-        let message =
-            format!("the authorization is {}, which is final: issue a new one with a new number", present.status);
+        let message = format!(
+            "the authorization is {}, which is final: issue a new one with a new number",
+            present.status
+        );
         return refuse(code::TERMINAL_STATUS, &message);
     }
     let ended = present.terms.valid_until.filter(|last| last.end_ms() <= now_ms);

@@ -20,12 +20,18 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     fields::check_parties(&parties)?;
     fields::check_terms(&terms)?;
     if host.get(&keys::agreement(&id)).is_some() {
-        return Err(Rejection::new(code::AGREEMENT_EXISTS, "an agreement with this id already exists"));
+        return Err(Rejection::new(
+            code::AGREEMENT_EXISTS,
+            "an agreement with this id already exists",
+        ));
     }
     if let Some(replaced) = &terms.replaces {
         let replaced = existing(host, replaced)?;
         if replaced.party(&author(&context)?.member).is_none() {
-            return Err(bad_argument("terms.replaces", "your administration is not a party to that agreement"));
+            return Err(bad_argument(
+                "terms.replaces",
+                "your administration is not a party to that agreement",
+            ));
         }
     }
     let parties = parties.into_iter().map(Party::new).collect();
@@ -48,7 +54,11 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
     let initials = keys::initials(&agreement.id, &author.member);
     let needs_two = agreement.terms.two_persons == Some(true);
     let party = own(agreement, &author.member)?;
-    check(party.signed_ms.is_none(), code::ALREADY_SIGNED, "your administration has already signed this agreement")?;
+    check(
+        party.signed_ms.is_none(),
+        code::ALREADY_SIGNED,
+        "your administration has already signed this agreement",
+    )?;
     if needs_two {
         let waits =
             party.initialled_ms.is_some_and(|it| now_ms < it.saturating_add(PENDING_FOR_MS));
@@ -57,7 +67,8 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
             party.initialled_ms = Some(now_ms);
             return Ok("initialled");
         };
-        let message = "you initialled this agreement: another person in your administration must sign it";
+        let message =
+            "you initialled this agreement: another person in your administration must sign it";
         check(Person::of(author).is_other_than(&first), code::SAME_PERSON, message)?;
     }
     (party.initialled_ms, party.signed_ms) = (None, Some(now_ms));
@@ -69,7 +80,11 @@ pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     change(host, "suspended", args, |party, now_ms| {
         check_signed(party)?;
         let free = party.suspended_ms.is_none();
-        check(free, code::ALREADY_SUSPENDED, "your administration has already suspended this agreement")?;
+        check(
+            free,
+            code::ALREADY_SUSPENDED,
+            "your administration has already suspended this agreement",
+        )?;
         party.suspended_ms = Some(now_ms);
         Ok(())
     })
@@ -79,7 +94,11 @@ pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn resume(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     change(host, "resumed", args, |party, _| {
         let suspended = party.suspended_ms.take().is_some();
-        check(suspended, code::NOT_SUSPENDED, "your administration has not suspended this agreement")
+        check(
+            suspended,
+            code::NOT_SUSPENDED,
+            "your administration has not suspended this agreement",
+        )
     })
 }
 
@@ -113,7 +132,11 @@ fn changeable(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     let ended = agreement.terms.valid_until.is_some_and(|last| last.end_ms() <= context.time_ms);
     check(!ended, code::AGREEMENT_ENDED, "the agreement has expired")?;
     let party = own(&mut agreement, &author(&context)?.member)?;
-    check(party.left_ms.is_none(), code::ALREADY_LEFT, "your administration has permanently left this agreement")?;
+    check(
+        party.left_ms.is_none(),
+        code::ALREADY_LEFT,
+        "your administration has permanently left this agreement",
+    )?;
     Ok(agreement)
 }
 
@@ -122,7 +145,11 @@ fn check(good: bool, code: &'static str, message: &str) -> Result<()> {
 }
 
 fn check_signed(party: &Party) -> Result<()> {
-    check(party.signed_ms.is_some(), code::NOT_SIGNED, "your administration has not signed this agreement")
+    check(
+        party.signed_ms.is_some(),
+        code::NOT_SIGNED,
+        "your administration has not signed this agreement",
+    )
 }
 
 /// The agreement of this id.
@@ -136,7 +163,9 @@ fn existing(host: &dyn Host, id: &str) -> Result<Agreement> {
 
 fn own<'a>(agreement: &'a mut Agreement, member: &str) -> Result<&'a mut Party> {
     let party = agreement.parties.iter_mut().find(|party| party.member == member);
-    party.ok_or_else(|| Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this agreement"))
+    party.ok_or_else(|| {
+        Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this agreement")
+    })
 }
 
 fn write(host: &mut dyn Host, what: &str, agreement: &Agreement) -> Result<Vec<u8>> {

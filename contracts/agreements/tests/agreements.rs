@@ -174,7 +174,10 @@ fn terms_are_checked(mut ledger: MockLedger) {
     assert!(refused(&both, &|it| it.purposes.clear()).starts_with("terms.purposes"));
     assert!(refused(&both, &|it| it.valid_from = Date(u32::MAX)).contains("valid_from"));
     assert!(refused(&both, &|it| it.keep_days = Some(0)).contains("keep_days"));
-    assert!(refused(&both, &|it| it.replaces = Some("none".into())).contains("agreement none does not exist"));
+    assert!(
+        refused(&both, &|it| it.replaces = Some("none".into()))
+            .contains("agreement none does not exist")
+    );
     let share = |change: fn(&mut Share)| move |it: &mut Terms| change(&mut it.shares[0]);
     assert!(refused(&both, &share(|it| it.chapters = vec![98])).contains("chapters"));
     assert!(refused(&both, &share(|it| it.withheld = vec!["remarks".into()])).contains("withheld"));

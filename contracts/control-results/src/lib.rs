@@ -46,7 +46,10 @@ impl Kind for ControlResults {
             return Err(bad_argument("facts.month", "must not be before 1990 or in the future"));
         }
         if *chapter > LAST_CHAPTER || *chapter == FREE_CHAPTER {
-            return Err(bad_argument("facts.chapter", "must be 1 to 97 except 77, or 0 for none or several"));
+            return Err(bad_argument(
+                "facts.chapter",
+                "must be 1 to 97 except 77, or 0 for none or several",
+            ));
         }
         check_set("facts.categories", 0, categories)?;
         let irregular = matches!(finding, Finding::Minor | Finding::Discrepancy);

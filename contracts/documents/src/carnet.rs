@@ -24,7 +24,10 @@ pub const MAX_ITEMS: usize = 400;
 pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
     let Issue { digest, valid_from, items, .. } = issue;
     if !(1..=MAX_ITEMS).contains(&items.len()) || items.contains(&0) {
-        return Err(bad_argument("items", "must list 1 to 400 items, each with at least one piece"));
+        return Err(bad_argument(
+            "items",
+            "must list 1 to 400 items, each with at least one piece",
+        ));
     }
     let home = Stock { since: *valid_from, pieces: items.clone() };
     host.write(&keys::stock(digest, issuer), &home);

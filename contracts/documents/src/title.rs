@@ -55,7 +55,8 @@ fn handed_over(
         Rejection::new(code::NO_TITLE, "the document has no holder and cannot be transferred")
     })?;
     if number.checked_sub(1) != Some(title.number) {
-        let message = format!("number: must follow the title's last transfer, number {}", title.number);
+        let message =
+            format!("number: must follow the title's last transfer, number {}", title.number);
         return Err(Rejection::new(code::STALE_TRANSFER, message));
     }
     let (channel, document) = (host.context().channel, document.digest);

@@ -77,9 +77,9 @@ fn remains(identity: &Identity, now_ms: u64) -> bool {
 /// The last component of a key of the index.
 fn key_id(key: &Key) -> Result<KeyId> {
     let last = key.components().last().unwrap_or_default();
-    let bytes: [u8; 32] = last.try_into().map_err(|_| {
-        Rejection::new(Rejection::CORRUPT_STATE, "an index entry has no key id")
-    })?;
+    let bytes: [u8; 32] = last
+        .try_into()
+        .map_err(|_| Rejection::new(Rejection::CORRUPT_STATE, "an index entry has no key id"))?;
     Ok(KeyId(Hash(bytes)))
 }
 

@@ -176,12 +176,18 @@ pub(crate) fn check_possession(
 /// Writes a new identity, if its key is new and its validity makes sense.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     if identity.valid_until_ms <= identity.valid_from_ms {
-        return Err(bad_argument("valid_until_ms", "must be in the future and after valid_from_ms"));
+        return Err(bad_argument(
+            "valid_until_ms",
+            "must be in the future and after valid_from_ms",
+        ));
     }
     let endless = identity.valid_until_ms == NO_END_MS
         && identity.roles.iter().any(|role| matches!(role, Role::Admin | Role::Node));
     if !endless && identity.valid_until_ms - identity.valid_from_ms > MAX_VALIDITY_MS {
-        return Err(bad_argument("valid_until_ms", "must be at most five years after the start of validity"));
+        return Err(bad_argument(
+            "valid_until_ms",
+            "must be at most five years after the start of validity",
+        ));
     }
     if identities::read(host, &KeyId::of(&identity.public_key))?.is_some() {
         return Err(Rejection::new(
@@ -207,7 +213,10 @@ fn own_active(host: &dyn Host, context: &CallContext, id: &KeyId) -> Result<Iden
 
 fn check_roles(roles: &[Role]) -> Result<()> {
     if roles.is_empty() || !roles.is_sorted_by(|a, b| a < b) {
-        return Err(bad_argument("roles", "must list at least one role, sorted, without duplicates"));
+        return Err(bad_argument(
+            "roles",
+            "must list at least one role, sorted, without duplicates",
+        ));
     }
     if roles.contains(&Role::Node) {
         return Err(Rejection::new(

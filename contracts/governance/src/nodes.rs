@@ -211,7 +211,8 @@ impl Nodes {
         if 2 * left > seats {
             return Ok(());
         }
-        let message = format!("only {left} of {seats} voters would remain: let other nodes join first");
+        let message =
+            format!("only {left} of {seats} voters would remain: let other nodes join first");
         Err(Rejection::new(code::WOULD_LOSE_QUORUM, message))
     }
 }

@@ -69,7 +69,10 @@ fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     check_new(&present, &args.commitment)?;
     Err(Rejection::new(
         code::RECORD_EXISTS,
-        format!("a record with this id already exists (version {}): correct it instead", present.number),
+        format!(
+            "a record with this id already exists (version {}): correct it instead",
+            present.number
+        ),
     ))
 }
 
@@ -86,7 +89,10 @@ fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if present.number != supersedes {
         return Err(Rejection::new(
             code::NOT_NEWEST,
-            format!("version {} is the latest: review it before you correct the record", present.number),
+            format!(
+                "version {} is the latest: review it before you correct the record",
+                present.number
+            ),
         ));
     }
     add::<K>(host, &context, Change::Corrected, version, Some(present))
@@ -119,7 +125,10 @@ pub fn agree<K: Kind>(
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
     let Err(place) = version.endorsed_by.binary_search(agreeing) else {
-        return Err(Rejection::new(code::ALREADY_AGREED, "your administration has already agreed with this record"));
+        return Err(Rejection::new(
+            code::ALREADY_AGREED,
+            "your administration has already agreed with this record",
+        ));
     };
     mark(&mut version.facts)?;
     version.endorsed_by.insert(place, agreeing.clone());
@@ -202,7 +211,9 @@ fn standing<K: Kind>(
         None => Ok(present),
         Some(reason) => Err(Rejection::new(
             code::RECORD_WITHDRAWN,
-            format!("the record was permanently withdrawn ({reason}): notarize it under another id"),
+            format!(
+                "the record was permanently withdrawn ({reason}): notarize it under another id"
+            ),
         )),
     }
 }

@@ -26,7 +26,10 @@ pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
     }
     let last_ms = now_ms + u64::from(MAX_DAYS_AHEAD) * DAY_MS;
     if edition.effective > Date::LAST || edition.effective.start_ms() > last_ms {
-        return Err(bad_argument("effective", "must be at most ten years ahead (days since 1970-01-01)"));
+        return Err(bad_argument(
+            "effective",
+            "must be at most ten years ahead (days since 1970-01-01)",
+        ));
     }
     check_text("source", &edition.source)
 }

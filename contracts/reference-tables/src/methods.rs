@@ -26,7 +26,10 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
     if let Some((_, newest)) = host.scan(&of_day, None, 1).first() {
         let newest: TableVersion = decode_stored(newest)?;
         if newest.withdrawn.is_none() && newest.edition == edition {
-            let message = format!("already published as version {}, with the same effective date", newest.number);
+            let message = format!(
+                "already published as version {}, with the same effective date",
+                newest.number
+            );
             return Err(Rejection::new(code::ALREADY_PUBLISHED, message));
         }
     }

@@ -65,7 +65,8 @@ pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
     let tables = keys::tables_with(&digest);
     let (found, next) = scan::page(host, &tables, &after, page_size(limit)?)?;
-    let corrupt = || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");
+    let corrupt =
+        || Rejection::new(Rejection::CORRUPT_STATE, "the index refers to an unknown version");
     let mut items = Vec::new();
     for (key, value) in found {
         let (day, number): (Date, u64) = decode_stored(&value)?;

@@ -149,7 +149,9 @@ impl Nodes {
                 format!("node {at} has a value that is out of range")
             })?;
             let feature = if is_leaf { 0 } else { self.split_indices[at] };
-            ensure(feature < FEATURES.len(), || format!("node {at} refers to the unknown feature {feature}"))?;
+            ensure(feature < FEATURES.len(), || {
+                format!("node {at} refers to the unknown feature {feature}")
+            })?;
             ensure(self.split_type[at] == 0, || format!("node {at} has a categorical split"))?;
             for child in children.into_iter().filter(|_| !is_leaf) {
                 let index = usize::try_from(child).ok().filter(|it| *it < count);

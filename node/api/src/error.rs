@@ -77,14 +77,19 @@ impl ApiError {
     /// What an answer of the node's contracts could not be decoded as: a defect, not the client's.
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
         tracing::error!(%error, "failed to decode {what} from the contract's response");
-        ApiError::new(codes::INTERNAL, format!("failed to decode {what} from the contract's response"))
+        ApiError::new(
+            codes::INTERNAL,
+            format!("failed to decode {what} from the contract's response"),
+        )
     }
 
     /// The problem of a transaction that was executed and refused, or expired; `None` while it may
     /// still commit.
     pub(crate) fn of_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {
-            (Status::Expired, _) => ApiError::new("expired", "the transaction expired before it was executed"),
+            (Status::Expired, _) => {
+                ApiError::new("expired", "the transaction expired before it was executed")
+            }
             (Status::Rejected, Some(record)) => match &record.outcome {
                 Outcome::Rejected { code } => ApiError::new(code.clone(), record.message.clone()),
                 Outcome::Committed => return None,

@@ -46,7 +46,10 @@ impl<S: Send + Sync> FromRequest<S> for ApiBytes {
 
 fn bad_bytes(rejection: &BytesRejection) -> ApiError {
     if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE {
-        ApiError::new(codes::BODY_TOO_LARGE, "the request body exceeds the size limit of this endpoint")
+        ApiError::new(
+            codes::BODY_TOO_LARGE,
+            "the request body exceeds the size limit of this endpoint",
+        )
     } else {
         ApiError::new(codes::MALFORMED_BODY, rejection.body_text())
     }

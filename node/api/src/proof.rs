@@ -60,13 +60,13 @@ fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8
     let file = bundle.encode();
     // The node has made sure of that for what is on the ledger alone.
     if file.len() > MAX_BUNDLE_BYTES {
-        let message =
-            format!("with these fields, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
+        let message = format!("with these fields, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
         return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
     }
     if bundle.disclosed().is_err() {
         // An older state has to do while members do not sign.
-        let message = "too few members have signed a state that contains this version of the record";
+        let message =
+            "too few members have signed a state that contains this version of the record";
         return Err(ApiError::new(codes::NOT_ATTESTED, message).retryable());
     }
     Ok(file)

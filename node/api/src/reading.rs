@@ -159,5 +159,8 @@ pub(crate) async fn require_reading(mut request: Request, next: Next) -> Respons
 
 fn unaudited() -> ApiError {
     tracing::error!("an endpoint read records without writing an audit trail entry");
-    ApiError::new(codes::INTERNAL, "the response is withheld because the read was not recorded in the audit trail")
+    ApiError::new(
+        codes::INTERNAL,
+        "the response is withheld because the read was not recorded in the audit trail",
+    )
 }

@@ -161,7 +161,8 @@ impl Propose {
         ];
         for (option, values, limited) in limits {
             if values > 0 && !limited.iter().any(|it| self.shared.contains(it)) {
-                let hint = format!("this option applies only to --share {}", names(limited).join(" or "));
+                let hint =
+                    format!("this option applies only to --share {}", names(limited).join(" or "));
                 return Err(Failure::usage(
                     "idle-limit",
                     format!("{option} does not apply to any of the shared record types"),

@@ -134,7 +134,12 @@ fn tell(error: &anyhow::Error) -> Told {
         }
         Some(other) => {
             let exit = if other.retryable() { Exit::Retry } else { Exit::Failed };
-            of(other.to_string(), "bad-answer", "check that this is the address of a Precinto node", exit)
+            of(
+                other.to_string(),
+                "bad-answer",
+                "check that this is the address of a Precinto node",
+                exit,
+            )
         }
         None => of(format!("{error:#}"), "failed", "", Exit::Failed),
     }

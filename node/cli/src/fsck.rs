@@ -73,7 +73,10 @@ fn all_checked(report: &Report) -> anyhow::Result<()> {
 /// Repairs what is safe to repair, if it is agreed to; gives where the damaged ledger is now.
 fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
     if worst == Severity::Promise {
-        return Err(refused(args, "the Raft log or the record of what this node signed is damaged".into()));
+        return Err(refused(
+            args,
+            "the Raft log or the record of what this node signed is damaged".into(),
+        ));
     }
     agree(args, worst)?;
     if worst == Severity::Vault {
@@ -136,7 +139,8 @@ fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     if answer.trim() == "yes" {
         return Ok(());
     }
-    Err(Failure::failed("not-agreed", "nothing was repaired", "type yes to confirm, or pass --yes").into())
+    Err(Failure::failed("not-agreed", "nothing was repaired", "type yes to confirm, or pass --yes")
+        .into())
 }
 
 /// A check, for machines.

@@ -259,7 +259,8 @@ impl NewKey {
 fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; N]> {
     let (text, mut bytes) = (text.unwrap_or_default(), [0; N]);
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
-        let hint = format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
+        let hint =
+            format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
         Failure::usage("invalid-key", format!("{text:?} is not a valid {what}"), hint)
     })?;
     Ok(bytes)

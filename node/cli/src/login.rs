@@ -95,7 +95,8 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
 pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     if !from_stdin {
         let typed = rpassword::prompt_password(format!("{prompt}: "));
-        let typed = typed.context("cannot prompt for a password without a terminal: use --password-stdin")?;
+        let typed = typed
+            .context("cannot prompt for a password without a terminal: use --password-stdin")?;
         return Ok(Zeroizing::new(typed));
     }
     let mut line = Zeroizing::new(String::new());

@@ -126,7 +126,9 @@ pub async fn run(
             output::result(
                 json,
                 &json!({ "rotated": true }),
-                format_args!("Rotated the vault key. Back up the new key and a new copy of the vault"),
+                format_args!(
+                    "Rotated the vault key. Back up the new key and a new copy of the vault"
+                ),
             );
             Ok(())
         }
@@ -137,7 +139,9 @@ pub async fn run(
             output::result(
                 json,
                 &json!({ "node": node, "file": to.to_string() }),
-                format_args!("Backed up node {node} to {to}. The file contains secrets: store it securely"),
+                format_args!(
+                    "Backed up node {node} to {to}. The file contains secrets: store it securely"
+                ),
             );
             Ok(())
         }
@@ -189,8 +193,9 @@ async fn replace(
 ) -> anyhow::Result<()> {
     let bytes = precinto_server::files::read_small(request)
         .with_context(|| format!("cannot read {}", request.display()))?;
-    let args: ReplaceNode = cbor::decode(&bytes)
-        .with_context(|| format!("{} is not a valid node replacement request", request.display()))?;
+    let args: ReplaceNode = cbor::decode(&bytes).with_context(|| {
+        format!("{} is not a valid node replacement request", request.display())
+    })?;
     // Repeated after an interruption, all that is left to do is the list.
     if !nodes(client).await?.iter().any(|node| node.storage_id == args.successor.storage_id) {
         govern(client, "replace-node", bytes, admin_key).await?;

@@ -37,7 +37,10 @@ impl ProofArgs {
         let bundle = fetch(client, of).await?;
         let name = file.display();
         std::fs::write(file, &bundle).with_context(|| format!("cannot write {name}"))?;
-        output::notice(format_args!("Wrote {name} ({} bytes). To check it, run: precinto verify {name}", bundle.len()));
+        output::notice(format_args!(
+            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}",
+            bundle.len()
+        ));
         self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
     }
 }

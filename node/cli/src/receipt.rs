@@ -62,7 +62,10 @@ pub async fn collect(
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
     let (signed, unknown) = check(&whole, &signers).map_err(|it| bad(it.to_string()))?;
     if whole.statement.id() != id || unknown > 0 {
-        return Err(bad("a receipt is for another transaction, or is signed by an unknown key".into()).into());
+        return Err(bad(
+            "a receipt is for another transaction, or is signed by an unknown key".into()
+        )
+        .into());
     }
     let active = nodes.iter().filter(|node| node.retired_ms.is_none());
     for node in active.filter(|node| signed.iter().all(|it| it.node != node.id)) {

@@ -172,7 +172,9 @@ pub async fn pool_results(supervisors: &[(String, Target)]) -> anyhow::Result<()
     for (_, signer) in signers {
         tx::check_final(&signer.client()?.change_agreement(POOL, "sign", Some(WAIT)).await?)?;
     }
-    output::line(format_args!("The members share control results for training under the agreement \"{POOL}\""));
+    output::line(format_args!(
+        "The members share control results for training under the agreement \"{POOL}\""
+    ));
     Ok(())
 }
 

@@ -51,7 +51,9 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 added.id, added.cursor
             ));
             output::line(format_args!("secret: {}", added.secret));
-            output::notice(format_args!("The secret is shown only once. Configure it in the receiving application."));
+            output::notice(format_args!(
+                "The secret is shown only once. Configure it in the receiving application."
+            ));
         }
         WebhookCommand::List => {
             let answer = client.webhooks().await?;

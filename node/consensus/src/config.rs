@@ -98,8 +98,10 @@ pub enum StartError {
         error: BlockError,
     },
     /// The group has no voter or a node in two roles, or this node is not registered.
-    #[error("node {0} cannot start in this Raft group: the group has no voters, a node has two roles, \
-         or this node is not registered")]
+    #[error(
+        "node {0} cannot start in this Raft group: the group has no voters, a node has two roles, \
+         or this node is not registered"
+    )]
     Group(NodeId),
     /// The signing key is not the one the other nodes know.
     #[error("the signing key is not the one registered for node {0}")]

@@ -83,7 +83,8 @@ pub(crate) fn decode(
     if bytes.len() > MAX_MESSAGE_BYTES {
         return Err(MessageRefusal::TooLarge(bytes.len()));
     }
-    let message = Message::decode(bytes).map_err(|_| MessageRefusal::Malformed("invalid protobuf encoding"))?;
+    let message = Message::decode(bytes)
+        .map_err(|_| MessageRefusal::Malformed("invalid protobuf encoding"))?;
     if message.from != peer || message.from == node {
         return Err(MessageRefusal::WrongSender(message.from));
     }

@@ -47,8 +47,10 @@ pub enum IntakeError {
     ExpiredByClock,
     /// It has expired, and may have been executed in a block that this node does not hold, because its
     /// ledger began with a snapshot.
-    #[error("the transaction has expired; this node started from a snapshot and cannot determine \
-         whether the transaction was executed earlier")]
+    #[error(
+        "the transaction has expired; this node started from a snapshot and cannot determine \
+         whether the transaction was executed earlier"
+    )]
     BeforeSnapshot,
     /// Too many transactions are unfinished at this node.
     #[error("too many transactions are pending at this node")]

@@ -71,7 +71,8 @@ impl StateView for StatePort {
 
 /// A key that storage holds.
 pub(crate) fn state_key(bytes: &[u8]) -> Result<StateKey, ViewError> {
-    StateKey::from_bytes(bytes).map_err(|error| ViewError::Io(format!("invalid stored key: {error}")))
+    StateKey::from_bytes(bytes)
+        .map_err(|error| ViewError::Io(format!("invalid stored key: {error}")))
 }
 
 /// A frontier that storage holds.

@@ -130,7 +130,12 @@ impl Reader {
             End::Refused => self.tell(Signal::Refused { peer, connection }).await,
             End::Oversized(length) => {
                 if stats.oversized.first() {
-                    tracing::warn!(node, lane, length, "frame exceeds the size limit; closed the stream");
+                    tracing::warn!(
+                        node,
+                        lane,
+                        length,
+                        "frame exceeds the size limit; closed the stream"
+                    );
                 }
             }
             End::Malformed => {

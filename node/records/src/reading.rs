@@ -25,7 +25,8 @@ const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 /// finding more of them. `None` if it is no JSON at all.
 pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     if text.len() > MAX_RECORD_BYTES {
-        let hint = format!("a record can have at most {MAX_RECORD_BYTES} bytes; attach files separately");
+        let hint =
+            format!("a record can have at most {MAX_RECORD_BYTES} bytes; attach files separately");
         problems.add("", Fault::TooLarge, hint);
         return None;
     }
@@ -38,7 +39,11 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     match read {
         Ok(value) => return Some(value),
         Err(_) if values > MAX_VALUES => {
-            problems.add("", Fault::TooLarge, format!("a record can have at most {MAX_VALUES} values"));
+            problems.add(
+                "",
+                Fault::TooLarge,
+                format!("a record can have at most {MAX_VALUES} values"),
+            );
         }
         Err(error) => problems.add("", Fault::NotJson, format!("is not valid JSON: {error}")),
     }
@@ -64,7 +69,10 @@ impl Reader<'_> {
 
     fn integer(mut self, size: u64, number: serde_json::Number) -> Value {
         if size > MAX_INTEGER {
-            self.add(Fault::NotInteger, format!("is too large: the maximum integer is {MAX_INTEGER}"));
+            self.add(
+                Fault::NotInteger,
+                format!("is too large: the maximum integer is {MAX_INTEGER}"),
+            );
         }
         Value::Number(number)
     }
@@ -141,7 +149,11 @@ impl<'de> Visitor<'de> for Reader<'_> {
             }
             let way = if good { Way::Field(self.way, &name) } else { *self.way };
             if fields.contains_key(&name) {
-                self.problems.add(way.pointer(), Fault::FieldTwice, "appears twice: remove one occurrence");
+                self.problems.add(
+                    way.pointer(),
+                    Fault::FieldTwice,
+                    "appears twice: remove one occurrence",
+                );
             }
             let value = source.next_value_seed(self.at(&way))?;
             if good {

@@ -53,9 +53,15 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::MinLength { limit } | Kind::MinItems { limit } | Kind::MinProperties { limit } => {
             (Fault::TooShort, format!("must be at least {limit}: {}", expected()))
         }
-        Kind::Minimum { limit } => (Fault::OutOfRange, format!("must be at least {limit}: {}", expected())),
-        Kind::Maximum { limit } => (Fault::OutOfRange, format!("must be at most {limit}: {}", expected())),
-        Kind::UniqueItems => (Fault::EntryTwice, "contains a duplicate entry: remove the duplicate".into()),
+        Kind::Minimum { limit } => {
+            (Fault::OutOfRange, format!("must be at least {limit}: {}", expected()))
+        }
+        Kind::Maximum { limit } => {
+            (Fault::OutOfRange, format!("must be at most {limit}: {}", expected()))
+        }
+        Kind::UniqueItems => {
+            (Fault::EntryTwice, "contains a duplicate entry: remove the duplicate".into())
+        }
         // `not`, which only says that a field has no place beside another.
         _ => (Fault::Contradiction, expected()),
     };

@@ -204,10 +204,7 @@ mod tests {
             std::fs::write(DOCUMENT, reference()).unwrap();
         }
         let document = std::fs::read_to_string(Path::new(DOCUMENT)).unwrap_or_default();
-        assert!(
-            document == reference(),
-            "run UPDATE_DOCS=1 cargo test --workspace --lib settings"
-        );
+        assert!(document == reference(), "run UPDATE_DOCS=1 cargo test --workspace --lib settings");
     }
 
     #[test]

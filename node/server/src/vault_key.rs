@@ -86,7 +86,8 @@ impl VaultKey {
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
                 let before = self.key_before()?.ok_or(VaultError::WrongKey);
-                let before = before.with_context(|| format!("the key comes from {}", self.source))?;
+                let before =
+                    before.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &before)?;
                 vault.rewrap()?;
                 vault.rotate(&key)?;
@@ -298,14 +299,14 @@ mod tests {
         print("01");
         let vault = key.open(&directory).unwrap();
         let same = key.rotate(&vault).unwrap_err();
-        assert!(same.to_string().contains("has already"), "{same}");
+        assert!(same.to_string().contains("already uses this key"), "{same}");
         print("02");
         key.rotate(&vault).unwrap();
         drop(vault);
         drop(key.open(&directory).unwrap());
         print("03");
         let wrong = format!("{:#}", key.open(&directory).map(drop).unwrap_err());
-        assert!(wrong.contains("another key") && wrong.contains("program cat"), "{wrong}");
+        assert!(wrong.contains("a different key") && wrong.contains("program cat"), "{wrong}");
         // A variable cannot change while the node runs: the vault gets the new key at the next start.
         let old = node.path().join("old");
         fs::write(&old, "02".repeat(32)).unwrap();

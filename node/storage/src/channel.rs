@@ -298,7 +298,9 @@ impl StagedLedger {
         let mark = loaded.mark();
         let applied = old.head().map_or(0, |head| head.applied.index);
         if mark.index <= applied || mark.index < raft_log.hard_state().commit {
-            return Err(StorageError::BadSnapshot("the node is already ahead of the snapshot".into()));
+            return Err(StorageError::BadSnapshot(
+                "the node is already ahead of the snapshot".into(),
+            ));
         }
         loaded.take_over(old)?;
         assert!(store.is_sole(), "no view of the new ledger is kept while it is moved");

@@ -85,7 +85,9 @@ pub enum StorageError {
         last: u64,
     },
     /// A checkpoint below, or beside, one this node has signed already.
-    #[error("cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}")]
+    #[error(
+        "cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}"
+    )]
     ContradictsSigned {
         /// The size signed last.
         signed: u64,

@@ -40,8 +40,9 @@ impl StorageIdentity {
     pub(crate) fn read(store: &Store, table: Table) -> Result<StorageIdentity, StorageError> {
         let key = meta::IDENTITY;
         let bytes = store.view().get(table, key)?;
-        let bytes = bytes
-            .ok_or_else(|| StorageError::corrupt(table.name(), key, "the storage identity is missing"))?;
+        let bytes = bytes.ok_or_else(|| {
+            StorageError::corrupt(table.name(), key, "the storage identity is missing")
+        })?;
         decode(table, key, &bytes)
     }
 

@@ -34,7 +34,9 @@ impl ChannelDirectory {
         let (Some(first), Some(head)) = (first, view.head()?) else { return Ok(()) };
         let mut frontier = begin_log_nodes(&store, &view, &first)?;
         for height in first.height + 1..=head.block.height {
-            let summary = view.summary(height)?.ok_or_else(|| damaged(height, "the block summary is missing"))?;
+            let summary = view
+                .summary(height)?
+                .ok_or_else(|| damaged(height, "the block summary is missing"))?;
             let mut batch = Batch::default();
             put_log_nodes(&mut batch, grow(&view, &mut frontier, &summary)?);
             put_positions(&mut batch, height, outcomes(&view, &summary)?);

@@ -75,7 +75,10 @@ pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
     match items.len() >= least && items.is_sorted_by(|a, b| a < b) {
         true => Ok(()),
         false if least == 0 => Err(bad_argument(field, "must be sorted, without duplicates")),
-        false => Err(bad_argument(field, &format!("must list at least {least}, sorted, without duplicates"))),
+        false => Err(bad_argument(
+            field,
+            &format!("must list at least {least}, sorted, without duplicates"),
+        )),
     }
 }
 

@@ -174,7 +174,10 @@ impl Evidence {
             Misconduct::Outvoted { checkpoint, other, path, cosignatures } => {
                 case.signed_checkpoint(checkpoint)?;
                 let conflict = conflict(&checkpoint.checkpoint, other, path);
-                guilty_if(conflict, "its checkpoint does not contradict the one that the others signed")?;
+                guilty_if(
+                    conflict,
+                    "its checkpoint does not contradict the one that the others signed",
+                )?;
                 case.majority(other, cosignatures, nodes)?;
             }
         }
@@ -229,7 +232,8 @@ impl Case<'_> {
         item: u32,
         author: Option<&ByteArray<32>>,
     ) -> Result<(), ProofError> {
-        let block = Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
+        let block =
+            Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
         self.signed_block(&block.signed_header())?;
         let content = block.content();
         if content.version != PROTOCOL_VERSION {

@@ -132,7 +132,8 @@ impl Genesis {
                 problems.push(format!("node {}: no address", node.id));
             }
             if !node.is_active() || node.role == NodeRole::Joining {
-                problems.push(format!("node {}: must not be retired or joining at genesis", node.id));
+                problems
+                    .push(format!("node {}: must not be retired or joining at genesis", node.id));
             }
             for key in [node.identity_key, node.network_key, node.attestation_key] {
                 if let Some(other) = keys.insert(key, node.id) {

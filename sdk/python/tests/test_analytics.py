@@ -86,7 +86,7 @@ def test_one_declaration_is_scored_with_reasons(network: Network, declarations: 
         assert strongest.text.endswith(".")
         with pytest.raises(PrecintoError, match=r"/direction.*invalid-field"):
             client.analytics.score({**declaration, "direction": "up"}, model="risk/1")
-        with pytest.raises(PrecintoError, match="reasons: 0 to 20"):
+        with pytest.raises(PrecintoError, match="reasons: must be between 0 and 20"):
             client.analytics.score(declaration, model="risk/1", reasons=21)
         with pytest.raises(PrecintoError, match="unknown-model"):
             client.analytics.score(declaration, model="risk/9")

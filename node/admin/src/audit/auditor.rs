@@ -207,7 +207,8 @@ impl Auditor {
     ) -> anyhow::Result<()> {
         let (height, found) = (effects.height, effects.state_root);
         if found != said {
-            let detail = format!("execution results in state root {found}, but the source has {said}");
+            let detail =
+                format!("execution results in state root {found}, but the source has {said}");
             self.find(height, "state-root", detail, block)?;
         }
         let mut blamed = effects.blamed();

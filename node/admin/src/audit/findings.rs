@@ -72,7 +72,11 @@ impl Findings {
             let path = entry?.path();
             if path.extension().is_some_and(|extension| extension == "json") {
                 let finding = read(&path);
-                all.push(finding.with_context(|| format!("{} is not a valid finding file", path.display()))?);
+                all.push(
+                    finding.with_context(|| {
+                        format!("{} is not a valid finding file", path.display())
+                    })?,
+                );
             }
         }
         all.sort();

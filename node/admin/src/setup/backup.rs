@@ -163,7 +163,10 @@ fn collect(root: &Path, aside: &[&Path], size: &mut u64) -> anyhow::Result<Vec<S
                 open.push(path);
             } else if kind.is_file() && !LEFT_OUT.contains(&name) {
                 *size += fs::metadata(&path)?.len();
-                ensure!(*size <= MAX_BACKUP_BYTES, "the files to back up exceed {MAX_BACKUP_BYTES} bytes");
+                ensure!(
+                    *size <= MAX_BACKUP_BYTES,
+                    "the files to back up exceed {MAX_BACKUP_BYTES} bytes"
+                );
                 files.push(SavedFile { path: name.to_owned(), bytes: fs::read(&path)? });
             }
         }

@@ -105,7 +105,10 @@ impl Draft {
             members.iter().find(|id| !main.members.iter().any(|it| it.id == **id))
         {
             let known: Vec<&str> = main.members.iter().map(|it| it.id.as_str()).collect();
-            bail!("{stranger:?} is not a member of this network; the members are {}", known.join(", "));
+            bail!(
+                "{stranger:?} is not a member of this network; the members are {}",
+                known.join(", ")
+            );
         }
         let created_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
         let genesis = Genesis {
@@ -126,8 +129,9 @@ impl Draft {
         let name = file.display();
         let size = fs::metadata(file).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= MAX_DRAFT_BYTES, "{name} is too large for a draft");
-        let draft: Draft = cbor::decode(&files::read_small(file)?)
-            .with_context(|| format!("{name} is not a channel draft, or was created by another release"))?;
+        let draft: Draft = cbor::decode(&files::read_small(file)?).with_context(|| {
+            format!("{name} is not a channel draft, or was created by another release")
+        })?;
         ensure!(draft.version == VERSION, "{name} was created by another release");
         ensure!(is_channel_name(&draft.genesis.name), "{name} has an invalid channel name");
         Ok(draft)
@@ -213,11 +217,14 @@ impl Draft {
         joining: &Joining,
         to: &Path,
     ) -> anyhow::Result<()> {
-        let p2p =
-            joining.p2p.context("--p2p is required: the address on which to listen for the channel's peers")?;
+        let p2p = joining
+            .p2p
+            .context("--p2p is required: the address on which to listen for the channel's peers")?;
         ensure!(p2p != config.p2p, "--p2p {p2p}: channel main already uses this address");
-        let admin =
-            joining.admin_key.as_ref().context("--admin-key is required: the member's admin key")?;
+        let admin = joining
+            .admin_key
+            .as_ref()
+            .context("--admin-key is required: the member's admin key")?;
         let admin = keyfile::read_signing_key(admin)?;
         if to.exists() {
             // Of a draft that came to nothing.
@@ -258,8 +265,9 @@ impl Draft {
     fn make(&self, id: u64, dir: &Path) -> anyhow::Result<()> {
         let genesis = &self.genesis;
         Problems::check(format!("the draft of {}", genesis.name), genesis.problems())?;
-        let config = NodeConfig::read(&dir.join(NODE_FILE))
-            .context("the draft lists this node, but the node's keys for the channel are missing")?;
+        let config = NodeConfig::read(&dir.join(NODE_FILE)).context(
+            "the draft lists this node, but the node's keys for the channel are missing",
+        )?;
         let node = genesis.nodes.iter().find(|it| it.id == id).expect("it was added");
         for (file, listed) in [
             ("identity.key", node.identity_key),

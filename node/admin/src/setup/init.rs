@@ -279,7 +279,10 @@ fn install_contracts(
         .map(|contract| {
             let file = from.join(format!("{}.wasm", contract.name));
             let module = fs::read(&file).with_context(|| {
-                format!("cannot read module {}: build the contracts with `make contracts`", file.display())
+                format!(
+                    "cannot read module {}: build the contracts with `make contracts`",
+                    file.display()
+                )
             })?;
             let code_hash = sha256(&[&module]);
             fs::write(to.join(format!("{code_hash}.wasm")), &module)?;

@@ -62,7 +62,11 @@ pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
         bail!("{} already exists: a new node needs its own directory", dir.display());
     }
     if new.node <= backup.node {
-        bail!("--node {}: the new id must be greater than {}, the id of the old node", new.node, backup.node);
+        bail!(
+            "--node {}: the new id must be greater than {}, the id of the old node",
+            new.node,
+            backup.node
+        );
     }
     let unfinished = dir.with_extension("unfinished");
     if unfinished.exists() {
@@ -86,7 +90,8 @@ pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
 
 /// The old `node.toml` with what is new.
 fn configuration(backup: &Backup, new: &NewNode) -> anyhow::Result<String> {
-    let mut table: Table = backup.configuration.parse().context("invalid node.toml in the backup")?;
+    let mut table: Table =
+        backup.configuration.parse().context("invalid node.toml in the backup")?;
     let node = i64::try_from(new.node).context("--node: too large")?;
     table.insert("node".into(), Value::Integer(node));
     for (name, value) in

@@ -100,7 +100,10 @@ impl Account {
     /// `account-invalid` if the token's name or roles are not as they must be.
     pub fn add_token(&mut self, token: ApiToken) -> Result<(), AccountError> {
         if self.tokens.iter().any(|other| other.name == token.name) {
-            let detail = format!("the account already has a token {:?}: revoke that token first", token.name);
+            let detail = format!(
+                "the account already has a token {:?}: revoke that token first",
+                token.name
+            );
             return Err(AccountError::Invalid(detail));
         }
         self.tokens.push(token);
@@ -148,7 +151,9 @@ impl Account {
         check_name(name)?;
         check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
         if self.tokens.len() > MAX_TOKENS {
-            return invalid(format!("account {name}: an account can have at most {MAX_TOKENS} tokens"));
+            return invalid(format!(
+                "account {name}: an account can have at most {MAX_TOKENS} tokens"
+            ));
         }
         for token in &self.tokens {
             check_name(&token.name)?;

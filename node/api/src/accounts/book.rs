@@ -63,7 +63,10 @@ impl Book {
     pub(super) fn from_json(text: &str) -> Result<Book, Vec<String>> {
         let form: Form = serde_json::from_str(text).map_err(|error| vec![error.to_string()])?;
         if form.version != VERSION {
-            return Err(vec![format!("unsupported file version {}; expected {VERSION}", form.version)]);
+            return Err(vec![format!(
+                "unsupported file version {}; expected {VERSION}",
+                form.version
+            )]);
         }
         Book::new(form.accounts)
     }
@@ -100,7 +103,9 @@ impl Book {
             return Err(AccountError::Exists(account.name));
         }
         if self.accounts.len() >= MAX_ACCOUNTS {
-            return Err(AccountError::Invalid(format!("a node can have at most {MAX_ACCOUNTS} accounts")));
+            return Err(AccountError::Invalid(format!(
+                "a node can have at most {MAX_ACCOUNTS} accounts"
+            )));
         }
         self.accounts.insert(account.name.clone(), Arc::new(account));
         Ok(())

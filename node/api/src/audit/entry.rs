@@ -115,7 +115,8 @@ impl Head {
     /// # Errors
     /// What is wrong with the line.
     pub(super) fn follow(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
-        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
+        let entry: Entry =
+            serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
         let hashed = line.len().checked_sub(HASH_MEMBER_BYTES).map(|end| &line[..end]);
         let hash = hashed.map(line_hash).filter(|hash| hash.to_hex() == entry.hash);
         let hash = hash.ok_or("the line was changed: its hash does not match")?;
@@ -131,7 +132,8 @@ impl Head {
 
     /// The head after a line that is taken as it is.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
-        let entry: Entry = serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
+        let entry: Entry =
+            serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
         let previous = entry.previous.parse().map_err(|_| "not a valid audit trail entry")?;
         let seq = entry.seq.checked_sub(1).ok_or("line numbers must start at 1")?;
         let mut head = Head { seq, hash: previous };

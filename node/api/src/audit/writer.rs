@@ -99,7 +99,10 @@ impl TrailWriter {
                 tracing::error!(%error, "failed to write the audit trail; refusing reads");
             }
             if Arc::strong_count(&self.shared) == 1 {
-                tracing::error!(bytes = lines.len(), "the node is stopping; unwritten audit trail entries are lost");
+                tracing::error!(
+                    bytes = lines.len(),
+                    "the node is stopping; unwritten audit trail entries are lost"
+                );
                 return;
             }
             thread::sleep(RETRY_AFTER);

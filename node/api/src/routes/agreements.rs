@@ -154,8 +154,9 @@ impl ShareForm {
         // A misspelled one would withhold nothing.
         let schema = Schema::newest(record_type);
         if let Some(unknown) = self.withheld.iter().find(|it| !schema.has(it)) {
-            let rule =
-                format!("{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs");
+            let rule = format!(
+                "{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs"
+            );
             return Err(Wrong::new("withheld", rule));
         }
         Ok(Share {
@@ -362,7 +363,8 @@ pub(crate) async fn show(
     let local = ConsistencyParam::default();
     let (found, _): (Option<Agreement>, _) =
         ask_contract(&*node, (CONTRACT, "agreement"), &query, local).await?;
-    let unknown = || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
+    let unknown =
+        || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
     found.map(|it| Json(it.into())).ok_or_else(unknown)
 }
 

@@ -113,7 +113,10 @@ async fn search(
     let found = tokio::task::spawn_blocking(move || search.run(&directory, after)).await;
     let found = found.expect("searching does not panic").map_err(|error| {
         tracing::error!(%error, "failed to read the audit trail");
-        ApiError::new(codes::INTERNAL, "failed to read the audit trail; see the node's log for the cause")
+        ApiError::new(
+            codes::INTERNAL,
+            "failed to read the audit trail; see the node's log for the cause",
+        )
     })?;
     reading.record(asked, None, found.entries.len())?;
     let head = state.trail.head();

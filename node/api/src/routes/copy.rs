@@ -95,7 +95,10 @@ pub(crate) async fn blocks(
 ) -> Result<Response, ApiError> {
     caller.require(Role::Auditor)?;
     if from == 0 {
-        return Err(ApiError::parameter("from", "must be at least 1, the height of the first block"));
+        return Err(ApiError::parameter(
+            "from",
+            "must be at least 1, the height of the first block",
+        ));
     }
     let range = node.whole_blocks(from, MAX_BLOCKS_BYTES).await?;
     reading.record(json!({ "from": from }), range.newest, range.blocks.len())?;

@@ -169,10 +169,10 @@ pub(crate) async fn follow(
     ApiQuery(params): ApiQuery<EventsParams>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    let permit = state.event_streams.clone().try_acquire_owned().map_err(|_| {
-        ApiError::new(codes::OVERLOADED, "too many open event streams")
-            .retryable()
-    })?;
+    let permit =
+        state.event_streams.clone().try_acquire_owned().map_err(|_| {
+            ApiError::new(codes::OVERLOADED, "too many open event streams").retryable()
+        })?;
     let source = match params.received {
         true => Feed::Received(state.records.clone()),
         false => Feed::Ledger(state.node.clone()),

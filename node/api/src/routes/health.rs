@@ -110,8 +110,8 @@ pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode,
     ),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {
-    let text = TextEncoder::new()
-        .encode_to_string(&state.registry.gather())
-        .map_err(|error| ApiError::new(codes::INTERNAL, format!("failed to encode the metrics: {error}")))?;
+    let text = TextEncoder::new().encode_to_string(&state.registry.gather()).map_err(|error| {
+        ApiError::new(codes::INTERNAL, format!("failed to encode the metrics: {error}"))
+    })?;
     Ok(([(header::CONTENT_TYPE, METRICS_TEXT)], text).into_response())
 }

@@ -96,7 +96,10 @@ pub(crate) async fn of_consistency(
     ApiQuery(params): ApiQuery<ConsistencyParams>,
 ) -> Result<Response, ApiError> {
     if params.from == 0 {
-        return Err(ApiError::parameter("from", "must be at least 1: every log is consistent with the empty log"));
+        return Err(ApiError::parameter(
+            "from",
+            "must be at least 1: every log is consistent with the empty log",
+        ));
     }
     Ok(cose(tlog.consistency(params.from).await?))
 }

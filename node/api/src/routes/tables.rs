@@ -308,8 +308,9 @@ pub(crate) struct PageParams {
 impl PageParams {
     fn read(self) -> Result<(Vec<u8>, u32), ApiError> {
         let after = hex::decode(self.cursor.unwrap_or_default());
-        let after =
-            after.map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))?;
+        let after = after.map_err(|_| {
+            ApiError::parameter("cursor", "must be the `next` value of the previous page")
+        })?;
         Ok((after, read_limit(self.limit)?))
     }
 }

@@ -240,7 +240,10 @@ pub(crate) fn check_count(count: usize) -> Result<(), ApiError> {
     match count {
         0 => Err(ApiError::new(codes::MALFORMED_BODY, "the request has no items")),
         1..=MAX_BATCH => Ok(()),
-        _ => Err(ApiError::new(codes::TOO_MANY_ITEMS, format!("too many items in one request: {count}"))),
+        _ => Err(ApiError::new(
+            codes::TOO_MANY_ITEMS,
+            format!("too many items in one request: {count}"),
+        )),
     }
 }
 

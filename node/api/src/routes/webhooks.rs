@@ -177,7 +177,9 @@ fn read_url(text: &str) -> Result<reqwest::Url, ApiError> {
         return Err(bad("expected https://host/path or http://host/path"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(bad("must not contain a user name or password: receivers verify the signature instead"));
+        return Err(bad(
+            "must not contain a user name or password: receivers verify the signature instead",
+        ));
     }
     Ok(url)
 }

@@ -127,7 +127,10 @@ impl Delivery {
     /// Delivers until the node stops or the receiver is gone.
     pub(super) async fn run(mut self) {
         if let Err(Gone) = self.follow().await {
-            tracing::warn!(webhook = self.webhook.id, "disabled a webhook: the receiver returned 410 Gone");
+            tracing::warn!(
+                webhook = self.webhook.id,
+                "disabled a webhook: the receiver returned 410 Gone"
+            );
             self.webhook.gone_ms = Some(now_ms());
             self.save().await;
         }

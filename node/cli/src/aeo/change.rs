@@ -137,7 +137,8 @@ impl Amend {
             return Ok(request);
         }
         let begins = output::time(begins_ms);
-        let message = format!("this change would overwrite the amendment that takes effect at {begins} UTC");
+        let message =
+            format!("this change would overwrite the amendment that takes effect at {begins} UTC");
         let hint = format!(
             "also specify the terms that the later amendment changed (see `precinto aeo history`), or amend from \
              that time onward with --effective {begins_ms}"
@@ -269,7 +270,8 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "pending": all, "as_of": as_of }));
         return Ok(());
     }
-    let headings = ["AUTHORIZATION NO.", "ACTION", "REASON", "PROPOSED (UTC)", "EXPIRES (UTC)", "PROPOSAL"];
+    let headings =
+        ["AUTHORIZATION NO.", "ACTION", "REASON", "PROPOSED (UTC)", "EXPIRES (UTC)", "PROPOSAL"];
     let mut table = Table::new(headings);
     for action in all {
         let until = output::time(action.expires_ms);

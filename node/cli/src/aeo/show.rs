@@ -57,7 +57,9 @@ fn print_found(answer: &FoundAnswer) {
     for operator in &answer.operators {
         for via in &operator.via {
             let (member, mode, tag) = (&via.member, &via.mode, short(&operator.operator));
-            output::line(format_args!("Operator {tag} was found through an alias declared by {member} ({mode})"));
+            output::line(format_args!(
+                "Operator {tag} was found through an alias declared by {member} ({mode})"
+            ));
         }
     }
     print_as_known(&answer.as_of);
@@ -104,7 +106,9 @@ pub fn print_as_known(as_of: &AsKnown) {
     let now_ms = as_of.state.time_ms;
     if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
         let (effective, known) = (output::time(as_of.effective_ms), output::time(as_of.known_ms));
-        output::line(format_args!("Status at {effective} UTC, according to data recorded by {known} UTC"));
+        output::line(format_args!(
+            "Status at {effective} UTC, according to data recorded by {known} UTC"
+        ));
     }
     print_as_of(&as_of.state);
 }

@@ -111,9 +111,12 @@ fn explained(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(unusable) = error.downcast_ref() {
         return match unusable {
-            Unusable::OtherNetwork { .. } => {
-                Failure::usage("other-network", message, "specify that network's genesis with --genesis").into()
-            }
+            Unusable::OtherNetwork { .. } => Failure::usage(
+                "other-network",
+                message,
+                "specify that network's genesis with --genesis",
+            )
+            .into(),
             Unusable::BlocksElsewhere { .. } => {
                 let hint = "this node started from a snapshot: audit another member's node";
                 Failure::failed("history-not-held", message, hint).into()
@@ -126,7 +129,8 @@ fn explained(error: anyhow::Error) -> anyhow::Error {
             Failure::usage("in-use", message, hint).into()
         }
         Some(StorageError::Foreign { .. }) => {
-            Failure::usage("other-network", message, "use a separate directory for each network").into()
+            Failure::usage("other-network", message, "use a separate directory for each network")
+                .into()
         }
         _ => error,
     }

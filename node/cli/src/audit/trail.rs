@@ -96,7 +96,9 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
         let checked = audit::verify(BufReader::new(file), &mut head);
         lines += checked.with_context(|| format!("{name} failed verification"))?;
     }
-    let Some(Head { seq, hash }) = head else { bail!("these files contain no audit trail entries") };
+    let Some(Head { seq, hash }) = head else {
+        bail!("these files contain no audit trail entries")
+    };
     let (first, hash) = (seq + 1 - lines, hash.to_string());
     output::result(
         json,

@@ -31,7 +31,8 @@ fn goods(text: &str) -> Result<Goods, String> {
         let (item, pieces) = text.split_once(':')?;
         Some(Goods { item: item.trim().parse().ok()?, pieces: pieces.trim().parse().ok()? })
     };
-    read().ok_or_else(|| "write the item number, a colon and the number of pieces, as in 1:3".into())
+    read()
+        .ok_or_else(|| "write the item number, a colon and the number of pieces, as in 1:3".into())
 }
 
 impl Move {

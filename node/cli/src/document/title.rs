@@ -148,7 +148,11 @@ pub struct Offer {
 fn public_key(text: &str) -> Result<[u8; 32], String> {
     let mut key = [0; 32];
     let sound = hex::decode_to_slice(text, &mut key).is_ok() && PublicKey::from_bytes(&key).is_ok();
-    if sound { Ok(key) } else { Err("not a valid public key: expected 64 hexadecimal characters".into()) }
+    if sound {
+        Ok(key)
+    } else {
+        Err("not a valid public key: expected 64 hexadecimal characters".into())
+    }
 }
 
 impl Offer {

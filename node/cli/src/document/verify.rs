@@ -52,7 +52,9 @@ impl Verify {
 }
 
 fn print_unknown(digest: Hash) {
-    output::line(format_args!("existence  NOT ON RECORD: no member had issued this file by that time"));
+    output::line(format_args!(
+        "existence  NOT ON RECORD: no member had issued this file by that time"
+    ));
     output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
     output::line(format_args!("           SHA-256 {digest}"));
     output::notice(format_args!(

@@ -60,7 +60,9 @@ pub(super) async fn revoke(
             failed
                 .iter()
                 .for_each(|error| output::notice(format_args!("NOT revoked in {error:#}")));
-            Err(last.context("the key was NOT revoked in all channels; repeat the command until it succeeds"))
+            Err(last.context(
+                "the key was NOT revoked in all channels; repeat the command until it succeeds",
+            ))
         }
     }
 }

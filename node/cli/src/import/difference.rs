@@ -71,8 +71,12 @@ impl Verdict {
     pub fn of(row: &Row, tag: Option<Hash>, ledger: &Ledger) -> Verdict {
         let operator = match (tag, row.operator) {
             (Some(tag), Some(written)) if tag != written => {
-                let hint = "correct the identifier or the lookup tag, or leave the operator column empty";
-                return Verdict::conflict("identifier and lookup tag refer to different operators", hint);
+                let hint =
+                    "correct the identifier or the lookup tag, or leave the operator column empty";
+                return Verdict::conflict(
+                    "identifier and lookup tag refer to different operators",
+                    hint,
+                );
             }
             (tag, written) => tag.or(written),
         };
@@ -80,7 +84,8 @@ impl Verdict {
             if row.identifier.is_some() {
                 return Verdict::New;
             }
-            let hint = "add scheme and identifier: a lookup tag is not enough to grant an authorization";
+            let hint =
+                "add scheme and identifier: a lookup tag is not enough to grant an authorization";
             return Verdict::conflict("the authorization is not on the ledger", hint);
         };
         if operator != Some(recorded.operator) {
@@ -99,7 +104,8 @@ impl Verdict {
                 Verdict::Unchanged
             }
             Standing::Revoked | Standing::Withdrawn | Standing::Annulled => {
-                let hint = "an ended authorization cannot be reinstated: grant one with a new number";
+                let hint =
+                    "an ended authorization cannot be reinstated: grant one with a new number";
                 Verdict::conflict(format!("the authorization is {}", recorded.standing), hint)
             }
             _ if begins_otherwise => {
@@ -112,12 +118,16 @@ impl Verdict {
                 Verdict::Unchanged
             }
             Standing::Expired => {
-                let hint = "an expired authorization cannot be amended: grant one with a new number";
+                let hint =
+                    "an expired authorization cannot be amended: grant one with a new number";
                 Verdict::conflict("the authorization has expired", hint)
             }
             _ if row.identifier.is_none() => {
                 let hint = "add scheme and identifier to amend the authorization";
-                Verdict::conflict(format!("the ledger has different values for {}", fields(&changes)), hint)
+                Verdict::conflict(
+                    format!("the ledger has different values for {}", fields(&changes)),
+                    hint,
+                )
             }
             // From now on an amendment would count in its place: a renewal would be lost.
             _ if recorded.later.is_some() => {

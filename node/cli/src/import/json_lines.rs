@@ -105,12 +105,15 @@ fn text_of(value: Value) -> Result<String, (&'static str, &'static str)> {
         Value::String(text) => Ok(text),
         Value::Null => Ok(String::new()),
         Value::Bool(yes) => Ok(if yes { "yes" } else { "no" }.into()),
-        Value::Number(_) => {
-            Err(("is a number", "put the value in quotes: JSON numbers cannot have leading zeros or letters"))
-        }
+        Value::Number(_) => Err((
+            "is a number",
+            "put the value in quotes: JSON numbers cannot have leading zeros or letters",
+        )),
         Value::Array(items) => {
             let texts: Option<Vec<&str>> = items.iter().map(Value::as_str).collect();
-            texts.map(|texts| texts.join("+")).ok_or(("is not an array of strings", "use only strings"))
+            texts
+                .map(|texts| texts.join("+"))
+                .ok_or(("is not an array of strings", "use only strings"))
         }
         Value::Object(_) => Err(("is an object", "use a string")),
     }

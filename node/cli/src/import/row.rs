@@ -207,7 +207,11 @@ impl<'a> Fields<'a> {
         }
         let tag = value.parse().ok();
         if tag.is_none() {
-            self.wrong(OPERATOR, "is not a valid lookup tag", "leave it empty, or write 64 hex digits");
+            self.wrong(
+                OPERATOR,
+                "is not a valid lookup tag",
+                "leave it empty, or write 64 hex digits",
+            );
         }
         tag
     }

@@ -105,7 +105,9 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
         | (Listed::Ended, Some(Revoked | Withdrawn | Annulled))
         | (Listed::Expired, Some(Expired)) => return None,
         (Listed::Expired, None | Some(Valid | Suspended)) if is_over => return None,
-        (_, Some(Revoked | Withdrawn | Annulled)) => "correct the status, or grant an authorization with a new number",
+        (_, Some(Revoked | Withdrawn | Annulled)) => {
+            "correct the status, or grant an authorization with a new number"
+        }
         (Listed::Expired, _) => "write the last day of validity in valid_until",
         (Listed::Valid, _) => "run `precinto aeo reinstate`, or correct the status",
         (Listed::Suspended, None) => {

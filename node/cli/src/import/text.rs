@@ -85,7 +85,9 @@ impl Format {
     pub fn of(text: &str) -> anyhow::Result<Format> {
         let start = text.trim_start();
         if start.starts_with('[') {
-            bail!("the file is a JSON array: write one object per line, for example with `jq -c '.[]'`");
+            bail!(
+                "the file is a JSON array: write one object per line, for example with `jq -c '.[]'`"
+            );
         }
         if start.starts_with('{') {
             return Ok(Format::JsonLines);

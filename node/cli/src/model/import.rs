@@ -78,8 +78,10 @@ impl Import {
         warnings.extend(lineage.incomplete.map(|it| Warning::new("incomplete", it + ".")));
         let changes = Changes::of(client, &manifest.records, json).await?;
         if changes != Changes::default() {
-            let message =
-                format!("The table was out of date when the model was imported. {}", changes.describe());
+            let message = format!(
+                "The table was out of date when the model was imported. {}",
+                changes.describe()
+            );
             warnings.push(Warning::new("stale-table", message));
         }
         let evaluation = match holdout {

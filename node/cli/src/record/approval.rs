@@ -117,7 +117,12 @@ fn choose<'w>(
             (Some(only), None) => Ok(only),
             (None, _) => {
                 let hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined";
-                Err(Failure::failed("unknown-proposal", format!("no pending proposal begins with {begin}"), hint).into())
+                Err(Failure::failed(
+                    "unknown-proposal",
+                    format!("no pending proposal begins with {begin}"),
+                    hint,
+                )
+                .into())
             }
             (Some(_), Some(_)) => {
                 let message = format!("several proposals begin with {begin}");
@@ -129,7 +134,8 @@ fn choose<'w>(
 }
 
 fn table(waiting: &[PendingRecord]) -> Table {
-    let mut table = Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
+    let mut table =
+        Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
     for it in waiting {
         let what = it.withdrawal.as_ref().map(|reason| format!("withdraw: {reason}"));
         table.row([

@@ -56,7 +56,8 @@ impl Delays {
         } else {
             output::table(&table(&steps));
             let silent = count - delays.len();
-            let silent = if silent > 0 { format!("; {silent} without delay data") } else { String::new() };
+            let silent =
+                if silent > 0 { format!("; {silent} without delay data") } else { String::new() };
             output::line(format_args!("{count} records{silent}"));
         }
         Ok(())

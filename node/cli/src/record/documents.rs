@@ -36,7 +36,8 @@ pub(crate) struct Document {
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
     let table = || {
-        let hint = "file the rows of a table with `python -m precinto.records import` (docs/RECORDS.md)";
+        let hint =
+            "file the rows of a table with `python -m precinto.records import` (docs/RECORDS.md)";
         Failure::failed("is-a-table", format!("{name} is a table, not JSON"), hint)
     };
     let bytes = input::lines(file, MAX_FILE_BYTES, MAX_LINE_BYTES)?;

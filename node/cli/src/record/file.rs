@@ -142,7 +142,9 @@ impl File {
                 1 => ("the record is invalid".into(), example),
                 _ => (
                     format!("{} of {count} records are invalid", refused.len()),
-                    format!("correct the invalid records, or file only the valid records with --skip-bad; {example}"),
+                    format!(
+                        "correct the invalid records, or file only the valid records with --skip-bad; {example}"
+                    ),
                 ),
             };
             let message = format!("nothing was filed: {what}");
@@ -241,7 +243,8 @@ impl Report {
         }
         if self.pending > 0 {
             let message = format!("{} records are not final yet", self.pending);
-            let hint = "run the same command again: records that are already on the ledger stay unchanged";
+            let hint =
+                "run the same command again: records that are already on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
         if self.refused.is_empty() { Ok(()) } else { Err(Found.into()) }

@@ -42,7 +42,8 @@ fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersio
     let [withdrawn, author] = [withdrawn, author].map(Option::unwrap_or_default);
     output::line(format_args!("version {}, {recorded} UTC{author}{withdrawn}", version.version));
     for Change { pointer, before, after } in changes.iter().flatten() {
-        let [before, after] = [before, after].map(|it| it.as_ref().map_or("(absent)".into(), shown));
+        let [before, after] =
+            [before, after].map(|it| it.as_ref().map_or("(absent)".into(), shown));
         output::line(format_args!("  {pointer}: {before} -> {after}"));
     }
     if let Some(more) = more_changes {

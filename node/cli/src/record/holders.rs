@@ -8,8 +8,15 @@ use crate::output::{self, Table};
 pub(super) fn print(holders: &[Holder]) {
     let mut table =
         Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
-    let mut readers =
-        Table::new(["MEMBER", "READ BY", "CONTENT", "PURPOSES", "READS", "PERIOD END (UTC)", "NOTARIZED IN"]);
+    let mut readers = Table::new([
+        "MEMBER",
+        "READ BY",
+        "CONTENT",
+        "PURPOSES",
+        "READS",
+        "PERIOD END (UTC)",
+        "NOTARIZED IN",
+    ]);
     for it in holders {
         table.row([
             it.member.clone(),

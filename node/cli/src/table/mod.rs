@@ -162,7 +162,9 @@ impl Publish {
         let checked_by =
             self.kind == TableKind::Labels || Tables::PUBLISHED.contains(&self.name.as_str());
         if let Some(error) = file.codes().err().filter(|_| checked_by) {
-            let message = format!("this table is used to validate records, but its codes cannot be read: {error}");
+            let message = format!(
+                "this table is used to validate records, but its codes cannot be read: {error}"
+            );
             let hint = "put the codes in a column named `code`";
             return Err(Failure::failed("no-codes", message, hint).into());
         }

@@ -111,7 +111,9 @@ pub(super) fn compare(
         return Err(invalid(format!("the proof does not show version {number} of this record")));
     };
     if version.commitment != commitment {
-        return Err(invalid("the disclosure and the secret do not match the commitment of this version"));
+        return Err(invalid(
+            "the disclosure and the secret do not match the commitment of this version",
+        ));
     }
     let found = Record::read(record_type, disclosure.schema, exported.record.get())
         .map_err(|error| Failure::failed("record-altered", format!("ALTERED: {error}"), HINT))?;

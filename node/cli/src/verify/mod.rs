@@ -123,9 +123,12 @@ impl Verify {
                 || self.remember.is_some()
             {
                 let hint = "with receipts, use only --genesis, --trust and --members";
-                return Err(
-                    Failure::failed("no-proof", "receipts prove only that a transaction was committed", hint).into()
-                );
+                return Err(Failure::failed(
+                    "no-proof",
+                    "receipts prove only that a transaction was committed",
+                    hint,
+                )
+                .into());
             }
             return Ok(receipts::verify(&receipts, &trusted.trust()?, json)?);
         }
@@ -137,7 +140,12 @@ impl Verify {
             Err(ProofError::UnknownFormat) => {}
             _ if self.check || self.operator.is_some() || self.document.is_some() => {
                 let message = "the file is evidence against a node, and proves nothing else";
-                return Err(Failure::failed("no-proof", message, "specify a proof file, or leave out --check, --operator and --document").into());
+                return Err(Failure::failed(
+                    "no-proof",
+                    message,
+                    "specify a proof file, or leave out --check, --operator and --document",
+                )
+                .into());
             }
             evidence => return convicted::show(evidence, &genesis, json),
         }
@@ -216,13 +224,20 @@ impl Verify {
             return Ok(Some(Subject::Document { digest, file }));
         }
         let Some([scheme, identifier]) = self.operator.as_deref() else { return Ok(None) };
-        let bad = |message: String| Failure::usage("invalid-operator", message, "specify a scheme and an identifier, as for `aeo show`");
+        let bad = |message: String| {
+            Failure::usage(
+                "invalid-operator",
+                message,
+                "specify a scheme and an identifier, as for `aeo show`",
+            )
+        };
         let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
         let identifier = scheme.normalize(identifier).map_err(|error| bad(error.to_string()))?;
         let key = match &self.lookup_key {
             Some(file) => keyfile::read(file)?,
-            None => keyfile::read(&keys.join("lookup.key"))
-                .context("cannot read the channel's lookup key; specify its file with --lookup-key")?,
+            None => keyfile::read(&keys.join("lookup.key")).context(
+                "cannot read the channel's lookup key; specify its file with --lookup-key",
+            )?,
         };
         let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
         Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}") }))
@@ -232,16 +247,26 @@ impl Verify {
     fn as_of(&self, proven_ms: u64) -> anyhow::Result<AsOf> {
         let time = |text: &Option<String>| {
             let read = text.as_deref().map(precinto_api::read_time).transpose();
-            read.map_err(|error| Failure::usage("invalid-time", error, "specify a date or a time, such as 2026-11-22T10:00:00Z"))
+            read.map_err(|error| {
+                Failure::usage(
+                    "invalid-time",
+                    error,
+                    "specify a date or a time, such as 2026-11-22T10:00:00Z",
+                )
+            })
         };
         let (effective, known) = (time(&self.effective)?, time(&self.known)?);
         if let Some(known) = known.filter(|known| *known > proven_ms) {
             let (known, proven) = (output::time(known), output::time(proven_ms));
-            let message =
-                format!("the proof ends at {proven} UTC: it does not cover data recorded up to {known}");
-            return Err(
-                Failure::failed("after-the-proof", message, "request a new proof from a node").into()
+            let message = format!(
+                "the proof ends at {proven} UTC: it does not cover data recorded up to {known}"
             );
+            return Err(Failure::failed(
+                "after-the-proof",
+                message,
+                "request a new proof from a node",
+            )
+            .into());
         }
         Ok(AsOf {
             effective_ms: effective.or(known).unwrap_or(proven_ms),
@@ -288,7 +313,9 @@ fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
     if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
         let (effective, known) =
             (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));
-        output::line(format_args!("Status on {effective} UTC, according to data recorded by {known} UTC"));
+        output::line(format_args!(
+            "Status on {effective} UTC, according to data recorded by {known} UTC"
+        ));
     }
 }
 

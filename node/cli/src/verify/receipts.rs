@@ -22,7 +22,9 @@ pub(super) fn verify(
         Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), bundle_hint)
     };
     if trust.pin.is_some_and(|pin| pin.version > trust.signers.version) {
-        return Err(invalid("the signers have changed, and receipts cannot prove a change of signers".into()));
+        return Err(invalid(
+            "the signers have changed, and receipts cannot prove a change of signers".into(),
+        ));
     }
     if let Some(other) = file.receipts.iter().find(|it| it.genesis != trust.channel) {
         return Err(refused(&ProofError::WrongChannel(other.genesis)));

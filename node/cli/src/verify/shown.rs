@@ -255,9 +255,13 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
         Shown::Table(table) => super::tables::print(table),
         Shown::Arrangement { id, parties, accepted } => {
             let (parties, accepted) = (parties.join(", "), accepted.join(", "));
-            output::line(format_args!("Arrangement {id} between {parties}; accepted by {accepted}"));
+            output::line(format_args!(
+                "Arrangement {id} between {parties}; accepted by {accepted}"
+            ));
         }
-        Shown::NoArrangement { id } => output::line(format_args!("Arrangement {id} does not exist")),
+        Shown::NoArrangement { id } => {
+            output::line(format_args!("Arrangement {id} does not exist"))
+        }
         Shown::Aliases(it) => aliases::print(it, name),
         Shown::Versions { versions } => record::print_versions(versions),
         Shown::Record(record) => record.print(),
@@ -274,13 +278,20 @@ fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
         let what = format!("no {}", covered(all));
         if all.recorded > 0 {
             let count = all.recorded;
-            return output::line(format_args!("{operator} had {what} at that time; {count} recorded later"));
+            return output::line(format_args!(
+                "{operator} had {what} at that time; {count} recorded later"
+            ));
         }
         return output::line(format_args!("{operator} has {what}"));
     }
-    let by = all.by.as_ref().map(|member| format!(", only those issued by {member}")).unwrap_or_default();
+    let by = all
+        .by
+        .as_ref()
+        .map(|member| format!(", only those issued by {member}"))
+        .unwrap_or_default();
     output::line(format_args!("Authorizations of {operator}{by}:"));
-    let headings = ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)", "HISTORY"];
+    let headings =
+        ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)", "HISTORY"];
     let mut table = Table::new(headings);
     for it in &all.authorizations {
         let changes =

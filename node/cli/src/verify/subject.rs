@@ -61,9 +61,11 @@ impl Subject {
             return Ok(());
         }
         let (code, name, hint) = match self {
-            Subject::Operator { name, .. } => {
-                ("another-operator", name.clone(), "request a proof about this operator from a node")
-            }
+            Subject::Operator { name, .. } => (
+                "another-operator",
+                name.clone(),
+                "request a proof about this operator from a node",
+            ),
             Subject::Document { file, .. } => {
                 let hint = "the file was changed, or the proof is about another document";
                 ("another-document", format!("the file {file}"), hint)

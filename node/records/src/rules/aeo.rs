@@ -9,6 +9,10 @@ use crate::{
 pub(super) fn check(record: &Place<'_>, problems: &mut Problems) {
     let first = record.entries("names").next();
     if let Some(first) = first.filter(|it| it.text("kind").is_some_and(|kind| kind != "legal")) {
-        problems.add(first.at("kind"), Fault::Contradiction, "the first name must be the legal name");
+        problems.add(
+            first.at("kind"),
+            Fault::Contradiction,
+            "the first name must be the legal name",
+        );
     }
 }

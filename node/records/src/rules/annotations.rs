@@ -19,7 +19,10 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
         match index.map(|index| images.get(index)) {
             Some(Some(image)) => check_shape(&annotation, image, problems),
             Some(None) => {
-                let hint = format!("is not a valid image index: the record has {} images, numbered from 0", images.len());
+                let hint = format!(
+                    "is not a valid image index: the record has {} images, numbered from 0",
+                    images.len()
+                );
                 problems.add(annotation.at("image"), Fault::Dangling, hint);
             }
             None => {}

@@ -84,7 +84,8 @@ fn check_regular(record: &Place<'_>, problems: &mut Problems) {
         .map(|it| it.pointer)
         .chain(wrong.map(|it| it.at("verdict")));
     for pointer in contradicting {
-        let hint = format!("result {result} means that no irregularity was found: use A4, A5 or B1");
+        let hint =
+            format!("result {result} means that no irregularity was found: use A4, A5 or B1");
         problems.add(pointer, Fault::Contradiction, hint);
     }
 }

@@ -69,7 +69,11 @@ fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut P
 fn check_past(place: &Place<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
     let time_ms = place.text(name).and_then(time::parse);
     if time_ms.is_some_and(|time_ms| time_ms > now_ms.saturating_add(CLOCKS_APART_MS)) {
-        problems.add(place.at(name), Fault::InFuture, "is in the future: check the date and the time zone");
+        problems.add(
+            place.at(name),
+            Fault::InFuture,
+            "is in the future: check the date and the time zone",
+        );
     }
 }
 

@@ -43,8 +43,9 @@ fn a_hint_has_the_label_that_was_meant_or_says_where_it_is() {
 fn a_version_that_nobody_published_is_refused() {
     let other =
         published("2025-2", None).with_taxonomy("cargo-labels", "2026-2", None::<[String; 0]>);
-    let expected =
-        ["/taxonomy/version is not a known version of cargo-labels; known versions: 2025-2, 2026-2"];
+    let expected = [
+        "/taxonomy/version is not a known version of cargo-labels; known versions: 2025-2, 2026-2",
+    ];
     assert_eq!(said(other), expected);
 }
 

@@ -93,7 +93,10 @@ impl Applier {
         match done.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {
-                tracing::warn!(?change, "ignored a Raft membership change that the ledger did not request");
+                tracing::warn!(
+                    ?change,
+                    "ignored a Raft membership change that the ledger did not request"
+                );
             }
             None => {}
         }

@@ -237,7 +237,9 @@ impl Task {
 }
 
 fn or_end<T>(result: Result<T, StorageError>) -> T {
-    result.unwrap_or_else(|error| owner::halt(&format!("failed to read or store checkpoints: {error}")))
+    result.unwrap_or_else(|error| {
+        owner::halt(&format!("failed to read or store checkpoints: {error}"))
+    })
 }
 
 #[cfg(test)]

@@ -91,7 +91,8 @@ pub fn open(
         other => anyhow::Error::new(other)
             .context("cannot open the storage (run `precinto fsck` to find the cause)"),
     })?;
-    let executor = precinto_core::open::open(&ledger, genesis, tools)
-        .context("cannot resume execution from the ledger (run `precinto fsck` to find the cause)")?;
+    let executor = precinto_core::open::open(&ledger, genesis, tools).context(
+        "cannot resume execution from the ledger (run `precinto fsck` to find the cause)",
+    )?;
     Ok(Channel { directory, raft_log, ledger, executor })
 }

@@ -48,5 +48,8 @@ impl FromStr for RecordKey {
 }
 
 pub(super) fn bad_cursor() -> NodeError {
-    NodeError::new(codes::INVALID_PARAMETER, "cursor: expected the `next` value of the previous page")
+    NodeError::new(
+        codes::INVALID_PARAMETER,
+        "cursor: expected the `next` value of the previous page",
+    )
 }

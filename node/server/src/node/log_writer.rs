@@ -30,7 +30,9 @@ pub(super) fn start(
     let writer = Writer { parts, install };
     owner::spawn("raft-log-writer", move || {
         if writer.run(&jobs).is_err() {
-            tracing::error!("stopped writing the Raft log: a halted node cannot activate a snapshot");
+            tracing::error!(
+                "stopped writing the Raft log: a halted node cannot activate a snapshot"
+            );
             jobs.into_iter().for_each(drop);
         }
     });

@@ -87,8 +87,7 @@ impl Metrics {
     /// Registers everything in `registry`.
     pub(super) fn register(registry: &Registry) -> prometheus::Result<Arc<Metrics>> {
         let to = Registrar(registry);
-        let alarms =
-            to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
+        let alarms = to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
         for kind in ALARMS {
             alarms.with_label_values(&[kind]);
         }

@@ -153,7 +153,11 @@ impl NodeOutlet {
             }
             Alarm::TwoBlocks { blocks, .. } => {
                 let index = blocks[0].header.raft_index;
-                tracing::error!(from, index, "received two different blocks for the same Raft index");
+                tracing::error!(
+                    from,
+                    index,
+                    "received two different blocks for the same Raft index"
+                );
                 self.accuse(**blocks);
             }
             Alarm::Stalled { uncommitted } => {

@@ -490,7 +490,8 @@ fn event_view(
     let time_ms = summary.map(|summary| summary.time_ms);
     Ok(EventView {
         cursor: Cursor { height: stored.position.height, index: stored.position.index },
-        time_ms: time_ms.ok_or_else(|| anyhow::anyhow!("the summary of an event's block is missing"))?,
+        time_ms: time_ms
+            .ok_or_else(|| anyhow::anyhow!("the summary of an event's block is missing"))?,
         transaction: record.transaction,
         member: record.member,
         event: record.event,

@@ -65,7 +65,9 @@ pub(super) async fn answer_requests(
             Ok(PeerRequest::Receipt(id)) => {
                 let _ = request.respond.respond(cbor::encode(&tlog.receipt_for_peer(id)));
             }
-            Err(error) => tracing::warn!(from = request.from, %error, "malformed request from a peer"),
+            Err(error) => {
+                tracing::warn!(from = request.from, %error, "malformed request from a peer")
+            }
         });
     }
 }

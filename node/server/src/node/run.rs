@@ -106,10 +106,10 @@ impl Running {
         }
         let halt = Halt::open(&config.data)?;
         let metrics = Metrics::register(&registry)?;
-        let disk = Arc::new(
-            Disk::open(&config.data, config.disk_reserve)
-                .with_context(|| format!("cannot reserve disk space in {}", config.data.display()))?,
-        );
+        let disk =
+            Arc::new(Disk::open(&config.data, config.disk_reserve).with_context(|| {
+                format!("cannot reserve disk space in {}", config.data.display())
+            })?);
         let opened = {
             let (data, node) = (config.data.clone(), config.node);
             let (genesis, tools) = (genesis.clone(), host.tools.clone());
@@ -213,8 +213,12 @@ impl Running {
         let synced = tokio::task::spawn_blocking(move || self.ledger.get().sync());
         match synced.await {
             Ok(Ok(applied)) => tracing::info!(raft_index = applied.index, "stopped"),
-            Ok(Err(error)) => tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log"),
-            Err(error) => tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log"),
+            Ok(Err(error)) => {
+                tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log")
+            }
+            Err(error) => {
+                tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log")
+            }
         }
     }
 }

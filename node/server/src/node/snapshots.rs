@@ -286,7 +286,11 @@ fn manifest_of(offer: &SnapshotOffer) -> Result<Manifest, StorageError> {
     let manifest = Manifest::decode(&offer.manifest)?;
     let mark = SnapshotMark { index: manifest.applied.index, term: manifest.applied.term };
     let same = mark == offer.mark && manifest.membership == cbor::encode(&offer.membership);
-    let bad = || StorageError::BadSnapshot("the manifest does not match the offered entry or membership".into());
+    let bad = || {
+        StorageError::BadSnapshot(
+            "the manifest does not match the offered entry or membership".into(),
+        )
+    };
     same.then_some(manifest).ok_or_else(bad)
 }
 

@@ -86,7 +86,9 @@ impl Steward {
                         owner::blocking(submit).await;
                     }
                 }
-                Err(error) => tracing::error!(%error, "failed to determine the pending governance tasks"),
+                Err(error) => {
+                    tracing::error!(%error, "failed to determine the pending governance tasks")
+                }
             }
             due_for += 1;
         }

@@ -39,7 +39,9 @@ pub fn build(
     let mut packer = Packer::default();
     let mut emit = |chunk: Vec<u8>| {
         if chunks.len() == MAX_SNAPSHOT_CHUNKS {
-            return Err(StorageError::BadSnapshot("the state exceeds the maximum snapshot size".into()));
+            return Err(StorageError::BadSnapshot(
+                "the state exceeds the maximum snapshot size".into(),
+            ));
         }
         chunks.push(chunk_hash(&chunk));
         sink(&chunk)

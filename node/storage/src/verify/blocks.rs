@@ -28,7 +28,12 @@ use crate::{
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let Some(begins_at) = pass.facts.begins_at else {
         let key = keys::number(head.height);
-        pass.found.add(Problem::Missing, Table::Summaries, &key, "the summary of the head block is missing");
+        pass.found.add(
+            Problem::Missing,
+            Table::Summaries,
+            &key,
+            "the summary of the head block is missing",
+        );
         return Ok(0);
     };
     let ledger = pass.ledger;
@@ -42,7 +47,12 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
             At::There(bytes) => read_summary(pass, height, &bytes),
             At::Unreadable => None,
             At::Absent => {
-                pass.found.add(Problem::Missing, Table::Summaries, &key, "the summary of an intermediate block is missing");
+                pass.found.add(
+                    Problem::Missing,
+                    Table::Summaries,
+                    &key,
+                    "the summary of an intermediate block is missing",
+                );
                 None
             }
         };
@@ -58,7 +68,12 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
                     check_block(pass, place, &bytes)?;
                 }
                 At::Absent if !without_bytes => {
-                    pass.found.add(Problem::Missing, Table::Blocks, &key, "the block is missing, but its summary exists");
+                    pass.found.add(
+                        Problem::Missing,
+                        Table::Blocks,
+                        &key,
+                        "the block is missing, but its summary exists",
+                    );
                 }
                 At::Absent | At::Unreadable => {}
             }

@@ -26,7 +26,12 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         let row = row?;
         rows += 1;
         let Some((node, size)) = keys::parse_checkpoint(&row.key) else {
-            pass.found.add(Problem::BadKey, Table::Checkpoints, &row.key, "the key is not a valid node id and size");
+            pass.found.add(
+                Problem::BadKey,
+                Table::Checkpoints,
+                &row.key,
+                "the key is not a valid node id and size",
+            );
             continue;
         };
         let Ok(bytes) = row.body else { continue };
@@ -56,7 +61,12 @@ fn check_one(
 ) {
     let key = keys::checkpoint(node, size);
     let Ok(signed) = cbor::decode::<SignedCheckpoint>(&record.bytes) else {
-        pass.found.add(Problem::Undecodable, Table::Checkpoints, &key, "not a valid signed checkpoint");
+        pass.found.add(
+            Problem::Undecodable,
+            Table::Checkpoints,
+            &key,
+            "not a valid signed checkpoint",
+        );
         return;
     };
     let names = (signed.node, signed.checkpoint.size, signed.checkpoint.root);
@@ -85,7 +95,8 @@ fn check_root(
     // What lies before the snapshot, or in a damaged summary, is not known.
     let Some(boundary) = boundary(pass.ledger, (begins_at, head.height), size) else { return };
     if (boundary.log_size, boundary.log_root) != (size, root) {
-        let detail = format!("the checkpoint does not match the log root at block {}", boundary.height);
+        let detail =
+            format!("the checkpoint does not match the log root at block {}", boundary.height);
         pass.found.add(Problem::CheckpointBesideLog, at.0, at.1, detail);
     }
 }

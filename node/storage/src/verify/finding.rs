@@ -43,7 +43,9 @@ impl Severity {
                  files again (docs/OPERATIONS.md, \"A damaged vault\")"
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
-            Severity::Ledger => "run `precinto fsck --repair` to rebuild the ledger from its blocks",
+            Severity::Ledger => {
+                "run `precinto fsck --repair` to rebuild the ledger from its blocks"
+            }
             Severity::Promise => {
                 "cannot be repaired: replace the node (`precinto node prepare`, `node replace`)"
             }

@@ -104,7 +104,12 @@ fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         });
         match outcome {
             None => {
-                pass.found.add(Problem::Undecodable, Table::Transactions, &row.key, "invalid position");
+                pass.found.add(
+                    Problem::Undecodable,
+                    Table::Transactions,
+                    &row.key,
+                    "invalid position",
+                );
             }
             Some(Ok(None)) => {
                 let detail = "the index points to a missing outcome";

@@ -86,12 +86,18 @@ impl<'a> Walk<'a> {
                 At::Unreadable => {}
                 At::Absent => {
                     let key = keys::page(&[level], index);
-                    pass.found.add(Problem::Missing, Table::LogNodes, &key, "a log node from the snapshot is missing");
+                    pass.found.add(
+                        Problem::Missing,
+                        Table::LogNodes,
+                        &key,
+                        "a log node from the snapshot is missing",
+                    );
                 }
             }
         }
-        let frontier = Frontier::of(size, subtrees)
-            .ok_or_else(|| unknown(begin.height, "failed to read the ledger's initial log nodes"))?;
+        let frontier = Frontier::of(size, subtrees).ok_or_else(|| {
+            unknown(begin.height, "failed to read the ledger's initial log nodes")
+        })?;
         Ok(Walk { frontier, leaves: Run::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
     }
 
@@ -111,7 +117,12 @@ impl<'a> Walk<'a> {
                 At::Unreadable => None,
                 At::Absent => {
                     let key = keys::page(&[], index);
-                    pass.found.add(Problem::Missing, Table::Leaves, &key, "a leaf of the log is missing");
+                    pass.found.add(
+                        Problem::Missing,
+                        Table::Leaves,
+                        &key,
+                        "a leaf of the log is missing",
+                    );
                     None
                 }
             };
@@ -171,7 +182,8 @@ impl<'a> Walk<'a> {
         );
         let outcomes = leaf.committed.checked_add(leaf.rejected);
         if says != summary_says || outcomes != Some(summary.outcomes) {
-            let detail = "height, content, time, term, state root or outcomes do not match the block leaf";
+            let detail =
+                "height, content, time, term, state root or outcomes do not match the block leaf";
             pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
         }
     }

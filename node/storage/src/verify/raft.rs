@@ -94,7 +94,8 @@ fn check_hard_state(facts: &LogFacts, state: HardState, term: u64, found: &mut F
         found.add(problem, Table::RaftMeta, meta::HARD_STATE, detail);
     };
     if state.commit > facts.last {
-        let detail = format!("entry {} is committed, but the log ends at {}", state.commit, facts.last);
+        let detail =
+            format!("entry {} is committed, but the log ends at {}", state.commit, facts.last);
         wrong(Problem::LogTailLost, detail);
     }
     if state.term < term {
@@ -127,7 +128,8 @@ pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Find
         );
         found.add(Problem::LogStartsAfterLedger, key.0, key.1, detail);
     } else if applied.index > facts.last {
-        let detail = format!("entry {} is applied, but the log ends at {}", applied.index, facts.last);
+        let detail =
+            format!("entry {} is applied, but the log ends at {}", applied.index, facts.last);
         found.add(Problem::LogEndsBeforeLedger, key.0, key.1, detail);
     } else if applied.index > 0 && facts.term(applied.index) != Some(applied.term) {
         let detail = format!("entry {} was applied with a different term", applied.index);

@@ -25,7 +25,12 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         let row = row?;
         rows += 1;
         let Some((key, index)) = keys::parse_record_entry(&row.key) else {
-            pass.found.add(Problem::BadKey, Table::RecordEntries, &row.key, "invalid record log entry key");
+            pass.found.add(
+                Problem::BadKey,
+                Table::RecordEntries,
+                &row.key,
+                "invalid record log entry key",
+            );
             continue;
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
@@ -57,7 +62,12 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
     let stored = match pass.ledger.get(table, &log.key) {
         Ok(Some(stored)) => stored,
         Ok(None) => {
-            pass.found.add(Problem::Missing, table, &log.key, "the record log's head is missing, but its entries exist");
+            pass.found.add(
+                Problem::Missing,
+                table,
+                &log.key,
+                "the record log's head is missing, but its entries exist",
+            );
             return 0;
         }
         // Told by the check of values.
@@ -100,7 +110,12 @@ fn without_entries(pass: &mut Pass<'_>, with_entries: u64) -> Result<u64, Storag
         let key = row?.key;
         let (from, to) = (keys::record_entry(&key, 0), keys::record_entry(&key, u64::MAX));
         if pass.ledger.rows(Table::RecordEntries, from, Some(to)).next().is_none() {
-            pass.found.add(Problem::Surplus, Table::RecordLogs, &key, "the record log has no entries");
+            pass.found.add(
+                Problem::Surplus,
+                Table::RecordLogs,
+                &key,
+                "the record log has no entries",
+            );
         }
     }
     Ok(rows)

@@ -67,10 +67,20 @@ fn compare(
         rows += 1;
         match (order, &ours, &theirs) {
             (Ordering::Less, Some(ours), _) => {
-                found.add(Problem::Surplus, table, &ours.key, "replaying the blocks does not produce this row");
+                found.add(
+                    Problem::Surplus,
+                    table,
+                    &ours.key,
+                    "replaying the blocks does not produce this row",
+                );
             }
             (Ordering::Greater, _, Some(theirs)) => {
-                found.add(Problem::Missing, table, &theirs.key, "replaying the blocks produces this row, but the row is not stored");
+                found.add(
+                    Problem::Missing,
+                    table,
+                    &theirs.key,
+                    "replaying the blocks produces this row, but the row is not stored",
+                );
             }
             (Ordering::Equal, Some(ours), Some(theirs)) if differ(ours, theirs) => {
                 let detail = "replaying the blocks produces a different value";

@@ -163,7 +163,9 @@ impl Disclosure {
         let ascend =
             self.fields.is_sorted_by(|a, b| a.index < b.index && a.field.pointer < b.field.pointer);
         if !ascend || self.fields.last().is_none_or(|last| last.index >= leaves) {
-            return Err(DisclosureError::Impossible("fields are missing, out of order or out of range"));
+            return Err(DisclosureError::Impossible(
+                "fields are missing, out of order or out of range",
+            ));
         }
         let mut problems = Vec::new();
         field::check(self.fields.iter().map(|shown| &shown.field), &mut problems);

@@ -89,7 +89,8 @@ pub fn root_of(subtrees: &[Hash]) -> Hash {
 impl<'b, C> Decode<'b, C> for Frontier {
     fn decode(d: &mut Decoder<'b>, context: &mut C) -> Result<Self, decode::Error> {
         let (size, subtrees): (u64, Vec<Hash>) = Decode::decode(d, context)?;
-        Frontier::of(size, subtrees)
-            .ok_or_else(|| decode::Error::message("expected a size below 2^63 and one subtree per set bit"))
+        Frontier::of(size, subtrees).ok_or_else(|| {
+            decode::Error::message("expected a size below 2^63 and one subtree per set bit")
+        })
     }
 }

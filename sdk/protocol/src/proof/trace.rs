@@ -140,7 +140,8 @@ impl Membership {
     /// [`ProofError::State`] if the path leads elsewhere; [`ProofError::Mismatch`] if the tree has
     /// another value than [`Membership::leaf`].
     pub fn verify(&self, root: &Hash) -> Result<(), ProofError> {
-        let key = key(&self.owner, &self.id).ok_or(ProofError::Mismatch("the record's owner is invalid"))?;
+        let key = key(&self.owner, &self.id)
+            .ok_or(ProofError::Mismatch("the record's owner is invalid"))?;
         let claimed = self.leaf.as_ref().map(|leaf| Entry::plain(&cbor::encode(leaf)));
         match self.path.verify_key(root, &key)? == claimed {
             true => Ok(()),

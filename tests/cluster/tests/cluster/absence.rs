@@ -30,7 +30,7 @@ const LOGGED_WITHIN: Duration = Duration::from_secs(5);
 
 const SNAPSHOT_FETCHED: &str = "fetching a snapshot";
 const SNAPSHOT_USED: &str = "a snapshot took over";
-const SNAPSHOT_REFUSED: &str = "a peer's snapshot was refused";
+const SNAPSHOT_REFUSED: &str = "refused a peer's snapshot";
 
 const REFUSED_WITHIN: Duration = Duration::from_secs(20);
 

@@ -19,7 +19,12 @@ async fn a_member_is_bound_when_its_second_supervisor_signs() {
     let propose = "--account supervisor agreement propose scans --party uy-dna --party br-rfb \
                    --share reference-data --purpose operator-training --from 2026-01-01";
     let unlimited = format!("{propose} --chapter 8");
-    assert_fails(&network, &words(&unlimited), 2, &["--chapter would limit nothing"]);
+    assert_fails(
+        &network,
+        &words(&unlimited),
+        2,
+        &["--chapter does not apply to any of the shared record types"],
+    );
 
     run(&format!("{propose} --two-persons --onward with-consent"));
     let stands = || {

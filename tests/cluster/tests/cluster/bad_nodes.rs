@@ -42,8 +42,8 @@ async fn a_node_without_its_storage_or_with_anothers_does_not_start() {
 
     fs::rename(data(1), &away).unwrap();
     let says = refusal(&mut network, 1).await;
-    assert!(says.contains("no storage at"), "{says}");
-    assert!(says.contains("joins as a new node"), "{says}");
+    assert!(says.contains("no storage found at"), "{says}");
+    assert!(says.contains("if the storage is lost, join as a new node"), "{says}");
 
     fs::remove_dir_all(data(1)).unwrap();
     fs::rename(data(2), data(1)).unwrap();
@@ -73,7 +73,7 @@ async fn a_node_that_cannot_be_what_its_files_say_names_every_mistake() {
     let keys = network.node(2).directory().join("keys");
     fs::set_permissions(keys.join("identity.key"), Permissions::from_mode(0o640)).unwrap();
     let says = refusal(&mut network, 2).await;
-    assert!(says.contains("may be read by others: run `chmod 600"), "{says}");
+    assert!(says.contains("is accessible to other users: run `chmod 600"), "{says}");
 
     let keys = network.node(3).directory().join("keys");
     fs::copy(keys.join("attestation.key"), keys.join("identity.key")).unwrap();

@@ -70,8 +70,10 @@ async fn found(network: &Network) -> Hash {
     draft(network, &[]);
     let stranger = join(network, 3);
     let stranger: Vec<&str> = stranger.iter().map(String::as_str).collect();
-    assert_fails(network, &stranger, 1, &["pe-sunat is no member of channel"]);
-    assert!(succeeds(network, &join(network, 1)).contains("still to join: br-rfb"));
+    assert_fails(network, &stranger, 1, &["pe-sunat is not a member of channel"]);
+    assert!(
+        succeeds(network, &join(network, 1)).contains("Waiting for nodes of these members: br-rfb")
+    );
     let told = [2, 1].map(|node| succeeds(network, &join(network, node)));
     let hash = |told: &String| told.lines().find_map(|line| line.trim().parse::<Hash>().ok());
     assert_eq!(hash(&told[0]), hash(&told[1]), "the members compare it");
@@ -265,7 +267,7 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
         json(&network, &["--at", "br-rfb", "channel", "list"])["channels"],
         Value::Array(Vec::new())
     );
-    assert_fails(&network, &leave, 1, &["in no further channel"]);
+    assert_fails(&network, &leave, 1, &["is not in an additional channel named"]);
     // `main` does not notice, and the channel goes on where it was.
     json(&network, &["--at", "br-rfb", "aeo", "show", "uy-rut", RUT, "--linearizable"]);
     fs::rename(place.join(format!("{NAME}.left")), place.join(NAME)).unwrap();
@@ -300,10 +302,13 @@ async fn with_two_nodes_of_each_member_a_channel_goes_on_when_one_is_lost() {
     let lacking = ["br-rfb, uy-dna", "br-rfb, uy-dna", "br-rfb"];
     for (node, lacking) in [1, 2, 3].into_iter().zip(lacking) {
         let told = succeeds(&network, &join(&network, node));
-        assert!(told.contains(&format!("still to join: {lacking}.")), "{node}: {told}");
+        assert!(
+            told.contains(&format!("Waiting for nodes of these members: {lacking}.")),
+            "{node}: {told}"
+        );
     }
     for node in [4, 1, 2, 3] {
-        assert!(succeeds(&network, &join(&network, node)).contains("is at this node"));
+        assert!(succeeds(&network, &join(&network, node)).contains("on this node. Genesis hash"));
     }
     ready(&network, &NODES).await;
     share_a_finding(&network).await;

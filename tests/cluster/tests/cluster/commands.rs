@@ -61,7 +61,12 @@ async fn mistakes_are_answered_with_what_was_meant_and_an_exit_code() {
     assert_fails(&network, &["--at", "9", "status"], 2, &["[unknown-node]"]);
     let account = ["--account", "oficer", "status"];
     assert_fails(&network, &account, 2, &["did you mean \"officer\"?", "[unknown-account]"]);
-    assert_fails(&network, &["status"], 3, &["[no-answer]", "hint: is the node running"]);
+    assert_fails(
+        &network,
+        &["status"],
+        3,
+        &["[no-answer]", "hint: check that the node is running"],
+    );
 
     for shell in ["bash", "zsh", "fish"] {
         let script = run(&network, &["completions", shell]);

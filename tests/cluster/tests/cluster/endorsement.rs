@@ -111,7 +111,7 @@ async fn members_that_refuse_or_are_away_are_named() {
     assert_eq!(code(&refused), "endorsement-failed", "{refused}");
     assert!(refused.retryable(), "Brazil may come back: {refused}");
     let text = refused.to_string();
-    assert!(text.contains("br-rfb did not answer"), "{text}");
+    assert!(text.contains("br-rfb did not respond"), "{text}");
     assert!(text.contains("`owner.officer and 1 of others` of aeo.certify"), "{text}");
 
     // The rule is about Uruguay's certifications alone.

@@ -82,7 +82,10 @@ async fn a_list_with_bad_rows_is_imported_only_without_them() {
         let reported = reported.unwrap_or_else(|| panic!("line {line} in {errors}"));
         assert!(reported.contains(reason), "{reported}");
     }
-    assert!(errors.contains("nothing was imported: 3 of 5 rows are bad [bad-rows]"), "{errors}");
+    assert!(
+        errors.contains("nothing was imported: 3 of 5 rows are invalid [bad-rows]"),
+        "{errors}"
+    );
     assert_eq!(std::fs::read_to_string(&all).unwrap().lines().count(), 1 + 3);
     assert_eq!(granted(&network).await, 0);
 
@@ -138,7 +141,7 @@ async fn only_the_difference_to_the_ledger_is_written() {
 
     std::fs::write(&file, [HEADER, new].concat()).unwrap();
     let text = imported(&network, &file, &["--report-missing"]);
-    assert!(text.contains("UY-1: on the ledger, not in the list"), "{text}");
+    assert!(text.contains("UY-1: on the ledger, but not in the file"), "{text}");
     assert_eq!(granted(&network).await, 4, "two grants, a new one and an amendment");
 }
 

@@ -129,7 +129,7 @@ async fn a_proof_says_that_it_is_older_than_the_answer() {
     withdrawn(&network);
     let shown = run(&network, "uy-dna", &show);
     let notices = String::from_utf8_lossy(&shown.stderr);
-    assert!(shown.status.success() && notices.contains("proves how things stood"), "{notices}");
+    assert!(shown.status.success() && notices.contains("proves the state at height"), "{notices}");
     let said = verified(&network, &before, &[]);
     assert_eq!(said["proves"][0]["authorizations"], serde_json::json!([]));
 }
@@ -177,7 +177,7 @@ async fn new_signers_are_sealed_and_remembered() {
     let remember = remembered.to_str().unwrap();
     assert_eq!(verified(&network, &after, &["--remember", remember])["signer_set"], 2);
     verified(&network, &before, &[]);
-    refused(&network, &before, &["--trust", remember], "already known");
+    refused(&network, &before, &["--trust", remember], "known history");
 }
 
 /// Brazil translates an identifier into that of an operator whom Uruguay certified. The proof shows both, and says

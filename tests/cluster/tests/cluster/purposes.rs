@@ -187,7 +187,7 @@ async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
     .await;
     let export = ["--at", "pe-sunat", "record", "find", TYPE, "--export", "--incomplete"];
     let notices = String::from_utf8(run(&network, &export).stderr).unwrap();
-    assert!(notices.contains("have not arrived yet: 3 of br-rfb"), "{notices}");
+    assert!(notices.contains("have not arrived yet: 3 from br-rfb"), "{notices}");
     network.boot(2);
     let export = run(&network, &export[..export.len() - 1]);
     assert_eq!(

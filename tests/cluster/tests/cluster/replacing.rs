@@ -80,7 +80,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     network.boot(lost);
     assert!(!network.ended(lost).await.success(), "it could vote twice");
     let log = network.node(lost).log();
-    assert!(log.contains("joins as a new node"), "{log}");
+    assert!(log.contains("if the storage is lost, join as a new node"), "{log}");
 
     let to = new_directory(&network);
     let (backup, to) = (backup.display(), to.display());
@@ -119,7 +119,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     // Also for who has nothing but the blocks: the group's changes are in none.
     auditing::assert_clean(&network, second).await;
     for id in [second, third, LEARNER, NEW] {
-        assert!(!network.node(id).log().contains("signed another history"), "node {id}");
+        assert!(!network.node(id).log().contains("signed a different history"), "node {id}");
     }
 }
 
@@ -136,7 +136,7 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     assert!(network.ended(LEARNER).await.success(), "it ends in good order");
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());
-    assert!(network.node(LEARNER).log().contains("never comes back"));
+    assert!(network.node(LEARNER).log().contains("a replaced node cannot start again"));
     let author = Author::enrol(&network, VOTERS[1]).await;
     write(&network, author, VOTERS[1], 5).await;
     audit::assert_agreement(&network, &[VOTERS[0], VOTERS[1], VOTERS[2], NEW]).await;

@@ -99,7 +99,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
     let verify: Vec<&str> =
         ["audit", "verify"].into_iter().chain(files.iter().map(String::as_str)).collect();
     let whole = works(&network, &verify, "");
-    assert!(whole.contains("lines are whole, from 1"), "{whole}");
+    assert!(whole.contains("lines are intact, from 1"), "{whole}");
     let text = std::fs::read_to_string(&files[0]).unwrap();
     assert!(!text.contains("214033020011") && !text.contains(PASSWORD));
     std::fs::write(&files[0], text.replacen("ana.perez", "eva.perez", 1)).unwrap();

@@ -157,5 +157,5 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
     fs::write(&key, "07".repeat(32)).unwrap();
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());
-    assert!(network.node(LEARNER).log().contains("the vault is sealed under another key"));
+    assert!(network.node(LEARNER).log().contains("the vault is encrypted with a different key"));
 }

@@ -104,7 +104,7 @@ async fn labels_are_those_of_the_published_taxonomy() {
     };
     refused(&annotated, &["/annotations/0/label", "did you mean narcotics.bricks?"]);
     let right = annotated.replace("narcotics.brick", "narcotics.bricks");
-    refused(&right.replace("2026-1", "2026-9"), &["/taxonomy/version", "there are 2026-1"]);
+    refused(&right.replace("2026-1", "2026-9"), &["/taxonomy/version", "known versions: 2026-1"]);
     assert_eq!(json(&network, &["record", "file", "reference-data", &scan(&right)])["filed"], 1);
 }
 

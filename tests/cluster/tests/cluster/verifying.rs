@@ -28,7 +28,7 @@ async fn a_record_and_its_receipts_verify_offline_and_alterations_are_named() {
     let collected =
         collect.args(["tx", "receipt", &transaction, "--out", &receipts]).output().unwrap();
     assert!(
-        String::from_utf8_lossy(&collected.stderr).contains("no receipt of node 4"),
+        String::from_utf8_lossy(&collected.stderr).contains("no receipt from node 4"),
         "{collected:?}"
     );
     NODES.into_iter().for_each(|node| network.kill(node));

@@ -104,7 +104,10 @@ pub(crate) async fn benefit(
     ApiQuery(params): ApiQuery<BenefitParams>,
 ) -> Result<Response, ApiError> {
     if params.proof.is_some() && (params.date.is_some() || params.known.is_some()) {
-        return Err(ApiError::parameter("proof", "cannot be combined with a date or time: the proof covers all times"));
+        return Err(ApiError::parameter(
+            "proof",
+            "cannot be combined with a date or time: the proof covers all times",
+        ));
     }
     let query = BenefitQuery {
         mra: params.mra,
@@ -175,7 +178,9 @@ fn explain(query: &BenefitQuery, answer: &aeo::BenefitAnswer) -> String {
         }
         BenefitReason::Revoked => format!("authorization {number} of {partner} is revoked{since}"),
         BenefitReason::Withdrawn => {
-            format!("authorization {number} of {partner} is withdrawn at its holder's request{since}")
+            format!(
+                "authorization {number} of {partner} is withdrawn at its holder's request{since}"
+            )
         }
         BenefitReason::Expired => format!("authorization {number} of {partner} is expired{since}"),
         BenefitReason::NotYetValid => {

@@ -68,8 +68,9 @@ impl Operator {
             .map_err(|error| Wrong::new("identifier", error.to_string()))?;
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
-            let rule =
-                format!("{identifier:?} is too long: a TIN has at most {longest} characters in this channel");
+            let rule = format!(
+                "{identifier:?} is too long: a TIN has at most {longest} characters in this channel"
+            );
             return Err(Wrong::new("identifier", rule));
         }
         let tag = node.lookup_tag(scheme, &identifier);
@@ -143,8 +144,12 @@ pub(super) fn number(text: &str) -> Result<String, Wrong> {
 /// A calendar date.
 pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wrong> {
     let text = bounded(name, text)?;
-    Date::parse(text)
-        .ok_or_else(|| Wrong::new(name, format!("{text:?} is not a valid date: expected YYYY-MM-DD, in 1970 or later")))
+    Date::parse(text).ok_or_else(|| {
+        Wrong::new(
+            name,
+            format!("{text:?} is not a valid date: expected YYYY-MM-DD, in 1970 or later"),
+        )
+    })
 }
 
 /// A hash in hexadecimal.
@@ -157,6 +162,9 @@ pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Resul
     if text.len() <= MAX_TEXT_BYTES {
         Ok(text)
     } else {
-        Err(Wrong::new(name, format!("is too long: {} bytes, but the limit is {MAX_TEXT_BYTES}", text.len())))
+        Err(Wrong::new(
+            name,
+            format!("is too long: {} bytes, but the limit is {MAX_TEXT_BYTES}", text.len()),
+        ))
     }
 }

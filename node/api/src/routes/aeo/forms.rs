@@ -205,7 +205,9 @@ fn reference(text: String) -> Result<String, Wrong> {
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);
     }
-    let rule = format!("must have at most {MAX_REFERENCE_BYTES} letters, digits, dots, slashes and hyphens");
+    let rule = format!(
+        "must have at most {MAX_REFERENCE_BYTES} letters, digits, dots, slashes and hyphens"
+    );
     Err(Wrong::new("reference", rule))
 }
 

@@ -186,7 +186,9 @@ impl Place {
         let mut ends_from = None;
         if let Some(days) = params.ends_within_days {
             if days > MAX_DAYS || filter.ends_by.is_some() {
-                let rule = format!("must be between 0 and {MAX_DAYS}, and cannot be combined with ends_by");
+                let rule = format!(
+                    "must be between 0 and {MAX_DAYS}, and cannot be combined with ends_by"
+                );
                 return Err(ApiError::parameter("ends_within_days", rule));
             }
             let today = match as_of {

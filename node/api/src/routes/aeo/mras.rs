@@ -242,7 +242,9 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<MrasParams>,
 ) -> Result<Json<MrasAnswer>, ApiError> {
     let after = params.cursor.map(|cursor| id(&cursor)).transpose();
-    let after = after.map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))?;
+    let after = after.map_err(|_| {
+        ApiError::parameter("cursor", "must be the `next` value of the previous page")
+    })?;
     let query = MrasQuery { after: after.unwrap_or_default(), limit: read_limit(params.limit)? };
     let (page, as_of): (MraPage, _) = ask(&*node, "mras", &query, params.consistency).await?;
     let next = page.items.last().filter(|_| page.more).map(|mra| mra.id.clone());

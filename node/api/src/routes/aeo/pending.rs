@@ -136,8 +136,9 @@ pub(crate) async fn list(
     reading: Reading,
     ApiQuery(params): ApiQuery<PendingParams>,
 ) -> Result<Json<PendingListAnswer>, ApiError> {
-    let after = hex::decode(params.cursor.unwrap_or_default())
-        .map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))?;
+    let after = hex::decode(params.cursor.unwrap_or_default()).map_err(|_| {
+        ApiError::parameter("cursor", "must be the `next` value of the previous page")
+    })?;
     let query = PendingQuery { member: node.member(), after, limit: read_limit(params.limit)? };
     let (page, as_of): (PendingPage, _) =
         ask(&*node, "pending", &query, params.consistency).await?;

@@ -82,7 +82,10 @@ impl TryFrom<TrainingResult> for ResultAnswer {
     fn try_from(result: TrainingResult) -> Result<ResultAnswer, ApiError> {
         let TrainingResult { version, agreement, findings_only, document } = result;
         let record = document.map(RawValue::from_string).transpose().map_err(|error| {
-            ApiError::new(codes::INTERNAL, format!("failed to parse record {}: {error}", version.id))
+            ApiError::new(
+                codes::INTERNAL,
+                format!("failed to parse record {}: {error}", version.id),
+            )
         })?;
         Ok(ResultAnswer {
             member: version.member,

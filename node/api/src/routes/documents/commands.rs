@@ -182,7 +182,12 @@ pub(crate) async fn transfer(
             call("transfer", &Transfer { document, to, number, signature, acceptance })
         }
         (None, None) => call("surrender", &Surrender { document, number, signature }),
-        _ => return Err(ApiError::field("acceptance", "specify both `to` and `acceptance`, or neither")),
+        _ => {
+            return Err(ApiError::field(
+                "acceptance",
+                "specify both `to` and `acceptance`, or neither",
+            ));
+        }
     };
     run(&*node, officer, &wait, call).await
 }

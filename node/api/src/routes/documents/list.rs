@@ -204,8 +204,9 @@ impl Source<'_> {
     ) -> Result<(Vec<Document>, String), ApiError> {
         let (limit, local) = (max as u32, ConsistencyParam::default());
         let key = || {
-            hex::decode(&after)
-                .map_err(|_| ApiError::parameter("cursor", "must be the `next` value of the previous page"))
+            hex::decode(&after).map_err(|_| {
+                ApiError::parameter("cursor", "must be the `next` value of the previous page")
+            })
         };
         let (page, _): (DocumentPage, AsOf) = match self {
             Source::Issued(issuer) => {

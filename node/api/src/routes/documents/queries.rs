@@ -147,7 +147,10 @@ pub(crate) async fn show(
     let (answer, goods, as_of) = ask(&*node, &query, params.consistency).await?;
     reading.record(asked, as_of.height, usize::from(answer.is_some()))?;
     let answer = answer.ok_or_else(|| {
-        ApiError::new(codes::UNKNOWN_DOCUMENT, "no member had issued a file with this SHA-256 digest at the requested time")
+        ApiError::new(
+            codes::UNKNOWN_DOCUMENT,
+            "no member had issued a file with this SHA-256 digest at the requested time",
+        )
     })?;
     Ok(Json(view(answer, goods, Some(as_of))).into_response())
 }

@@ -61,8 +61,9 @@ pub(crate) async fn agree(
     let found = keeper.show(record, None).await?;
     let found = found.ok_or_else(|| unknown_record(id))?;
     if found.document.is_none() {
-        let detail =
-            format!("this node has not received record {id} of {member}, so its users cannot have reviewed the record");
+        let detail = format!(
+            "this node has not received record {id} of {member}, so its users cannot have reviewed the record"
+        );
         return Err(ApiError::new(codes::UNKNOWN_RECORD, detail));
     }
     let args = cbor::encode(&Agree { member, id, commitment: found.version.commitment });

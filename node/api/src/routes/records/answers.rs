@@ -179,7 +179,10 @@ impl TryFrom<KeptRecord> for RecordAnswer {
         let delay = kept.document.as_ref().and_then(|it| Delay::of(it, kept.version.recorded_ms));
         let record = kept.document.map(RawValue::from_string).transpose();
         let record = record.map_err(|error| {
-            ApiError::from(NodeError::new(crate::codes::INTERNAL, format!("failed to parse record {id}: {error}")))
+            ApiError::from(NodeError::new(
+                crate::codes::INTERNAL,
+                format!("failed to parse record {id}: {error}"),
+            ))
         })?;
         Ok(RecordAnswer {
             member,

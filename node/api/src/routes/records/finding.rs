@@ -285,7 +285,10 @@ pub(crate) async fn show(
     let ShowParams { member, version, proof, fields } = params;
     let owner = member.unwrap_or_else(|| node.member());
     if fields.is_some() && owner != node.member() {
-        return Err(ApiError::parameter("fields", "is allowed only for records that this node's member owns"));
+        return Err(ApiError::parameter(
+            "fields",
+            "is allowed only for records that this node's member owns",
+        ));
     }
     let found = keeper.show(RecordRef { owner, record_type, id }, version).await?;
     let asked = json!({

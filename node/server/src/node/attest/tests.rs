@@ -79,7 +79,7 @@ async fn what_storage_refuses_to_sign_halts_the_node() {
         place.ledger.save_own_checkpoint(&stored(&before)).unwrap();
         let mut world = World::start(place, &[2]).await;
         until(|| world.halt.reason().is_some()).await;
-        assert!(world.halt.reason().unwrap().contains("own inconsistency"));
+        assert!(world.halt.reason().unwrap().contains("contradicts its own earlier checkpoint"));
         // Nor does it sign what storage would let it.
         world.grow_attended(2).await;
         assert_eq!(world.signed(), 0);

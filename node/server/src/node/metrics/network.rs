@@ -45,10 +45,8 @@ impl NetworkMetrics {
             )?,
             strangers: to
                 .counter("precinto_strangers_total", "Dropped connections from unknown peers.")?,
-            failed_dials: to.counter(
-                "precinto_failed_dials_total",
-                "Failed attempts to connect to a peer.",
-            )?,
+            failed_dials: to
+                .counter("precinto_failed_dials_total", "Failed attempts to connect to a peer.")?,
         })
     }
 

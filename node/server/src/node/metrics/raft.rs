@@ -44,13 +44,16 @@ impl RaftMetrics {
                 "On the leader: entries that a node is missing.",
                 &["node"],
             )?,
-            queue: to.gauge("precinto_raft_queue", "On the leader: transactions waiting for a block.")?,
+            queue: to
+                .gauge("precinto_raft_queue", "On the leader: transactions waiting for a block.")?,
             first_index: to.gauge(
                 "precinto_raft_first_index",
                 "First retained Raft entry; a follower whose log ends earlier needs a snapshot.",
             )?,
-            refused_messages: to
-                .counter("precinto_refused_messages_total", "Raft messages dropped as malformed or impossible.")?,
+            refused_messages: to.counter(
+                "precinto_refused_messages_total",
+                "Raft messages dropped as malformed or impossible.",
+            )?,
             elections: to.counter(
                 "precinto_raft_elections_total",
                 "Elections in which this node was a candidate.",

@@ -21,11 +21,7 @@ pub(in crate::node) struct StorageMetrics {
 impl StorageMetrics {
     pub(super) fn register(to: &Registrar<'_>) -> Result<StorageMetrics> {
         Ok(StorageMetrics {
-            bytes: to.gauges(
-                "precinto_storage_bytes",
-                "Size of a store's files.",
-                &["store"],
-            )?,
+            bytes: to.gauges("precinto_storage_bytes", "Size of a store's files.", &["store"])?,
             write_stopped: to.gauges(
                 "precinto_storage_write_stalled",
                 "1 while a store stalls writes because compaction is behind.",

@@ -32,7 +32,8 @@ impl SharedPort {
         wait: Wait,
     ) -> Result<Vec<TransactionView>, NodeError> {
         let until = Instant::now() + wait.within;
-        let busy = |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
+        let busy =
+            |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
         // First the subscriptions, then the look: nothing can happen unseen in between.
         let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(busy);
         let finished: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;

@@ -201,8 +201,9 @@ impl Parts {
     ) -> Result<Proposal, NodeError> {
         let waiting = self.proposal(record_type, &id)?;
         waiting.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
-            let message =
-                format!("no such proposal is pending for record {id}: it was replaced or already decided");
+            let message = format!(
+                "no such proposal is pending for record {id}: it was replaced or already decided"
+            );
             NodeError::new("unknown-proposal", message)
         })
     }

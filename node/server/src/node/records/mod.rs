@@ -290,7 +290,9 @@ impl RecordsPort for Keeper {
     ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
             if self.blocking(move |it| it.had_before(file, published_ms)).await? {
-                let message = format!("the file {file} belongs to a private record, not to a published table");
+                let message = format!(
+                    "the file {file} belongs to a private record, not to a published table"
+                );
                 return Err(NodeError::new(codes::UNKNOWN_FILE, message));
             }
             let here = self.file_state(file).await?;
@@ -431,8 +433,10 @@ impl Parts {
                 Some(Entry { schema, text, opening: Opening::Secret(secret), .. }),
             )) => Ok(Opened { version: version.number, schema, document: text, secret }),
             _ => {
-                let message =
-                    format!("this node does not have the document of its member's record {}", record.id);
+                let message = format!(
+                    "this node does not have the document of its member's record {}",
+                    record.id
+                );
                 Err(NodeError::new(codes::UNKNOWN_RECORD, message))
             }
         }

@@ -91,7 +91,8 @@ impl Tlog {
         let newest = stored.map(|stored| cbor::decode::<SignedCheckpoint>(&stored.bytes));
         let newest = or_internal(newest.transpose())?.map(|signed| signed.checkpoint);
         newest.filter(|checkpoint| checkpoint.size > index).ok_or_else(|| {
-            let message = "this node has not yet signed a checkpoint that covers this position in the log";
+            let message =
+                "this node has not yet signed a checkpoint that covers this position in the log";
             NodeError::new(codes::NO_CHECKPOINT, message).retryable()
         })
     }

@@ -221,13 +221,17 @@ impl Session<'_> {
                 StatusCode::OK => {
                     let answer = Note::parse(&format!("{}\n{answer}", note.text))?;
                     let time = checkpoint.cosigned(&self.witness.key, &answer);
-                    ensure!(time.is_some(), "the witness's response has no valid signature by its key");
+                    ensure!(
+                        time.is_some(),
+                        "the witness's response has no valid signature by its key"
+                    );
                     self.seen = checkpoint.size;
                     return Ok(self.witness.key.line(&answer).cloned());
                 }
                 StatusCode::CONFLICT => {
                     let size = answer.trim_end().parse();
-                    self.seen = size.context("the witness did not report the last size that it saw")?;
+                    self.seen =
+                        size.context("the witness did not report the last size that it saw")?;
                 }
                 status => bail!("the witness responded with {status}"),
             }
