@@ -74,7 +74,8 @@ pub struct Joining {
     /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
-    /// Key file of the member's admin; this key also enrols the member's keys in the new channel
+    /// Key file of the member's admin, required when the node first joins the draft; this key also enrols the member's
+    /// keys in the new channel
     #[arg(long, value_name = "FILE")]
     pub admin_key: Option<PathBuf>,
 }
