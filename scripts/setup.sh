@@ -140,7 +140,12 @@ main() {
   local part
   for part in "$@"; do
     case "$part" in
-    python) have_venv || missing+=(python3-venv) ;;
+    python)
+      have_venv || missing+=(python3-venv)
+      # The commands of the README and the tour use these.
+      have curl || missing+=(curl)
+      have ss || missing+=(iproute2)
+      ;;
     postgresql) have_postgresql || missing+=(postgresql) ;;
     # Where they cannot be had, faults of links and disks are left out.
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;

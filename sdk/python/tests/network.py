@@ -38,15 +38,19 @@ def eventually(what: str, condition: Callable[[], T | None], seconds: float = 30
     return found
 
 
+def new_address() -> str:
+    """Returns a loopback address that no other network uses, in this process or another."""
+    high, low = divmod(os.getpid() & 0xFFFF, 256)
+    return f"127.{high}.{low}.{100 + next(_COUNT)}"
+
+
 class Network:
     """Three voters and a learner."""
 
     def __init__(self, directory: Path, reading_period_ms: int = 3_600_000) -> None:
         for needed in (PROGRAM, CONTRACTS / "aeo.wasm"):
             assert needed.exists(), f"there is no {needed}: scripts/python.sh builds it, or `make build`"
-        # The whole of 127.0.0.0/8 is this machine: networks of other processes never meet this one.
-        high, low = divmod(os.getpid() & 0xFFFF, 256)
-        self.address = f"127.{high}.{low}.{100 + next(_COUNT)}"
+        self.address = new_address()
         config = directory / "network.toml"
         dev = (ROOT / "network-configs/dev.toml").read_text()
         dev = dev.replace("# reading-period-ms = 3600000", f"reading-period-ms = {reading_period_ms}")

@@ -1,0 +1,72 @@
+"""The commands of the README, the tour and the contract guide work on real networks."""
+
+import os
+import re
+import shlex
+import shutil
+import sys
+from contextlib import closing
+
+import pytest
+
+from network import PROGRAM, ROOT, TARGET, new_address
+from transcript import Terminal, commands, match
+
+ADDRESS = new_address()
+# What `make run` does after it has built everything.
+RUN = re.search(r"^exec (.*)", (ROOT / "scripts/run.sh").read_text(), re.DOTALL | re.MULTILINE)[1].strip()
+RUNNING = "... The network is running. ..."
+
+
+def terminal_in(clone):
+    """Returns a terminal in a directory that has the files to which the pages refer."""
+    (clone / "network-configs").mkdir()
+    dev = (ROOT / "network-configs/dev.toml").read_text()
+    (clone / "network-configs/dev.toml").write_text(dev.replace("127.0.0.1", ADDRESS))
+    for name in ("examples", "schemas", "sdk"):
+        (clone / name).symlink_to(ROOT / name)
+    environment = {
+        "PATH": os.pathsep.join([str(PROGRAM.parent), os.path.dirname(sys.executable), os.environ["PATH"]]),
+        "PYTHONPATH": str(ROOT / "sdk/python/src"),
+        "CARGO_TARGET_DIR": str(TARGET),
+        "PRECINTO_DIR": "network",
+        "no_proxy": ADDRESS,
+    }
+    return closing(Terminal(clone, ADDRESS, environment))
+
+
+@pytest.fixture(scope="module")
+def first_run(tmp_path_factory):
+    """The directory that the first `make run` leaves. Each page starts from a copy."""
+    clone = tmp_path_factory.mktemp("first-run")
+    shown = dict(commands((ROOT / "docs/TOUR.md").read_text()))["make run"]
+    with terminal_in(clone) as terminal:
+        terminal.run(f"{RUN} &", shown)
+    return clone / "network"
+
+
+@pytest.mark.parametrize(("page", "shows_output", "least"), [("README.md", False, 6), ("docs/TOUR.md", True, 90)])
+def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
+    steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(("make ", "#"))]
+    assert len(steps) >= least
+    shutil.copytree(first_run, tmp_path / "network", symlinks=True)
+    with terminal_in(tmp_path) as terminal:
+        terminal.run(f"{RUN} &", RUNNING)
+        for command, shown in steps:
+            terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+
+
+def test_the_contract_guide(tmp_path):
+    page = (ROOT / "docs/CONTRACTS.md").read_text()
+    program, printed = re.findall(r"^```(?:python|text)\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
+    with terminal_in(tmp_path) as terminal:
+        for command, shown in commands(page):
+            terminal.run(command, shown)
+        terminal.run(f"python -c {shlex.quote(program)}", printed)
+
+
+def test_only_numbers_ids_and_omissions_may_differ():
+    shown = f"STATUS\n...\nrecord {'a' * 32}, version 1"
+    assert match(shown, f"STATUS\nvalid\nrecord {'b' * 32},  version 27") == {"a" * 32: "b" * 32}
+    assert match(shown, f"STANDS\nvalid\nrecord {'b' * 32}, version 1") is None
+    assert match(shown, f"STATUS\nrecord {'b' * 32}, version 1\nerror") is None
