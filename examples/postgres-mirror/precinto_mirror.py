@@ -138,7 +138,7 @@ class Mirror:
         if state is None:
             pages = self.client.aeo.pages()
         else:
-            log.info("the initial load goes on")
+            log.info("resuming the initial load")
             pages = self.client.aeo.pages(cursor=state.load_cursor or "")
         channel = self.client.status().channel
         loaded, begun = 0, time.monotonic()

@@ -35,7 +35,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         let Some(change) = event.transition else { continue };
         writeln!(
             out,
-            "{}-{} {} suspended {} ({}), effective {} ms since 1970",
+            "{}-{} {} suspended {} ({}), effective at Unix time {} ms",
             event.height,
             event.index,
             event.member,

@@ -45,7 +45,9 @@ def first_run(tmp_path_factory):
     return clone / "network"
 
 
-@pytest.mark.parametrize(("page", "shows_output", "least"), [("README.md", False, 6), ("docs/TOUR.md", True, 90)])
+@pytest.mark.parametrize(
+    ("page", "shows_output", "least"), [("README.md", False, 6), ("docs/TOUR.md", True, 90)]
+)
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(("make ", "#"))]
     assert len(steps) >= least

@@ -13,8 +13,8 @@ from contextlib import suppress
 from pathlib import Path
 
 ID = r"[0-9a-f]{16,}|whsec_\S+"
-# What depends on timing: the signatures that a node has collected, and the leader.
-TIMING = re.compile(r"members \([a-z, -]+\)|^Signed by [a-z, -]+, as of|\bleader\b(?= +\d)", re.MULTILINE)
+# Text that depends on timing: the signatures that a node has collected, the leader, and the age of a block.
+TIMING = re.compile(r"members \([a-z, -]+\)|Signed by [a-z, -]+, as of|leader(?= +\d)|\([\w. ]+ ago\)")
 PATIENCE_S = 60
 
 
@@ -59,9 +59,12 @@ class Terminal:
 
         A reader types more slowly than nodes replicate, so a command is repeated until its output matches.
         """
-        command = re.sub(ID, lambda it: self.ids.get(it[0], it[0]), command.replace("127.0.0.1", self.address))
+        command = re.sub(
+            ID, lambda it: self.ids.get(it[0], it[0]), command.replace("127.0.0.1", self.address)
+        )
         log = self.directory / f"output-{time.monotonic_ns()}.txt"
-        background, fails = command.endswith("&"), bool(re.search("^error: ", shown or "", re.MULTILINE))
+        background = command.endswith("&")
+        fails = "# fails" in command or bool(re.search("^error: ", shown or "", re.MULTILINE))
         if background:
             self.jobs.append(self.start("exec " + command.removesuffix("&"), log))
         deadline, first = time.monotonic() + PATIENCE_S * (4 if background else 1), None
