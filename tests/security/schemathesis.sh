@@ -46,7 +46,7 @@ sed "s/127\.0\.0\.1/$ADDRESS/" network-configs/dev.toml >"$work/network.toml"
 network_pid=$!
 token() { cat "$work/network/nodes/1/tokens/$1"; }
 for ((waited = 0; ; waited++)); do
-  grep -q '^The network runs' "$work/network.log" && break
+  grep -q '^The network is running' "$work/network.log" && break
   if [ $waited -ge $READY_SECONDS ] || ! kill -0 "$network_pid" 2>/dev/null; then
     cat "$work/network.log" >&2
     exit 1
