@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context, bail};
 use precinto_admin::setup::init::{self, local_nodes, node_dir};
 use precinto_client::Client;
-use precinto_protocol::{agreements, genesis::Genesis, records::model, registry::Node};
+use precinto_protocol::{genesis::Genesis, records::model, registry::Node};
 use precinto_server::genesis::{GENESIS_FILE, read_genesis};
 use precinto_vm::{Engine, ModuleCache};
 use tokio::{
@@ -24,7 +24,7 @@ use tokio::{
 
 use super::{
     output::{self, Table},
-    sample,
+    sample::{self, logins},
     target::Target,
 };
 
@@ -46,8 +46,8 @@ pub struct RunArgs {
     /// Directory with the built contract modules
     #[arg(long)]
     contracts: PathBuf,
-    /// When creating the network, add synthetic AEOs, control results and X-ray images for each member, and conclude an
-    /// agreement to pool the control results
+    /// When creating the network, load synthetic operators, records, documents, tables and agreements, and create accounts
+    /// whose passwords are written to samples/logins.json
     #[arg(long)]
     samples: bool,
 }
@@ -126,17 +126,8 @@ async fn serve(
         for node in network.nodes {
             ready(dir, node.id).await?;
         }
-        let mut members = BTreeSet::new();
-        let one_each = network.nodes.iter().filter(|node| members.insert(&node.member));
-        let mut supervisors = Vec::new();
-        for node in one_each.filter(|_| samples) {
-            supervisors
-                .push((node.member.clone(), Target::of_account(dir, node.id, "supervisor")?));
-            let target = Target::of_node(dir, node.id)?;
-            sample::first_of_a_network(&target, &node.member, dir).await?;
-        }
-        if has_contract(network.genesis, agreements::CONTRACT) {
-            sample::pool_results(&supervisors).await?;
+        if samples {
+            sample::load(network.genesis, network.nodes, dir).await?;
         }
         present(network).await
     };
@@ -228,7 +219,40 @@ async fn present(network: Network<'_>) -> anyhow::Result<()> {
         ]);
     }
     output::table(&table);
+    print_explorer(nodes, dir)?;
     output::line(format_args!("{}", next_steps(genesis, dir)));
+    Ok(())
+}
+
+/// Prints the address of each member's explorer, with the sample logins of its officer and supervisor.
+fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
+    // A damaged file must not stop the network.
+    let logins = logins::read(dir).unwrap_or_else(|error| {
+        output::notice(format_args!("warning: {error:#}"));
+        Vec::new()
+    });
+    let mut table = match logins.is_empty() {
+        true => Table::new(["MEMBER", "URL"]),
+        false => Table::new(["MEMBER", "URL", "OFFICER", "PASSWORD", "SUPERVISOR", "PASSWORD"]),
+    };
+    let mut members = BTreeSet::new();
+    for node in nodes.iter().filter(|node| members.insert(&node.member)) {
+        let (member, url) = (node.member.clone(), Target::of_node(dir, node.id)?.url().to_owned());
+        let login = |role: &str| {
+            let found = logins.iter().find(|it| it.member == member && it.roles == [role]);
+            found.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
+        };
+        let (officer, supervisor) = (login("officer"), login("supervisor"));
+        match logins.is_empty() {
+            true => table.row([member, url]),
+            false => table.row([member, url, officer.0, officer.1, supervisor.0, supervisor.1]),
+        }
+    }
+    output::line(format_args!("\nExplorer"));
+    output::table(&table);
+    if !logins.is_empty() {
+        output::line(format_args!("Logins for the other roles: {}", logins::file(dir).display()));
+    }
     Ok(())
 }
 

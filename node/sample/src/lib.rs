@@ -52,6 +52,7 @@
 #![forbid(unsafe_code)]
 
 mod calendar;
+mod company;
 mod consignment;
 mod control;
 mod declaration;
@@ -61,6 +62,7 @@ mod irregularity;
 mod offender;
 mod pattern;
 mod sample;
+mod trade_document;
 mod world;
 mod write;
 mod xray;
@@ -69,9 +71,11 @@ use std::{io, path::PathBuf};
 
 use precinto_protocol::aeo::Date;
 
+pub use company::Company;
 pub use offender::RepeatOffender;
 pub use pattern::Planted;
 pub use sample::{Options, Sample};
+pub use trade_document::TradeDocument;
 pub use write::{Manifest, write};
 pub use xray::Scan;
 

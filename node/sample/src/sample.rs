@@ -5,12 +5,14 @@ use precinto_protocol::aeo::Date;
 use crate::{
     SampleError,
     calendar::Calendar,
+    company::{self, Company},
     control::Control,
     declaration::Declaration,
     dice::Dice,
     document,
     offender::{self, RepeatOffender},
     pattern::{Planted, planted},
+    trade_document::{self, TradeDocument},
     world::{World, countries::Country},
     xray::{self, Scan},
 };
@@ -71,6 +73,17 @@ impl Sample {
         let operators = self.world.operators(self.country).iter();
         let authorized = operators.filter_map(|it| Some((it, it.aeo.as_deref()?)));
         (0..).zip(authorized).map(|(number, it)| document::authorization(self, number, it))
+    }
+
+    /// Returns the holders of [`Sample::authorizations`] in the same order, followed by `additional` companies that
+    /// have the next authorization numbers and appear in no declaration.
+    pub fn companies(&self, additional: usize) -> Vec<Company> {
+        company::companies(self, additional)
+    }
+
+    /// Returns recently issued trade documents: two certificates of origin, then one document of each other kind.
+    pub fn documents(&self) -> Vec<TradeDocument> {
+        trade_document::documents(self)
     }
 
     /// Declarations as JSON documents without line breaks, in the order of their days.

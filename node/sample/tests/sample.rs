@@ -70,6 +70,25 @@ fn all_records_of_all_members_are_good() {
             check(RecordType::ControlResult, text);
         }
         sample.scans().for_each(|scan| check(RecordType::ReferenceData, scan.record));
+        sample.companies(11).into_iter().for_each(|it| check(RecordType::Aeo, it.record));
+        sample.documents().into_iter().for_each(|it| check(RecordType::Document, it.record));
+    }
+}
+
+#[test]
+fn every_authorization_has_a_company_with_a_unique_accented_name() {
+    for member in MEMBERS {
+        let sample = sample(member, 0, 0);
+        let (rows, companies) = (parsed(sample.authorizations()), sample.companies(11));
+        assert_eq!(companies[..rows.len()], sample.companies(0));
+        for (row, company) in rows.iter().zip(&companies) {
+            assert_eq!(row["number"], company.number);
+            assert_eq!(row["identifier"], company.identifier);
+        }
+        let names: BTreeSet<_> = companies.iter().map(|it| &it.name).collect();
+        let identifiers: BTreeSet<_> = companies.iter().map(|it| &it.identifier).collect();
+        assert_eq!([names.len(), identifiers.len()], [rows.len() + 11; 2], "{member}");
+        assert!(names.iter().all(|it| !it.is_ascii()), "{names:?}");
     }
 }
 

@@ -1,5 +1,6 @@
 """The commands of the README, the tour and the contract guide work on real networks."""
 
+import json
 import os
 import re
 import shlex
@@ -9,7 +10,7 @@ from contextlib import closing
 
 import pytest
 
-from network import PROGRAM, ROOT, TARGET, new_address
+from network import NODES, PROGRAM, ROOT, TARGET, new_address
 from transcript import Terminal, commands, match
 
 ADDRESS = new_address()
@@ -56,6 +57,17 @@ def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
         terminal.run(f"{RUN} &", RUNNING)
         for command, shown in steps:
             terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+
+
+def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run):
+    file = first_run / "samples/logins.json"
+    assert file.stat().st_mode & 0o777 == 0o600
+    logins = json.loads(file.read_text())
+    roles = ["officer", "supervisor", "inspector", "analyst", "annotator", "auditor", "admin"]
+    assert [(it["member"], it["url"], it["roles"]) for it in logins] == [
+        (member, f"http://{ADDRESS}:870{node}", [role]) for member, node in NODES.items() for role in roles
+    ]
+    assert len({it["password"] for it in logins}) == len(logins)
 
 
 def test_the_contract_guide(tmp_path):

@@ -3,7 +3,7 @@
 
 pub(crate) mod countries;
 pub(crate) mod goods;
-mod identifier;
+pub(crate) mod identifier;
 
 use std::collections::BTreeSet;
 

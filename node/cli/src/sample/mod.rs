@@ -1,4 +1,12 @@
-//! `precinto sample`: made-up records to try things with.
+//! Synthetic data: the command `precinto sample`, and the demo data of `network run --samples` ([`load()`]).
+
+mod agreements;
+mod documents;
+mod load;
+pub mod logins;
+mod operators;
+mod records;
+mod tables;
 
 use std::{
     path::{Path, PathBuf},
@@ -6,26 +14,14 @@ use std::{
 };
 
 use clap::Args;
-use precinto_client::types::{NewAgreement, Share, SharingTerms};
-use precinto_protocol::{aeo::Date, agreements::Purpose, commitment::RecordType};
+use precinto_protocol::aeo::Date;
 use precinto_sample::{Options, SampleError, write};
 
-use super::{
-    WAIT,
-    exit::Failure,
-    import,
-    input::day,
-    output,
-    record::{File, attach},
-    target::Target,
-    tx,
-};
+pub use self::load::load;
+use super::{exit::Failure, import, input::day, output};
 
 /// The list of a sample that `precinto aeo import` takes.
 const OPERATORS: &str = "operators.jsonl";
-
-/// Id of the pooling agreement of a network with samples.
-const POOL: &str = "pool";
 
 /// Make up operators, declarations, control results and X-ray images of an administration. The same options give the
 /// same files; nothing in them is of a real operator, container or person
@@ -99,83 +95,6 @@ pub fn folder(network: &Path, member: &str) -> PathBuf {
 /// An operator that the sample of a member authorizes, as scheme and identifier, and the authorization's number.
 pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
     import::first(&folder(network, member).join(OPERATORS))
-}
-
-/// Puts a small sample on record at the node of `member`, so that a new network has something to look at.
-///
-/// # Errors
-/// If it cannot be written, or the node refuses it.
-pub async fn first_of_a_network(
-    target: &Target,
-    member: &str,
-    network: &Path,
-) -> anyhow::Result<()> {
-    let until = today();
-    let options = Options {
-        seed: 1,
-        member: member.into(),
-        from: Date(until.0.saturating_sub(365)),
-        until,
-        declarations: 50_000,
-        control_results: 1_000,
-        images: 5,
-    };
-    let folder = folder(network, member);
-    write(options, &folder).map_err(refused)?;
-    import::import(target, &folder.join(OPERATORS), &import::Options::default(), true).await?;
-    let client = target.client()?;
-    for (record_type, list) in [
-        (RecordType::ControlResult, "control-results.jsonl"),
-        (RecordType::ControlResult, "corrections.jsonl"),
-        (RecordType::ReferenceData, "reference-data.jsonl"),
-    ] {
-        let list = folder.join(list);
-        if list.metadata().is_ok_and(|it| it.len() > 0) {
-            File::of(record_type, list).run(&client, false).await?;
-        }
-    }
-    for image in std::fs::read_dir(folder.join("images"))? {
-        attach(&image?.path(), &client, true).await?;
-    }
-    Ok(())
-}
-
-/// Concludes an agreement under which the members of a new network pool their control results for
-/// training. `supervisors` has one account of each member.
-///
-/// # Errors
-/// If a node refuses it.
-pub async fn pool_results(supervisors: &[(String, Target)]) -> anyhow::Result<()> {
-    let [(_, proposer), signers @ ..] = supervisors else { return Ok(()) };
-    if signers.is_empty() {
-        return Ok(());
-    }
-    let share = Share {
-        record_type: RecordType::ControlResult.to_string(),
-        withheld: vec!["/author".into()],
-        ..Share::default()
-    };
-    let terms = SharingTerms {
-        shares: vec![share],
-        purposes: vec![Purpose::RiskModels.to_string()],
-        valid_from: Date(today().0.saturating_sub(1)).to_string(),
-        valid_until: None,
-        text: None,
-        keep_days: None,
-        replaces: None,
-        onward: None,
-        two_persons: false,
-    };
-    let parties = supervisors.iter().map(|(member, _)| member.clone()).collect();
-    let agreement = NewAgreement { id: POOL.into(), parties, terms };
-    tx::check_final(&proposer.client()?.propose_agreement(&agreement, Some(WAIT)).await?)?;
-    for (_, signer) in signers {
-        tx::check_final(&signer.client()?.change_agreement(POOL, "sign", Some(WAIT)).await?)?;
-    }
-    output::line(format_args!(
-        "The members share control results for training under the agreement \"{POOL}\""
-    ));
-    Ok(())
 }
 
 fn refused(error: SampleError) -> Failure {

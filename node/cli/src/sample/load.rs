@@ -1,0 +1,165 @@
+//! Loads the demo data of `network run --samples` through the API, all members concurrently.
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context, ensure};
+use futures::future::try_join_all;
+use precinto_client::Client;
+use precinto_protocol::{aeo::Date, genesis::Genesis, registry::Node};
+use precinto_sample::{Options, Sample, write};
+use tokio::time::{Instant, sleep};
+
+use super::{
+    agreements, documents, folder, logins, logins::Staff, operators, records, refused, tables,
+    today,
+};
+use crate::{output, target::Target};
+
+/// Maximum time for the nodes to catch up with the loaded data.
+const REPLICATED_WITHIN: Duration = Duration::from_secs(180);
+
+/// Pause between two checks of replication.
+const POLL: Duration = Duration::from_millis(200);
+
+/// A member whose data is being loaded.
+pub(super) struct Member {
+    pub(super) id: String,
+    /// The built-in `officer` account at the member's first node.
+    pub(super) target: Target,
+    pub(super) staff: Staff,
+    pub(super) sample: Sample,
+    /// Directory with the files of `sample`.
+    pub(super) folder: PathBuf,
+    /// The day of loading, to which all dates are relative.
+    today: Date,
+}
+
+impl Member {
+    /// Returns the date `days` after the day of loading; negative for the past.
+    pub(super) fn day(&self, days: i32) -> String {
+        Date(self.today.0.saturating_add_signed(days)).to_string()
+    }
+}
+
+/// Loads the demo data into a new network whose nodes are ready, and waits until all nodes have the data.
+/// Data is left out if the network lacks its contract or one of its members.
+///
+/// # Errors
+/// If a file cannot be written, a node refuses a request, or replication does not finish in time.
+pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
+    let began = Instant::now();
+    output::line(format_args!("Loading the sample data"));
+    let has = |name: &str| genesis.contracts.iter().any(|it| it.name == name);
+    let is_first = |node: &&Node| {
+        nodes.iter().find(|it| it.member == node.member).is_some_and(|it| it.id == node.id)
+    };
+    let members = nodes.iter().filter(is_first).map(|node| prepare(dir, node));
+    let members = &try_join_all(members).await?;
+    logins::write(dir, members.iter().flat_map(|it| &it.staff.logins))?;
+    let clients = nodes.iter().map(|node| Target::of_node(dir, node.id)?.client());
+    let clients = &clients.collect::<anyhow::Result<Vec<_>>>()?;
+
+    // Agreements come before records, so that each record is delivered once, under its final terms.
+    if has("agreements") {
+        agreements::share_records(members).await.context("failed to load the sample agreements")?;
+    }
+    if has("aeo") {
+        agreements::recognize(members).await.context("failed to load the sample arrangements")?;
+    }
+    if has("reference-tables") {
+        tables::publish(members).await.context("failed to load the sample tables")?;
+    }
+    let load_member = async |member: &Member| {
+        if has("aeo") {
+            operators::load(member, has("aeo-details")).await?;
+        }
+        if has("documents") {
+            documents::issue(member, dir, has("document-details")).await?;
+        }
+        if has("reference-data") {
+            records::file_images(member).await?;
+        }
+        match has("control-results") {
+            true => records::file_controls(member).await.map(Some),
+            false => Ok(None),
+        }
+    };
+    let duplicates = try_join_all(members.iter().map(async |member| {
+        let failed = || format!("failed to load the sample data of {}", member.id);
+        load_member(member).await.with_context(failed)
+    }))
+    .await?;
+
+    same_height(clients).await?;
+    for member in members {
+        wait_until("the delivery of the sample records", async || {
+            let partners = member.staff.officer.exchange().await?.partners;
+            Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0))
+        })
+        .await?;
+    }
+    // Withdrawn only now, so that the record's page lists the partners that received it.
+    let duplicates = members.iter().zip(&duplicates);
+    try_join_all(
+        duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
+    )
+    .await?;
+    try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
+    same_height(clients).await?;
+    let (samples, seconds) = (dir.join("samples"), began.elapsed().as_secs_f64());
+    output::line(format_args!("Loaded the sample data of {} in {seconds:.1} s", samples.display()));
+    Ok(())
+}
+
+/// Writes the sample files of a node's member, and creates its accounts.
+async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
+    let (id, today) = (node.member.clone(), today());
+    let options = Options {
+        seed: 1,
+        member: id.clone(),
+        from: Date(today.0.saturating_sub(365)),
+        until: today,
+        declarations: 50_000,
+        control_results: 1_000,
+        images: 5,
+    };
+    let folder = folder(dir, &id);
+    let to = folder.clone();
+    let written = tokio::task::spawn_blocking(move || {
+        write(options.clone(), &to).and_then(|_| Sample::new(options))
+    });
+    let staff = Staff::create(dir, node).await;
+    let staff = staff.with_context(|| format!("failed to create the sample accounts of {id}"))?;
+    let sample = written.await?.map_err(refused)?;
+    Ok(Member { id, target: Target::of_node(dir, node.id)?, staff, sample, folder, today })
+}
+
+/// Waits until every node has executed the blocks that any node has executed now.
+async fn same_height(nodes: &[Client]) -> anyhow::Result<()> {
+    let heights = async || {
+        let statuses = try_join_all(nodes.iter().map(Client::status)).await?;
+        anyhow::Ok(statuses.into_iter().map(|it| it.as_of.height))
+    };
+    let highest = heights().await?.max();
+    wait_until("the replication of the ledger", async || Ok(heights().await?.min() >= highest))
+        .await
+}
+
+/// Polls until `is_done` returns true. `what` names the awaited work in the error after a timeout.
+async fn wait_until(
+    what: &str,
+    is_done: impl AsyncFn() -> anyhow::Result<bool>,
+) -> anyhow::Result<()> {
+    let deadline = Instant::now() + REPLICATED_WITHIN;
+    while !is_done().await? {
+        ensure!(
+            Instant::now() < deadline,
+            "{what} did not finish within {REPLICATED_WITHIN:?}: see the node.log of each node"
+        );
+        sleep(POLL).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! Named accounts of the demo data, and the file with their passwords.
+
+use std::{
+    fs,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use futures::future::try_join_all;
+use precinto_client::Client;
+use precinto_protocol::registry::Node;
+use precinto_server::keyfile;
+use serde::{Deserialize, Serialize};
+
+use crate::target::Target;
+
+const ROLES: [&str; 7] =
+    ["officer", "supervisor", "inspector", "analyst", "annotator", "auditor", "admin"];
+
+/// Returns the account names of a member, in the order of [`ROLES`].
+#[rustfmt::skip]
+fn names(member: &str) -> [&'static str; 7] {
+    match member.get(..2) {
+        Some("uy") => ["ana.perez", "martin.sosa", "lucia.cabrera", "diego.olivera", "paula.techera", "jorge.viera", "ines.acosta"],
+        Some("br") => ["joao.silva", "marcia.costa", "rafael.lima", "camila.rocha", "tiago.alves", "helena.dias", "bruno.melo"],
+        Some("pe") => ["rosa.quispe", "luis.huaman", "carmen.flores", "cesar.mamani", "elena.chavez", "raul.vargas", "nora.salazar"],
+        Some("cl") => ["pablo.rojas", "javiera.soto", "felipe.araya", "isidora.tapia", "matias.reyes", "paz.fuentes", "hugo.vera"],
+        _ => ["maria.gomez", "carlos.ruiz", "sofia.torres", "andres.mora", "laura.castro", "pedro.ortiz", "julia.ramos"],
+    }
+}
+
+/// An entry of the logins file.
+#[derive(Serialize, Deserialize)]
+pub struct Login {
+    /// Id of the account's member.
+    pub member: String,
+    /// Address of the node that has the account.
+    pub url: String,
+    /// Account name.
+    pub name: String,
+    /// Password in plaintext.
+    pub password: String,
+    /// Roles of the account.
+    pub roles: Vec<String>,
+}
+
+/// The named accounts of a member, with sessions of those that enter the demo data.
+pub(super) struct Staff {
+    pub(super) logins: Vec<Login>,
+    pub(super) officer: Client,
+    pub(super) supervisor: Client,
+    pub(super) inspector: Client,
+    pub(super) annotator: Client,
+}
+
+impl Staff {
+    /// Creates one account for each role at a node.
+    pub(super) async fn create(dir: &Path, node: &Node) -> anyhow::Result<Staff> {
+        let target = Target::of_account(dir, node.id, "admin")?;
+        let (admin, url) = (target.client()?, target.url());
+        let login = |(name, role): (&str, &str)| Login {
+            member: node.member.clone(),
+            url: url.into(),
+            name: name.into(),
+            password: password(),
+            roles: vec![role.into()],
+        };
+        let logins = Vec::from_iter(names(&node.member).into_iter().zip(ROLES).map(login));
+        for Login { name, password, roles, .. } in &logins {
+            admin.add_user(name, roles, Some(password)).await?;
+        }
+        let session = async |role: &str| {
+            let login = logins.iter().find(|it| it.roles == [role]).expect("one of ROLES");
+            let session = Client::anonymous(url)?.log_in(&login.name, &login.password).await?;
+            Client::new(url, &session.token)
+        };
+        Ok(Staff {
+            officer: session("officer").await?,
+            supervisor: session("supervisor").await?,
+            inspector: session("inspector").await?,
+            annotator: session("annotator").await?,
+            logins,
+        })
+    }
+
+    /// Ends the sessions.
+    pub(super) async fn log_out(&self) -> anyhow::Result<()> {
+        let sessions = [&self.officer, &self.supervisor, &self.inspector, &self.annotator];
+        try_join_all(sessions.map(Client::log_out)).await?;
+        Ok(())
+    }
+}
+
+/// Generates a pronounceable password of 54 random bits, such as `bakemo-tisila-renopi`.
+fn password() -> String {
+    let syllable = |byte: &u8| {
+        let (consonant, vowel) = (usize::from(byte % 16), usize::from(byte / 64));
+        [b"bcdfgjklmnprstvz"[consonant], b"aeio"[vowel]].map(char::from)
+    };
+    let word = |bytes: &[u8]| bytes.iter().flat_map(syllable).collect::<String>();
+    keyfile::random::<9>().chunks(3).map(word).collect::<Vec<_>>().join("-")
+}
+
+/// Returns the path of the logins file of a network.
+pub fn file(network: &Path) -> PathBuf {
+    network.join("samples/logins.json")
+}
+
+/// Writes the logins file, readable by its owner only.
+pub(super) fn write<'a>(
+    network: &Path,
+    logins: impl Iterator<Item = &'a Login>,
+) -> anyhow::Result<()> {
+    keyfile::write_new(&file(network), &serde_json::to_string_pretty(&Vec::from_iter(logins))?)
+}
+
+/// Reads the logins file. A network without samples has no logins.
+///
+/// # Errors
+/// If the file exists and is unreadable or invalid.
+pub fn read(network: &Path) -> anyhow::Result<Vec<Login>> {
+    let path = file(network);
+    let failed = || format!("failed to read {}", path.display());
+    match fs::read(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        text => serde_json::from_slice(&text.with_context(failed)?).with_context(failed),
+    }
+}
