@@ -1,4 +1,4 @@
-//! Bearer tokens of local accounts (RFC 6750). Default deny.
+//! Bearer tokens (RFC 6750) and session cookies of local accounts. Default deny.
 
 use std::{
     collections::BTreeSet,
@@ -13,7 +13,15 @@ use axum::{
 };
 use precinto_protocol::{hash::Hash, identity::Role, statement::OnBehalf};
 
-use crate::{accounts::Login, codes, error::ApiError, state::AppState};
+use crate::{
+    accounts::{Credential, Login},
+    codes, cookie,
+    error::ApiError,
+    state::AppState,
+};
+
+/// Header that marks a request which must not extend a session's idle time.
+const BACKGROUND: &str = "precinto-background";
 
 /// The logged-in account of a request.
 #[derive(Clone)]
@@ -85,7 +93,7 @@ pub(crate) async fn require_account(
     mut request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
-    let caller = log_in(&state, request.headers())?;
+    let caller = log_in(&state, &request)?;
     request.extensions_mut().insert(caller);
     Ok(next.run(request).await)
 }
@@ -99,13 +107,23 @@ pub(crate) async fn require_metrics_access(
 ) -> Result<Response, ApiError> {
     let local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
     if !(local && state.metrics_open_on_loopback) {
-        log_in(&state, request.headers())?.require(Role::Auditor)?;
+        log_in(&state, &request)?.require(Role::Auditor)?;
     }
     Ok(next.run(request).await)
 }
 
-fn log_in(state: &AppState, headers: &HeaderMap) -> Result<Caller, ApiError> {
-    let header = headers.get(header::AUTHORIZATION).ok_or_else(|| missing("no token was sent"))?;
+fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
+    let headers = request.headers();
+    let is_activity = headers.get(BACKGROUND).is_none_or(|value| value != "1");
+    let Some(header) = headers.get(header::AUTHORIZATION) else {
+        let token = cookie::token(headers).ok_or_else(|| missing("no token was sent"))?;
+        cookie::check_origin(request.method(), headers)?;
+        // A browser reopens an event stream automatically, and cannot add a header to that request.
+        let is_activity = is_activity && request.uri().path() != "/v1/events";
+        let login = state.accounts.authenticate(token, is_activity);
+        let login = login.filter(|it| matches!(it.by, Credential::Session(..)));
+        return login.map(Caller).ok_or_else(|| missing("the session is unknown or has expired"));
+    };
     let token = header
         .to_str()
         .ok()
@@ -113,7 +131,7 @@ fn log_in(state: &AppState, headers: &HeaderMap) -> Result<Caller, ApiError> {
         .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
         .map(|(_, token)| token.trim())
         .ok_or_else(|| missing("the Authorization header is not `Bearer <token>`"))?;
-    let login = state.accounts.authenticate(token);
+    let login = state.accounts.authenticate(token, is_activity);
     login.map(Caller).ok_or_else(|| missing("the token is unknown or has expired"))
 }
 

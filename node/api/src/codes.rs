@@ -31,6 +31,8 @@ pub const BODY_TOO_LARGE: &str = "body-too-large";
 pub const TOO_MANY_ITEMS: &str = "too-many-items";
 /// No bearer token, or one that is nobody's.
 pub const UNAUTHORIZED: &str = "unauthorized";
+/// A request with a session cookie comes from another origin.
+pub const CROSS_ORIGIN: &str = "cross-origin";
 /// The account lacks a role.
 pub const ROLE_REQUIRED: &str = "role-required";
 /// Name or password is wrong.
@@ -171,6 +173,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(BODY_TOO_LARGE, 413, "Body too large", "Split the request into smaller ones."),
     info(TOO_MANY_ITEMS, 413, "Too many items", "Send at most 1000 items in one request."),
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),
+    info(CROSS_ORIGIN, 403, "Cross-origin request", "Open the explorer at this node's own address. A reverse proxy must forward the Host header unchanged. Applications use a bearer token instead of the cookie."),
     info(ROLE_REQUIRED, 403, "Role required", "Ask this node's operator for the role named in the detail, or use another account."),
     info(WRONG_PASSWORD, 401, "Wrong name or password", "Check the name and the password. An admin of this node can reset a password (`precinto user passwd`)."),
     info(TOO_MANY_ATTEMPTS, 429, "Too many attempts", "Wait for the time in Retry-After. Each further failure doubles that time."),

@@ -4,13 +4,13 @@
 //! [`router`] turns a [`NodePort`] (what a node can do, implemented by the server over consensus,
 //! execution and storage) into an axum router; [`serve`] runs it on a socket. A request passes, in
 //! this order: connection limit and header timeout ([`serve`]), metrics, concurrency limit and
-//! deadline (`middleware`), the bearer token of a local account (`auth`, `accounts`), strict
+//! deadline (`middleware`), the bearer token or session cookie of a local account (`auth`, `cookie`, `accounts`), strict
 //! extractors (`extract`), one handler in `routes/`, the port; an answer with records leaves a line
 //! in the audit trail first (`reading`, [`audit`]). Whatever fails on the way becomes an
 //! `ApiError` and leaves as a problem document (RFC 9457) whose code stands in [`codes`].
 //!
 //! # Invariants
-//! * Default deny: only `/livez`, `/readyz` and logging in work without a token; writes on behalf of
+//! * Default deny: only `/livez`, `/readyz`, the explorer's static files and logging in work without a token; writes on behalf of
 //!   an officer need the role `officer`.
 //! * No record is answered that was not recorded in the audit trail.
 //! * Nothing a client sends can make a handler panic or grow memory without a limit of [`limits`].
@@ -31,6 +31,7 @@ mod auth;
 mod channels;
 mod clock;
 pub mod codes;
+mod cookie;
 mod error;
 mod extract;
 mod feed;
@@ -39,15 +40,18 @@ mod metrics;
 mod middleware;
 mod model;
 mod outbound;
+mod pages;
 mod port;
 mod proof;
 mod reading;
 mod records;
 mod request_id;
 mod routes;
+mod search;
 mod serve;
 mod state;
 mod tlog;
+pub mod trust;
 mod unread;
 mod webhooks;
 
@@ -64,17 +68,22 @@ pub use analytics::{
 pub use channels::{Channels, FurtherChannels};
 pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::Outbound;
+pub use pages::{Pages, with_pages};
 pub use port::{
     BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
 };
 pub use records::{
-    ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, FileState, Filed, Holder,
-    KeptRecord, Opened, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
+    ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
+    Holder, KeptRecord, Opened, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
     RecordsFound, RecordsPort, Sharing, Told, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
+pub use search::{
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, NameMatches, OperatorDetails,
+    OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline, TransactionPage,
+};
 pub use serve::serve;
 pub use state::ApiConfig;
 pub use tlog::{Tile, TileKind, TlogPort};

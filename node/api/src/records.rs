@@ -133,7 +133,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     ) -> PortFuture<'_, Coverage>;
 
     /// How the exchange of records with each other member stands.
-    fn partners(&self) -> PortFuture<'_, Vec<Partner>>;
+    fn partners(&self) -> PortFuture<'_, ExchangeStatus>;
 
     /// To which nodes of other members a record of the node's member was given.
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
@@ -185,6 +185,15 @@ pub struct Deliveries {
     /// Recorded time of the oldest missing record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
+}
+
+/// Status of the record exchange with all other members.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ExchangeStatus {
+    /// One entry for each partner, sorted by member.
+    pub partners: Vec<Partner>,
+    /// Time at which these counts were taken, if they were not taken for this request.
+    pub counted_ms: Option<u64>,
 }
 
 /// Status of the record exchange with one member, under the agreements now in force.

@@ -16,6 +16,7 @@ use crate::{
     port::NodePort,
     reading::FilesRead,
     records::RecordsPort,
+    search::SearchPort,
     tlog::TlogPort,
     webhooks::Webhooks,
 };
@@ -30,6 +31,8 @@ pub struct ApiConfig {
     pub records: Arc<dyn RecordsPort>,
     /// Its training data and scoring.
     pub analytics: Arc<dyn AnalyticsPort>,
+    /// Its indexes.
+    pub search: Arc<dyn SearchPort>,
     /// Who may use it.
     pub accounts: Accounts,
     /// Whom the node tells by itself.
@@ -59,6 +62,7 @@ pub(crate) struct Shared {
     pub(crate) tlog: Arc<dyn TlogPort>,
     pub(crate) records: Arc<dyn RecordsPort>,
     pub(crate) analytics: Arc<dyn AnalyticsPort>,
+    pub(crate) search: Arc<dyn SearchPort>,
     pub(crate) accounts: Accounts,
     pub(crate) webhooks: Webhooks,
     pub(crate) trail: Trail,
@@ -80,6 +84,7 @@ impl AppState {
             tlog: config.tlog,
             records: config.records,
             analytics: config.analytics,
+            search: config.search,
             accounts: config.accounts,
             webhooks: config.webhooks,
             trail: config.trail,

@@ -19,11 +19,15 @@ pub enum ExchangeCommand {
 
 /// Does what was asked.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    let answer = target.client()?.exchange().await?;
+    let answer = target.client()?.exchange_status().await?;
     match command {
         _ if json => output::json(&answer),
         ExchangeCommand::Status => print_status(&answer.partners),
         ExchangeCommand::Reading => print_reading(&answer.partners),
+    }
+    if let Some(counted_ms) = answer.counted_ms.filter(|_| !json) {
+        let time = output::time(counted_ms);
+        output::line(format_args!("Counted at {time} UTC; the node is counting again"));
     }
     Ok(())
 }

@@ -30,6 +30,7 @@ pub mod named;
 pub mod network;
 pub mod node;
 pub mod output;
+mod pages;
 pub mod progress;
 pub mod proof;
 pub mod qr;

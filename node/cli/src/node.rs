@@ -113,7 +113,7 @@ pub async fn run(
     log_format: Option<LogFormat>,
 ) -> anyhow::Result<()> {
     match command {
-        NodeCommand::Run { node_dir } => node::run(&node_dir, log_format).await,
+        NodeCommand::Run { node_dir } => node::run(&node_dir, log_format, crate::pages::file).await,
         NodeCommand::Config { node_dir } => {
             let explained = node_config::explain(&node_dir.join(NODE_FILE))?;
             let settings: toml::Table = explained.parse()?;

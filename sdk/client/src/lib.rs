@@ -27,6 +27,7 @@ mod files;
 mod proof;
 mod proxy;
 mod records;
+mod search;
 mod signer;
 mod sse;
 mod tables;

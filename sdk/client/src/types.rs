@@ -8,6 +8,7 @@ mod analytics;
 mod channels;
 mod documents;
 mod records;
+mod search;
 mod tables;
 pub(crate) mod text;
 mod users;
@@ -43,6 +44,11 @@ pub use records::{
     FiledAnswer, Filing, Holder, HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords,
     PublicRecord, ReadBy, Reads, RecordFilter, RecordOpening, RecordScope, RecordVersion,
     RecordsAnswer, Sharing, ToldReading, ToldReads, VersionsAnswer,
+};
+pub use search::{
+    Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,
+    Eligibility, EligibilityAnswer, ExchangeStatus, OperatorDetails, OperatorHit, RecordHit,
+    SearchAnswer,
 };
 pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
 pub use users::{

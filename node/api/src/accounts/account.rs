@@ -113,11 +113,16 @@ impl Account {
     /// The account's holder acting as `role`, as the ledger sees it: the pseudonym differs between
     /// channels, so that they cannot be joined on it.
     pub fn on_behalf(&self, role: Role, channel: &Hash) -> OnBehalf {
+        OnBehalf { pseudonym: self.pseudonym(channel), role }
+    }
+
+    /// Returns the account's pseudonym in a channel.
+    pub(crate) fn pseudonym(&self, channel: &Hash) -> [u8; 16] {
         let parts = [&self.pseudonym_seed.as_bytes()[..], channel.as_bytes()];
         let digest = tagged("precinto/pseudonym", &parts);
         let mut pseudonym = [0; 16];
         pseudonym.copy_from_slice(&digest.as_bytes()[..16]);
-        OnBehalf { pseudonym, role }
+        pseudonym
     }
 
     /// What it may do.

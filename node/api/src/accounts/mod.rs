@@ -167,10 +167,13 @@ impl Accounts {
         })))
     }
 
-    /// Whose bearer token this is, if it is in force.
-    pub(crate) fn authenticate(&self, token: &str) -> Option<Login> {
-        let digest = token_digest(token);
-        let session = lock(&self.0.sessions).touch(&digest, Instant::now());
+    /// Whose bearer token this is, if it is in force. `is_activity` extends a session's idle time.
+    pub(crate) fn authenticate(&self, token: &str, is_activity: bool) -> Option<Login> {
+        let (digest, now) = (token_digest(token), Instant::now());
+        let session = match is_activity {
+            true => lock(&self.0.sessions).touch(&digest, now),
+            false => lock(&self.0.sessions).get(&digest, now),
+        };
         self.login(digest, session)
     }
 
@@ -438,4 +441,25 @@ impl Shared {
 /// What these locks guard is whole at every moment, so a panic elsewhere does not spoil it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_background_request_does_not_extend_a_session() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("users.json");
+        Accounts::create(&file, vec![Account::new("ana", [Role::Admin].into()).unwrap()]).unwrap();
+        let accounts = Accounts::open(&file, SessionLimits::default()).unwrap();
+        let began = Instant::now().checked_sub(Duration::from_secs(1)).unwrap();
+        let (token, _) = lock(&accounts.0.sessions).begin("ana", began);
+        for is_activity in [false, true] {
+            assert!(accounts.authenticate(&token, is_activity).is_some());
+            let idle_end = began + accounts.idle_limit();
+            let session = lock(&accounts.0.sessions).get(&token_digest(&token), idle_end);
+            assert_eq!(session.is_some(), is_activity);
+        }
+    }
 }

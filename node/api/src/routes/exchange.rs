@@ -15,7 +15,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiPath,
     reading::Reading,
-    records::{Holder, Partner, ReadBy, RecordsPort, Told},
+    records::{ExchangeStatus, Holder, Partner, ReadBy, RecordsPort, Told},
 };
 
 /// Status of the record exchange with all members.
@@ -23,6 +23,10 @@ use crate::{
 pub(crate) struct ExchangeAnswer {
     /// One entry for each partner, sorted by member.
     partners: Vec<Partner>,
+    /// Present if the node has too many records to count them for each request: the time of the count
+    /// that this response shows, Unix time in milliseconds. The request starts a new count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    counted_ms: Option<u64>,
 }
 
 /// Returns the status of the record exchange with each member.
@@ -39,7 +43,8 @@ pub(crate) struct ExchangeAnswer {
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
-    Ok(Json(ExchangeAnswer { partners: keeper.partners().await? }))
+    let ExchangeStatus { partners, counted_ms } = keeper.partners().await?;
+    Ok(Json(ExchangeAnswer { partners, counted_ms }))
 }
 
 /// Rotates the key that encrypts this node's private records.

@@ -14,13 +14,16 @@ mod evidence;
 mod exchange;
 mod files;
 mod health;
+mod identities;
 mod ledger;
 mod network;
 mod receipts;
 mod records;
+mod search;
 mod session;
 mod tables;
 mod tlog;
+mod transaction_list;
 mod transactions;
 mod users;
 mod webhooks;
@@ -92,6 +95,8 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(evidence::list))
         .routes(routes!(evidence::file))
         .routes(routes!(transactions::show))
+        .routes(routes!(transaction_list::list))
+        .routes(routes!(records::summary::summary))
         .routes(routes!(receipts::of_transaction))
         .routes(routes!(receipts::of_all_nodes))
         .routes(routes!(tlog::proof))
@@ -103,6 +108,8 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::history::of_number))
         .routes(routes!(aeo::pending::list))
         .routes(routes!(aeo::benefit::benefit))
+        .routes(routes!(aeo::eligibility::eligibility))
+        .routes(routes!(search::search))
         .routes(routes!(documents::list::list))
         .routes(routes!(documents::queries::show))
         .routes(routes!(records::finding::find))
@@ -174,6 +181,9 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(network::members))
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))
+        .routes(routes!(identities::trust))
+        .routes(routes!(identities::identities))
+        .routes(routes!(identities::pseudonyms))
         .routes(routes!(copy::genesis))
         .routes(routes!(copy::module))
         .routes(routes!(checkpoints::list))
@@ -194,7 +204,9 @@ fn account_routes() -> OpenApiRouter<AppState> {
 
 /// Routes that begin a login.
 fn login_routes() -> OpenApiRouter<AppState> {
-    OpenApiRouter::default().routes(routes!(session::log_in))
+    OpenApiRouter::default()
+        .routes(routes!(session::log_in))
+        .routes(routes!(session::log_in_with_cookie))
 }
 
 /// Routes that decide for themselves.

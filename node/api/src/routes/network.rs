@@ -7,6 +7,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
+    clock::now_ms,
     error::{ApiError, Problem},
     model::AsOf,
     port::{NodePort, RaftRole},
@@ -92,6 +93,13 @@ pub(crate) struct NodeAnswer {
     /// Reason why the node's last connection was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     refused: Option<String>,
+    /// Time of the last sign of life, Unix time in milliseconds: now for a connected node, otherwise
+    /// the time of the node's newest checkpoint here. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_contact_ms: Option<u64>,
+    /// Software version; present only for the responding node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<&'static str>,
 }
 
 /// Lists the channel's nodes, as seen by this node.
@@ -106,7 +114,12 @@ pub(crate) async fn nodes(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<NodesAnswer>, ApiError> {
     let as_of = AsOf::newest(&*node).await?;
+    let checkpoints = node.checkpoints().await?;
+    let signed_ms =
+        |id| Some(checkpoints.iter().find(|it| it.node == id)?.time_s.saturating_mul(1000));
     let nodes = node.nodes().await?.into_iter().map(|view| NodeAnswer {
+        last_contact_ms: if view.connected { Some(now_ms()) } else { signed_ms(view.node.id) },
+        version: view.this.then_some(env!("CARGO_PKG_VERSION")),
         id: view.node.id,
         member: view.node.member,
         role: view.node.role.to_string(),

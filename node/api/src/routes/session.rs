@@ -3,7 +3,8 @@
 use axum::{
     Json,
     extract::State,
-    http::{StatusCode, request::Parts},
+    http::{StatusCode, header, request::Parts},
+    response::{IntoResponse, Response},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -12,11 +13,11 @@ use zeroize::Zeroizing;
 
 use super::users::{audited, role_list};
 use crate::{
-    accounts::{AccountError, Credential, Login},
+    accounts::{AccountError, Credential, Login, NewSession},
     audit::{Act, Kind},
     auth::{Caller, source},
     clock::now_ms,
-    codes,
+    codes, cookie,
     error::{ApiError, Problem},
     extract::ApiJson,
     reading::anonymous_act,
@@ -51,6 +52,8 @@ pub(crate) struct WhoAnswer {
     name: String,
     /// Roles that these credentials have.
     roles: Vec<String>,
+    /// Pseudonym under which the account acts in this channel, 32 hexadecimal characters.
+    pseudonym: String,
     /// Kind of credentials: `session`, or `token` for an application's API token.
     by: String,
     /// Latest time at which the session expires, Unix time in milliseconds.
@@ -70,6 +73,7 @@ impl WhoAnswer {
         WhoAnswer {
             name: login.account.name().to_owned(),
             roles: role_list(&login.roles),
+            pseudonym: hex::encode(login.account.pseudonym(&state.node.channel())),
             by: by.into(),
             expires_ms: rest.map(|rest| now_ms() + rest.as_millis() as u64),
             idle_ms: rest.map(|_| state.accounts.idle_limit().as_millis() as u64),
@@ -92,10 +96,38 @@ pub(crate) async fn log_in(
     parts: Parts,
     ApiJson(form): ApiJson<LoginForm>,
 ) -> Result<Json<SessionAnswer>, ApiError> {
-    let source = source(&state, &parts.extensions, &parts.headers);
+    let NewSession { token, login } = begin(&state, &parts, form).await?;
+    Ok(Json(SessionAnswer { token, who: WhoAnswer::new(&state, &login) }))
+}
+
+/// Logs in from a browser, and stores the session in an HttpOnly cookie.
+///
+/// This request, and every request that the cookie authenticates, must come from the node's own origin.
+/// A request with the header `Precinto-Background: 1` does not extend the session's idle time.
+#[utoipa::path(
+    post, path = "/v1/session/cookie", operation_id = "log_in_with_cookie", tag = "session", security(()), request_body = LoginForm,
+    responses(
+        (status = 200, description = "The account of the new session", body = WhoAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn log_in_with_cookie(
+    State(state): State<AppState>,
+    parts: Parts,
+    ApiJson(form): ApiJson<LoginForm>,
+) -> Result<Response, ApiError> {
+    cookie::check_origin(&parts.method, &parts.headers)?;
+    let NewSession { token, login } = begin(&state, &parts, form).await?;
+    let cookie = [(header::SET_COOKIE, cookie::set(&parts.headers, Some(&token)))];
+    Ok((cookie, Json(WhoAnswer::new(&state, &login))).into_response())
+}
+
+/// Checks the password, records the attempt in the audit trail, and begins a session.
+async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSession, ApiError> {
+    let source = source(state, &parts.extensions, &parts.headers);
     let LoginForm { name, password } = form;
     let attempt = state.accounts.log_in(&name, Zeroizing::new(password), source).await;
-    let act = |asked| Act { asked, ..anonymous_act(&parts, Kind::Account) };
+    let act = |asked| Act { asked, ..anonymous_act(parts, Kind::Account) };
     match attempt {
         Ok(session) => {
             let (account, roles) = (name, session.login.roles.clone());
@@ -106,8 +138,7 @@ pub(crate) async fn log_in(
                 }
                 return Err(unavailable.into());
             }
-            let who = WhoAnswer::new(&state, &session.login);
-            Ok(Json(SessionAnswer { token: session.token, who }))
+            Ok(session)
         }
         Err(AccountError::WrongPassword) => {
             // What is no account's name may be a password that went into the wrong field.
@@ -132,7 +163,7 @@ pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<
     Json(WhoAnswer::new(&state, caller.login()))
 }
 
-/// Logs out.
+/// Logs out, and removes the session cookie if the request used one.
 #[utoipa::path(
     delete, path = "/v1/session", operation_id = "log_out", tag = "session",
     responses(
@@ -144,7 +175,7 @@ pub(crate) async fn log_out(
     State(state): State<AppState>,
     caller: Caller,
     parts: Parts,
-) -> Result<StatusCode, ApiError> {
+) -> Result<Response, ApiError> {
     let Credential::Session(digest, _) = &caller.login().by else {
         let detail = "these credentials are a token, not a session";
         return Err(ApiError::new(codes::NO_SESSION, detail));
@@ -152,7 +183,9 @@ pub(crate) async fn log_out(
     // Never refused for want of the trail: who leaves must be able to.
     let _ = state.trail.record(crate::reading::act(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
-    Ok(StatusCode::NO_CONTENT)
+    let by_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
+    let removal = by_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);
+    Ok((StatusCode::NO_CONTENT, removal, ()).into_response())
 }
 
 /// A request to change a password.

@@ -23,11 +23,12 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::{ApiBytes, ApiPath, ApiQuery},
-    limits::MAX_BATCH,
+    limits::{EVENT_PAGE, MAX_BATCH},
     model::{TransactionAnswer, WaitFor, WaitParams},
-    port::{NodePort, ProofOf, TransactionView, Wait},
+    port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
     proof::{self, ProofParam},
     reading::Reading,
+    routes::EventData,
 };
 
 /// What becomes of a submission.
@@ -321,6 +322,39 @@ pub(crate) struct ShowParams {
     /// transaction.
     #[param(inline)]
     proof: Option<ProofParam>,
+    /// `true`: add the transaction's decoded events.
+    #[serde(default)]
+    events: bool,
+}
+
+/// A transaction, with its events if they were requested.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ShownTransaction {
+    #[serde(flatten)]
+    transaction: TransactionAnswer,
+    /// With `events=true`: the events that the transaction emitted. Absent before execution, and if
+    /// this node does not hold the transaction's block.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    events: Option<Vec<EventData>>,
+}
+
+/// Returns the events of a transaction in the block at `height`; `None` if the node lacks that block.
+async fn events_of(
+    node: &dyn NodePort,
+    id: TransactionId,
+    height: u64,
+) -> Result<Option<Vec<EventData>>, ApiError> {
+    if height < node.first_height().await? {
+        return Ok(None);
+    }
+    let (mut from, mut events) = (Cursor { height, index: 0 }, Vec::new());
+    while from.height == height {
+        let page = node.events(from, EVENT_PAGE).await?;
+        let Some(last) = page.last() else { break };
+        from = last.cursor.next();
+        events.extend(page.into_iter().filter(|it| it.transaction == id).map(EventData::from));
+    }
+    Ok(Some(events))
 }
 
 /// Returns the status of a transaction, as known to this node.
@@ -331,7 +365,7 @@ pub(crate) struct ShowParams {
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), ShowParams),
     responses(
         (status = 200, description = "The status of the transaction, or a proof of its outcome", content(
-            (TransactionAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
+            (ShownTransaction = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
@@ -351,7 +385,13 @@ pub(crate) async fn show(
     let height = view.outcome.as_ref().map(|record| record.height);
     reading.record(json!({ "transaction": id.to_string() }), height, None)?;
     match params.proof {
-        None => Ok(Json(TransactionAnswer::from(view)).into_response()),
+        None => {
+            let events = match height.filter(|_| params.events) {
+                Some(height) => events_of(&*node, id, height).await?,
+                None => None,
+            };
+            Ok(Json(ShownTransaction { transaction: view.into(), events }).into_response())
+        }
         Some(ProofParam::Bundle) => {
             let what = vec![ProofOf::Transaction(id)];
             proof::bundle(&*node, &id.to_string(), what).await

@@ -30,13 +30,16 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/checkpoints",
     "/v1/consistency",
     "/v1/contracts",
+    "/v1/identities",
     "/v1/ledger/genesis",
     "/v1/ledger/modules/0808080808080808080808080808080808080808080808080808080808080808",
     "/v1/members",
     "/v1/nodes",
+    "/v1/pseudonyms",
     "/v1/records/control-result/coverage",
     "/v1/session",
     "/v1/status",
+    "/v1/trust",
     "/v1/users",
 ];
 

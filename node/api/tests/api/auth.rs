@@ -36,7 +36,7 @@ async fn nothing_but_health_answers_without_a_known_token() {
     let api = api();
     let mut refused = 0;
     for (method, path) in operations() {
-        let login = method == Method::POST && path == "/v1/session";
+        let login = method == Method::POST && path.starts_with("/v1/session");
         if login || ["/livez", "/readyz"].contains(&path.as_str()) {
             continue;
         }

@@ -4,9 +4,11 @@
 use std::sync::Mutex;
 
 use precinto_api::{
-    AnalyticsPort, BoxFuture, Checked, Coverage, Cursor, EventView, FileState, Filed, Holder,
-    KeptRecord, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
-    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, Told, Unfiled,
+    AnalyticsPort, BoxFuture, Checked, ControlSummary, Coverage, Cursor, EventView, ExchangeStatus,
+    FileState, Filed, Holder, KeptRecord, NameMatches, NodeError, OperatorDetails, Partner,
+    Pending, PendingPage, PortFuture, Proposed, RecordQuestion, RecordsFound, RecordsPort,
+    ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort, Told, TransactionFilter,
+    TransactionPage, Unfiled,
 };
 use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
@@ -276,9 +278,9 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { Ok(None) })
     }
 
-    fn partners(&self) -> PortFuture<'_, Vec<Partner>> {
+    fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
         let partner = Partner { member: "br-rfb".into(), ..Partner::default() };
-        Box::pin(async { Ok(vec![partner]) })
+        Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], counted_ms: None }) })
     }
 
     fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {
@@ -333,5 +335,28 @@ impl AnalyticsPort for FakeKeeper {
 
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
+    }
+}
+
+/// Empty indexes: the cluster test `searching` covers the real ones.
+impl SearchPort for FakeKeeper {
+    fn is_ready(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async { true })
+    }
+
+    fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {
+        Box::pin(async { Ok(NameMatches::default()) })
+    }
+
+    fn details(&self, _: Vec<(String, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn control_summary(&self, _: Option<String>) -> PortFuture<'_, ControlSummary> {
+        Box::pin(async { Ok(ControlSummary::default()) })
+    }
+
+    fn transactions(&self, _: TransactionFilter) -> PortFuture<'_, TransactionPage> {
+        Box::pin(async { Ok(TransactionPage::default()) })
     }
 }

@@ -8,6 +8,7 @@ mod aeo_queries;
 mod aeo_tags;
 mod audit;
 mod auth;
+mod browser;
 mod channels;
 mod client;
 mod client_types;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::support::{ADMIN, Answer, Api, OFFICER, api};
 
-const PASSWORD: &str = "correct horse battery";
+pub(crate) const PASSWORD: &str = "correct horse battery";
 
 /// With a password for the officer.
 pub(crate) async fn api_with_password() -> Api {

@@ -107,6 +107,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         tlog: node.clone(),
         records: keeper.clone(),
         analytics: keeper.clone(),
+        search: keeper.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
         trail,
         channels: channels.subscribe(),

@@ -1,13 +1,18 @@
 //! Arguments that several commands have.
 
-use clap::Args;
+use std::ffi::OsStr;
+
+use clap::{
+    Arg, Args, Command,
+    builder::{PossibleValue, TypedValueParser},
+};
 use precinto_client::{
     Consistency,
     types::{Asked, WrittenIdentifier},
 };
 use precinto_protocol::aeo::{AeoType, Scheme, SupplyChainRole};
 
-use crate::named::Named;
+use crate::{exit::Failure, named::Named};
 
 /// An operator.
 #[derive(Debug, Args)]
@@ -36,12 +41,83 @@ pub struct Authorization {
     pub number: String,
 }
 
+/// The first argument of a command that takes an operator or an authorization number.
+#[derive(Clone, Debug)]
+pub enum SchemeOrNumber {
+    /// An identifier follows.
+    Scheme(Scheme),
+    /// An authorization number, in upper case.
+    Number(String),
+}
+
+/// Parses a [`SchemeOrNumber`]. The names of schemes are in lower case and have no digits.
+#[derive(Clone)]
+pub struct SchemeOrNumberParser;
+
+const SCHEMES: Named<Scheme> = Named(Scheme::ALL, Scheme::name);
+
+impl TypedValueParser for SchemeOrNumberParser {
+    type Value = SchemeOrNumber;
+
+    fn parse_ref(
+        &self,
+        command: &Command,
+        arg: Option<&Arg>,
+        value: &OsStr,
+    ) -> Result<SchemeOrNumber, clap::Error> {
+        let text = value.to_string_lossy();
+        let number = text.to_ascii_uppercase();
+        if text.contains(|it: char| it.is_ascii_digit()) || number == text {
+            return Ok(SchemeOrNumber::Number(number));
+        }
+        SCHEMES.parse_ref(command, arg, value).map(SchemeOrNumber::Scheme)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        SCHEMES.possible_values()
+    }
+}
+
+/// An existing authorization of the target node's member.
+#[derive(Debug, Args)]
+pub struct Existing {
+    /// The authorization number alone, or an identifier scheme followed by identifier and number
+    #[arg(value_name = "NUMBER|SCHEME", value_parser = SchemeOrNumberParser)]
+    pub first: SchemeOrNumber,
+    /// Identifier of the operator, after a scheme
+    #[arg(requires = "number")]
+    pub identifier: Option<String>,
+    /// Authorization number, after an identifier
+    pub number: Option<String>,
+}
+
+impl Existing {
+    /// Returns scheme, identifier and number. The first two are empty if only the number was specified.
+    pub fn parts(&self) -> Result<(String, String, String), Failure> {
+        match (&self.first, self.identifier.clone().zip(self.number.clone())) {
+            (SchemeOrNumber::Number(number), None) => {
+                Ok((String::new(), String::new(), number.clone()))
+            }
+            (SchemeOrNumber::Scheme(scheme), Some((identifier, number))) => {
+                Ok((scheme.to_string(), identifier, number))
+            }
+            _ => Err(wrong_arguments("NUMBER, or SCHEME IDENTIFIER NUMBER")),
+        }
+    }
+}
+
+/// Returns the error for positional arguments that fit none of the `expected` forms.
+pub fn wrong_arguments(expected: &str) -> Failure {
+    let hint = "--help lists the schemes, which are written in lower case";
+    Failure::usage("invalid-argument", format!("expected {expected}"), hint)
+}
+
 /// As of when, and how fresh.
 #[derive(Debug, Args)]
 pub struct Times {
     /// Show the status at this effective time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z;
     /// default: now
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, alias = "date", value_name = "TIME")]
     effective: Option<String>,
     /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]

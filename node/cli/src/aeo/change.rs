@@ -4,8 +4,8 @@ use clap::{ArgAction, Args};
 use precinto_client::{
     Client, Consistency,
     types::{
-        AmendRequest, Asked, CertifyRequest, ChangeRequest, DecideRequest, PendingAction, Terms,
-        TransactionAnswer,
+        AmendRequest, Asked, CertifyRequest, ChangeRequest, DecideRequest, Detailed, PendingAction,
+        Terms, TransactionAnswer,
     },
 };
 use precinto_protocol::{
@@ -14,8 +14,9 @@ use precinto_protocol::{
 };
 
 use super::{
-    args::{Authorization, Kinds, names},
+    args::{Authorization, Existing, Kinds, names},
     report,
+    show::name,
 };
 use crate::{
     WAIT,
@@ -74,7 +75,7 @@ impl Certify {
 #[group(id = "change", required = true, multiple = true, args = ["types", "roles", "until", "no_until", "consent", "publish", "record"])]
 pub struct Amend {
     #[command(flatten)]
-    authorization: Authorization,
+    authorization: Existing,
     /// Authorization types, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
     types: Vec<AeoType>,
@@ -104,8 +105,8 @@ pub struct Amend {
 impl Amend {
     /// Amends it: the terms as they stand when it takes effect, with what was named changed.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (_, _, number) = &self.authorization.parts()?;
         let member = client.status().await?.member;
-        let number = &self.authorization.number;
         let at = |effective| Asked {
             effective,
             consistency: Consistency::Linearizable,
@@ -132,8 +133,8 @@ impl Amend {
         then: Terms,
         (last, begins_ms): (Terms, u64),
     ) -> Result<AmendRequest, Failure> {
-        let request = self.amended(then);
-        if request == self.amended(last) {
+        let request = self.amended(then)?;
+        if request == self.amended(last)? {
             return Ok(request);
         }
         let begins = output::time(begins_ms);
@@ -147,13 +148,13 @@ impl Amend {
     }
 
     /// These terms, with what was named changed.
-    fn amended(&self, terms: Terms) -> AmendRequest {
-        let Authorization { operator, number } = &self.authorization;
+    fn amended(&self, terms: Terms) -> Result<AmendRequest, Failure> {
+        let (scheme, identifier, number) = self.authorization.parts()?;
         let named = |named: Vec<String>, present| if named.is_empty() { present } else { named };
-        AmendRequest {
-            scheme: operator.scheme.to_string(),
-            identifier: operator.identifier.clone(),
-            number: number.clone(),
+        Ok(AmendRequest {
+            scheme,
+            identifier,
+            number,
             types: named(names(&self.types), terms.types),
             roles: named(names(&self.roles), terms.roles),
             valid_until: self.until.clone().or(terms.valid_until).filter(|_| !self.no_until),
@@ -161,7 +162,7 @@ impl Amend {
             publish: self.publish.unwrap_or(terms.identifier.is_some()),
             record: self.record.clone().or(terms.record),
             effective: self.effective.clone(),
-        }
+        })
     }
 }
 
@@ -169,7 +170,7 @@ impl Amend {
 #[derive(Debug, Args)]
 pub struct Change {
     #[command(flatten)]
-    authorization: Authorization,
+    authorization: Existing,
     /// Reason for the change
     #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
@@ -199,10 +200,10 @@ pub enum Kind {
 impl Change {
     /// Changes it, or proposes to.
     pub async fn run(self, client: &Client, kind: Kind, json: bool) -> anyhow::Result<()> {
-        let Authorization { operator, number } = self.authorization;
+        let (scheme, identifier, number) = self.authorization.parts()?;
         let request = ChangeRequest {
-            scheme: operator.scheme.to_string(),
-            identifier: operator.identifier,
+            scheme,
+            identifier,
             number,
             class: self.reason.to_string(),
             reference: self.reference,
@@ -257,9 +258,9 @@ impl Decide {
 
 /// Shows what waits for another person of the member.
 pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor): (Vec<PendingAction>, Option<String>) = (Vec::new(), None);
+    let (mut all, mut cursor): (Vec<Detailed<PendingAction>>, Option<String>) = (Vec::new(), None);
     let as_of = loop {
-        let page = client.aeo_pending(cursor.as_deref(), None).await?;
+        let page = client.aeo_pending_with_names(cursor.as_deref(), None).await?;
         all.extend(page.pending);
         match page.next {
             Some(next) => cursor = Some(next),
@@ -270,13 +271,21 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "pending": all, "as_of": as_of }));
         return Ok(());
     }
-    let headings =
-        ["AUTHORIZATION NO.", "ACTION", "REASON", "PROPOSED (UTC)", "EXPIRES (UTC)", "PROPOSAL"];
+    let headings = [
+        "AUTHORIZATION NO.",
+        "NAME",
+        "ACTION",
+        "REASON",
+        "PROPOSED (UTC)",
+        "EXPIRES (UTC)",
+        "PROPOSAL",
+    ];
     let mut table = Table::new(headings);
-    for action in all {
+    for Detailed { public: action, details } in all {
         let until = output::time(action.expires_ms);
         table.row([
             action.number,
+            name(details.as_ref()),
             action.action,
             action.class,
             output::time(action.proposed_ms),
@@ -291,7 +300,7 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::args::Operator, *};
+    use super::{super::args::SchemeOrNumber, *};
 
     fn terms(valid_until: &str) -> Terms {
         Terms {
@@ -306,10 +315,9 @@ mod tests {
 
     #[test]
     fn an_amendment_does_not_undo_a_renewal_that_is_still_to_begin() {
-        let operator =
-            Operator { scheme: "uy-rut".parse().unwrap(), identifier: "214033020011".into() };
+        let first = SchemeOrNumber::Number("UY-1".into());
         let mut amend = Amend {
-            authorization: Authorization { operator, number: "UY-1".into() },
+            authorization: Existing { first, identifier: None, number: None },
             types: vec![],
             roles: vec![],
             until: None,

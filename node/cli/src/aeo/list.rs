@@ -3,7 +3,7 @@
 use clap::Args;
 use precinto_client::{
     Client,
-    types::{AsKnown, ListFilter, StandingAuthorization},
+    types::{AsKnown, Detailed, ListFilter, StandingAuthorization},
 };
 use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
 
@@ -67,14 +67,13 @@ impl List {
             ends_within_days: self.ends_within_days,
             asked: self.times.into(),
         };
-        let mut pages = Pages::new(client, filter);
-        let mut found: Vec<StandingAuthorization> = Vec::new();
+        let (mut found, mut cursor): (Vec<Detailed>, Option<String>) = (Vec::new(), None);
         let (mut more, mut as_of) = (true, None);
         while more && found.len() < limit {
-            let page = pages.next(PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE)));
-            let (authorizations, at) = page.await?;
-            found.extend(authorizations);
-            (more, as_of) = (pages.more(), Some(at));
+            let size = PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE));
+            let page = client.aeo_list_with_names(&filter, cursor.as_deref(), Some(size)).await?;
+            found.extend(page.authorizations);
+            (more, cursor, as_of) = (page.next.is_some(), page.next, Some(page.as_of));
         }
         if json {
             let list = serde_json::json!({

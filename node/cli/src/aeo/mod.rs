@@ -4,6 +4,7 @@ pub mod alias;
 pub mod args;
 pub mod change;
 pub mod export;
+pub mod find;
 pub mod list;
 pub mod mra;
 pub mod show;
@@ -19,6 +20,10 @@ use super::{import, target::Target, tx::report};
 pub enum AeoCommand {
     /// Show whether an operator is an AEO, with its authorizations from all members
     Show(show::Show),
+    /// Find authorizations by part of a name, an identifier without its scheme, or a number
+    Find(find::Find),
+    /// Check whether an operator is eligible for benefits under each arrangement with the member that authorized it
+    Eligibility(find::Eligibility),
     /// Show the history of an operator: which member recorded each change, and when
     History(show::History),
     /// Check whether an operator is eligible for benefits under a mutual recognition arrangement, and show the reason
@@ -69,6 +74,8 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
     let client = target.client()?;
     match command {
         AeoCommand::Show(show) => show.run(&client, json).await,
+        AeoCommand::Find(find) => find.run(&client, json).await,
+        AeoCommand::Eligibility(check) => check.run(&client, json).await,
         AeoCommand::History(history) => history.run(&client, json).await,
         AeoCommand::Benefit(benefit) => benefit.run(&client, json).await,
         AeoCommand::List(list) => list.run(&client, json).await,

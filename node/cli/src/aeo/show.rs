@@ -2,14 +2,18 @@
 
 use clap::Args;
 use precinto_client::{
-    Client, Consistency, ProofOf,
-    types::{AsKnown, BenefitQuestion, FoundAnswer, HistoryEntry, StandingAuthorization},
+    Client, ClientError, Consistency, ProofOf,
+    types::{
+        AsKnown, Asked, BenefitQuestion, Detailed, DetailedFound, HistoryEntry, OperatorDetails,
+    },
 };
 use precinto_protocol::aeo::{AeoType, SupplyChainRole};
 
-use super::args::{Operator, Times, consistency};
+use super::args::{
+    Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, wrong_arguments,
+};
 use crate::{
-    exit::Negative,
+    exit::{Failure, Negative},
     identity::known_member,
     named::Named,
     network::print_as_of,
@@ -20,8 +24,17 @@ use crate::{
 /// `aeo show`.
 #[derive(Debug, Args)]
 pub struct Show {
-    #[command(flatten)]
-    operator: Operator,
+    /// An identifier scheme followed by an identifier, or an authorization number alone
+    #[arg(value_name = "SCHEME|NUMBER", value_parser = SchemeOrNumberParser, required_unless_present = "number")]
+    first: Option<SchemeOrNumber>,
+    /// Identifier of the operator, after a scheme; spaces, hyphens, dots and slashes are ignored
+    identifier: Option<String>,
+    /// Show the authorization with this number
+    #[arg(long, conflicts_with = "first")]
+    number: Option<String>,
+    /// Member that issued the authorization number; default: any member
+    #[arg(long, conflicts_with = "identifier")]
+    member: Option<String>,
     #[command(flatten)]
     times: Times,
     #[command(flatten)]
@@ -32,27 +45,125 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows what the identifier leads to.
+    /// Shows the authorizations of an operator, or those with a number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let Operator { scheme, identifier } = &self.operator;
-        let answer = client.aeo_find(scheme.name(), identifier, self.times).await?;
-        if json {
-            output::json(&answer)
-        } else {
-            print_found(&answer)
-        }
-        self.proof.write(client, ProofOf::Operator { scheme: scheme.name(), identifier }).await?;
-        let in_force = answer.authorizations().any(|standing| standing.in_force);
+        let number = self.number.map(|it| SchemeOrNumber::Number(it.to_ascii_uppercase()));
+        let shown = Shown { client, asked: self.times.into(), proof: self.proof, json };
+        let in_force = match (self.first.or(number), self.identifier) {
+            (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
+                shown.operator(scheme.name(), &identifier).await?
+            }
+            (Some(SchemeOrNumber::Number(number)), None) => {
+                shown.number(self.member, &number).await?
+            }
+            _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
+        };
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
     }
 }
 
-fn print_found(answer: &FoundAnswer) {
-    if answer.authorizations().next().is_none() {
+/// The two forms of `aeo show`. Each returns whether an authorization is in force.
+struct Shown<'a> {
+    client: &'a Client,
+    asked: Asked,
+    proof: ProofArgs,
+    json: bool,
+}
+
+impl Shown<'_> {
+    async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
+        let answer = self.client.aeo_find_with_names(scheme, identifier, &self.asked).await;
+        let is_miss = match &answer {
+            Ok(answer) => answer.operators.is_empty(),
+            Err(ClientError::Problem(problem)) => problem.code == "invalid-parameter",
+            Err(_) => false,
+        };
+        if is_miss && !self.json {
+            self.suggest_number(&identifier.to_ascii_uppercase()).await;
+        }
+        let answer = answer?;
+        if self.json {
+            output::json(&answer)
+        } else {
+            print_found(&answer)
+        }
+        self.proof.write(self.client, ProofOf::Operator { scheme, identifier }).await?;
+        Ok(authorizations(&answer).any(|it| it.public.in_force))
+    }
+
+    /// Prints a hint if the text that was specified as an identifier is an authorization number.
+    async fn suggest_number(&self, number: &str) {
+        // The hint is optional, so its errors must not replace the command's result.
+        let Ok(answer) = self.client.members().await else { return };
+        for member in answer.members {
+            if self.client.aeo_number(&member.id, number, Consistency::Local).await.is_ok() {
+                return output::notice(format_args!(
+                    "hint: {number} is an authorization number of {}; run: precinto aeo show --number {number}",
+                    member.id
+                ));
+            }
+        }
+    }
+
+    async fn number(&self, member: Option<String>, number: &str) -> anyhow::Result<bool> {
+        let members = match member {
+            Some(member) => {
+                known_member(self.client, &member).await?;
+                vec![member]
+            }
+            None => self.client.members().await?.members.into_iter().map(|it| it.id).collect(),
+        };
+        let (mut found, mut as_of) = (Vec::new(), None);
+        for member in &members {
+            match self.client.aeo_number_with_names(member, number, &self.asked).await {
+                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
+                answer => {
+                    let answer = answer?;
+                    found.push(answer.authorization);
+                    as_of = Some(answer.as_of);
+                }
+            }
+        }
+        match &as_of {
+            _ if self.json => {
+                output::json(&serde_json::json!({ "authorizations": found, "as_of": as_of }));
+            }
+            None => output::line(format_args!(
+                "No matching authorization has the number {number}. To search by name or \
+                 identifier, run: precinto aeo find TEXT"
+            )),
+            Some(as_of) => {
+                output::table(&standings(found.iter()));
+                print_as_known(as_of);
+            }
+        }
+        if let [only] = &found[..] {
+            let member = &only.public.authorization.member;
+            self.proof.write(self.client, ProofOf::Authorization { member, number }).await?;
+        } else if self.proof.proof.is_some() {
+            let message = format!("a proof needs exactly one authorization, not {}", found.len());
+            let hint = "check the number, and specify the issuer with --member";
+            return Err(Failure::usage("invalid-argument", message, hint).into());
+        }
+        Ok(found.iter().any(|it| it.public.in_force))
+    }
+}
+
+fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
+    answer.operators.iter().flat_map(|it| &it.authorizations)
+}
+
+/// Returns the cell of the column NAME.
+pub fn name(details: Option<&OperatorDetails>) -> String {
+    details.map_or("-", |it| &it.name).to_owned()
+}
+
+fn print_found(answer: &DetailedFound) {
+    if authorizations(answer).next().is_none() {
         let (scheme, identifier) = (&answer.scheme, &answer.identifier);
         output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
     } else {
-        output::table(&standings(answer.authorizations()));
+        output::table(&standings(authorizations(answer)));
     }
     for operator in &answer.operators {
         for via in &operator.via {
@@ -66,10 +177,11 @@ fn print_found(answer: &FoundAnswer) {
 }
 
 /// Authorizations as a table.
-pub fn standings<'a>(all: impl Iterator<Item = &'a StandingAuthorization>) -> Table {
+pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
     let headings = [
         "ISSUED BY",
         "AUTHORIZATION NO.",
+        "NAME",
         "OPERATOR",
         "TYPES",
         "ROLES",
@@ -79,7 +191,7 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a StandingAuthorization>) -> Ta
         "UNTIL",
     ];
     let mut table = Table::new(headings);
-    for standing in all {
+    for Detailed { public: standing, details } in all {
         let authorization = &standing.authorization;
         let terms = &authorization.terms;
         let operator = terms.identifier.as_ref().map_or_else(
@@ -89,6 +201,7 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a StandingAuthorization>) -> Ta
         table.row([
             authorization.member.clone(),
             authorization.number.clone(),
+            name(details.as_ref()),
             operator,
             terms.types.join("+"),
             terms.roles.join("+"),
@@ -145,7 +258,8 @@ impl History {
         if json {
             output::json(&serde_json::json!({ "entries": entries, "as_of": found.as_of.state }));
         } else if entries.is_empty() {
-            print_found(&found);
+            let now = Asked::default();
+            print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?);
         } else {
             print_history(&entries);
             print_as_of(&found.as_of.state);

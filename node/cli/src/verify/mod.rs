@@ -109,7 +109,7 @@ impl Verify {
     pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
         let (genesis, keys) = target.genesis_and_keys();
         let genesis = self.genesis.clone().unwrap_or(genesis);
-        let mut trusted = TrustFile::read(self.trust.as_deref(), &genesis)?;
+        let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
         if let Some((exported, bundle)) = exported::read(&file)? {
@@ -130,7 +130,7 @@ impl Verify {
                 )
                 .into());
             }
-            return Ok(receipts::verify(&receipts, &trusted.trust()?, json)?);
+            return Ok(receipts::verify(&receipts, &trust::parse(&trusted)?, json)?);
         }
         match Trace::decode(&file) {
             Err(ProofError::UnknownFormat) => {}
@@ -161,7 +161,7 @@ impl Verify {
         (trusted, keys): (&TrustFile, &Path),
         json: bool,
     ) -> anyhow::Result<()> {
-        let proven = bundle.verify(&trusted.trust()?).map_err(|error| refused(&error))?;
+        let proven = bundle.verify(&trust::parse(trusted)?).map_err(|error| refused(&error))?;
         let subject = self.subject(keys)?;
         let subject = subject.as_ref();
         let as_of = self.as_of(bundle.head.block.time_ms)?;
@@ -188,7 +188,7 @@ impl Verify {
         }
         unaltered?;
         if let Some(file) = &self.remember {
-            trusted.remember(&proven.pin(), file)?;
+            trust::remember(trusted, &proven.pin(), file)?;
         }
         let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
         let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
@@ -212,7 +212,7 @@ impl Verify {
             traced.print(trace);
         }
         if let Some(file) = &self.remember {
-            trusted.remember(&proven.pin(), file)?;
+            trust::remember(&trusted, &proven.pin(), file)?;
         }
         if self.check && !traced.included { Err(Negative.into()) } else { Ok(()) }
     }

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::{
     record::{self, ShownVersion},
     refused,
-    trust::TrustFile,
+    trust::{self, TrustFile},
 };
 use crate::{
     model::trace::describe,
@@ -35,7 +35,7 @@ pub(super) struct Traced {
 
 /// Verifies both bundles and the path in the manifest, and that the three belong together.
 pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Traced, Proven)> {
-    let trust = trusted.trust()?;
+    let trust = trust::parse(trusted)?;
     let check = || {
         trace.record.verify(&trust)?;
         let proven = trace.model.verify(&trust)?;

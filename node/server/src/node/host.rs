@@ -19,7 +19,7 @@ use std::{
 
 use anyhow::ensure;
 use futures::future::join_all;
-use precinto_api::{Accounts, Channels, FurtherChannels, Router, audit::Trail};
+use precinto_api::{Accounts, Channels, FurtherChannels, Pages, Router, audit::Trail, with_pages};
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
 use precinto_protocol::{genesis::Genesis, hash::Hash, identity::MemberId};
@@ -139,8 +139,8 @@ impl Host {
 }
 
 /// Runs the node whose directory is `dir` until SIGINT or SIGTERM.
-/// `log_format` goes before the configuration's.
-pub async fn run(dir: &Path, log_format: Option<LogFormat>) -> anyhow::Result<()> {
+/// `log_format` goes before the configuration's. `pages` are the explorer's files.
+pub async fn run(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
     let node = files.config.clone();
     // A node that nobody has registered is refused below, with what to do about it.
@@ -173,7 +173,7 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>) -> anyhow::Result<()
         }
     };
     let interfaces = Channels::new(interface, told);
-    let served = Clients::serve(node.api, interfaces.router(), stop).await;
+    let served = Clients::serve(node.api, with_pages(interfaces.router(), pages), stop).await;
     if served.is_err() {
         main.stop_replica();
     }

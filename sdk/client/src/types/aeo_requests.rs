@@ -36,9 +36,11 @@ pub struct CertifyRequest {
 /// Other terms for an authorization: all of them, as they are to be.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AmendRequest {
-    /// Scheme of the operator's identifier.
+    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number` alone.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scheme: String,
     /// The operator's identifier.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub identifier: String,
     /// Authorization number.
     pub number: String,
@@ -65,9 +67,11 @@ pub struct AmendRequest {
 /// A change of an authorization's status.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ChangeRequest {
-    /// Scheme of the operator's identifier.
+    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number` alone.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scheme: String,
     /// The operator's identifier.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub identifier: String,
     /// Authorization number.
     pub number: String,

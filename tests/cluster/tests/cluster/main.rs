@@ -35,6 +35,7 @@ mod reads;
 mod records;
 mod replacing;
 mod restoring;
+mod searching;
 mod security;
 mod setbacks;
 mod sharing;

@@ -8,6 +8,7 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::names::OperatorDetailsAnswer;
 use crate::model::AsOf;
 
 /// The ledger state and the bitemporal times on which a response is based.
@@ -127,6 +128,10 @@ pub(crate) struct StandingAnswer {
     since_ms: u64,
     /// Time since which the authorization had these terms, Unix time in milliseconds.
     terms_since_ms: u64,
+    /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
+    /// caller may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) details: Option<OperatorDetailsAnswer>,
 }
 
 impl From<aeo::StandingAuthorization> for StandingAnswer {
@@ -137,6 +142,7 @@ impl From<aeo::StandingAuthorization> for StandingAnswer {
             in_force: standing.standing == Standing::Valid,
             since_ms: standing.since_ms,
             terms_since_ms: standing.terms_ms,
+            details: None,
         }
     }
 }
@@ -224,6 +230,10 @@ pub(crate) struct PendingAnswer {
     expires_ms: u64,
     /// Whether `expires_ms` has passed.
     expired: bool,
+    /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
+    /// caller may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) details: Option<OperatorDetailsAnswer>,
 }
 
 impl PendingAnswer {
@@ -242,6 +252,7 @@ impl PendingAnswer {
             proposed_ms: pending.proposed_ms,
             expires_ms: pending.expires_ms,
             expired: pending.expires_ms < time_ms,
+            details: None,
         }
     }
 }

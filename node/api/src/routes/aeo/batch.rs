@@ -80,7 +80,10 @@ pub(crate) async fn run(
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let limit = wait.limit()?;
     check_count(form.rows.len())?;
-    let rows: Vec<_> = form.rows.into_iter().map(|row| read_row(&*node, row)).collect();
+    let mut rows = Vec::with_capacity(form.rows.len());
+    for row in form.rows {
+        rows.push(read_row(&*node, row).await);
+    }
     let any_bad = rows.iter().any(Result::is_err);
     let results = if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && any_bad) {
         rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()

@@ -55,7 +55,7 @@ pub(crate) async fn amend(
     ApiJson(form): ApiJson<AmendForm>,
 ) -> Answer {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, officer, &wait, form.read(&*node)?).await
+    run(&*node, officer, &wait, form.read(&*node).await?).await
 }
 
 /// A route that changes an authorization's status: five that differ in name and meaning alone.
@@ -77,7 +77,7 @@ macro_rules! change {
             ApiJson(form): ApiJson<ChangeForm>,
         ) -> Answer {
             let officer = caller.acting_as(ROLE, &node.channel())?;
-            run(&*node, officer, &wait, form.read(&*node, $action)?).await
+            run(&*node, officer, &wait, form.read(&*node, $action).await?).await
         }
     };
 }

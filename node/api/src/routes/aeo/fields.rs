@@ -130,7 +130,7 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
 }
 
 /// An authorization number.
-pub(super) fn number(text: &str) -> Result<String, Wrong> {
+pub(in crate::routes) fn number(text: &str) -> Result<String, Wrong> {
     let text = bounded("number", text)?;
     let allowed = |b: u8| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'-';
     if (1..=MAX_NUMBER_BYTES).contains(&text.len()) && text.bytes().all(allowed) {

@@ -2,7 +2,10 @@
 
 use minicbor::Encode;
 use precinto_protocol::{
-    aeo::{Action, Amend, CONTRACT, Certify, ChangeStatus, Terms},
+    aeo::{
+        Action, Amend, AsOf, Authorization, CONTRACT, Certify, ChangeStatus, PublicIdentifier,
+        Terms, query::NumberQuery,
+    },
     cbor,
 };
 use serde::{Deserialize, de::DeserializeOwned};
@@ -11,10 +14,12 @@ use utoipa::ToSchema;
 
 use super::{
     fields::{self, Operator, Wrong},
+    queries::by_number,
     times::{self, TimeForm},
 };
 use crate::{
     error::ApiError,
+    model::ConsistencyParam,
     port::{NodePort, OfficerCall},
 };
 
@@ -72,7 +77,7 @@ impl CertifyForm {
         };
         let number = fields::number(&self.number)?;
         let tag = operator.tag;
-        let terms = written.read(operator, self.publish)?;
+        let terms = written.read(operator.published(self.publish))?;
         if terms.valid_until.is_some_and(|until| until < valid_from) {
             return Err(Wrong::new("valid_until", "must not be before valid_from").into());
         }
@@ -84,12 +89,13 @@ impl CertifyForm {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AmendForm {
-    /// Scheme of the operator's identifier.
+    /// Scheme of the operator's identifier. Omit both `scheme` and `identifier` to select the
+    /// authorization by `number` alone.
     #[schema(example = "uy-rut")]
-    scheme: String,
+    scheme: Option<String>,
     /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
-    identifier: String,
+    identifier: Option<String>,
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
@@ -105,9 +111,9 @@ pub(crate) struct AmendForm {
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.
     #[serde(default)]
     consent: bool,
-    /// Whether the member's law makes the identifier public.
-    #[serde(default)]
-    publish: bool,
+    /// Whether the member's law makes the identifier public. Default: false; without `scheme` and
+    /// `identifier`, the published identifier stays unchanged.
+    publish: Option<bool>,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
     /// Effective time of the new terms. Default: now.
@@ -116,8 +122,23 @@ pub(crate) struct AmendForm {
 
 impl AmendForm {
     /// The call of `amend`.
-    pub(super) fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
-        let operator = Operator::read(node, &self.scheme, &self.identifier)?;
+    pub(super) async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
+        let operator = specified_operator(node, self.scheme, self.identifier)?;
+        let number = fields::number(&self.number)?;
+        let effective_ms = times::takes_effect(self.effective.as_ref())?;
+        let (operator, identifier) = match operator {
+            Some(operator) => (operator.tag, operator.published(self.publish == Some(true))),
+            None => {
+                // A stale read could publish an identifier again that was just removed.
+                let fresh = ConsistencyParam::Linearizable;
+                let present = own_authorization(node, &number, effective_ms, fresh).await?;
+                if self.publish == Some(true) && present.terms.identifier.is_none() {
+                    let rule = "requires `scheme` and `identifier`, because the identifier is not published";
+                    return Err(Wrong::new("publish", rule).into());
+                }
+                (present.operator, present.terms.identifier.filter(|_| self.publish != Some(false)))
+            }
+        };
         let written = Written {
             types: self.types,
             roles: self.roles,
@@ -125,14 +146,35 @@ impl AmendForm {
             consent: self.consent,
             record: self.record,
         };
-        let args = Amend {
-            operator: operator.tag,
-            number: fields::number(&self.number)?,
-            effective_ms: times::takes_effect(self.effective.as_ref())?,
-            terms: written.read(operator, self.publish)?,
-        };
+        let args = Amend { operator, number, effective_ms, terms: written.read(identifier)? };
         Ok(call(Action::Amend.name(), &args))
     }
+}
+
+/// Reads the operator of a change; `None` if the request names only the authorization's number.
+fn specified_operator(
+    node: &dyn NodePort,
+    scheme: Option<String>,
+    identifier: Option<String>,
+) -> Result<Option<Operator>, Wrong> {
+    match (scheme, identifier) {
+        (Some(scheme), Some(identifier)) => Operator::read(node, &scheme, &identifier).map(Some),
+        (None, None) => Ok(None),
+        (Some(_), None) => Err(Wrong::new("identifier", "is required together with `scheme`")),
+        (None, Some(_)) => Err(Wrong::new("scheme", "is required together with `identifier`")),
+    }
+}
+
+/// Returns an authorization of the node's member, with its terms at an effective time (default: now).
+async fn own_authorization(
+    node: &dyn NodePort,
+    number: &str,
+    effective_ms: Option<u64>,
+    consistency: ConsistencyParam,
+) -> Result<Authorization, ApiError> {
+    let as_of = effective_ms.map(|effective_ms| AsOf { effective_ms, recorded_ms: u64::MAX });
+    let query = NumberQuery { member: node.member(), number: number.into(), as_of };
+    Ok(by_number(node, query, consistency).await?.0.authorization)
 }
 
 /// [`Terms`] as they were written.
@@ -145,7 +187,7 @@ struct Written {
 }
 
 impl Written {
-    fn read(self, operator: Operator, publish: bool) -> Result<Terms, Wrong> {
+    fn read(self, identifier: Option<PublicIdentifier>) -> Result<Terms, Wrong> {
         let valid_until = self.valid_until.as_deref();
         let record = self.record.as_deref();
         Ok(Terms {
@@ -153,7 +195,7 @@ impl Written {
             roles: fields::roles(&self.roles)?,
             valid_until: valid_until.map(|it| fields::date("valid_until", it)).transpose()?,
             consent: self.consent,
-            identifier: operator.published(publish),
+            identifier,
             record: record.map(|it| fields::hash("record", it)).transpose()?,
         })
     }
@@ -163,12 +205,13 @@ impl Written {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChangeForm {
-    /// Scheme of the operator's identifier.
+    /// Scheme of the operator's identifier. Omit both `scheme` and `identifier` to select the
+    /// authorization by `number` alone.
     #[schema(example = "uy-rut")]
-    scheme: String,
+    scheme: Option<String>,
     /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
-    identifier: String,
+    identifier: Option<String>,
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
@@ -188,10 +231,20 @@ pub(crate) struct ChangeForm {
 
 impl ChangeForm {
     /// The call of `action`'s method.
-    pub(super) fn read(self, node: &dyn NodePort, action: Action) -> Result<OfficerCall, ApiError> {
+    pub(super) async fn read(
+        self,
+        node: &dyn NodePort,
+        action: Action,
+    ) -> Result<OfficerCall, ApiError> {
+        let operator = specified_operator(node, self.scheme, self.identifier)?;
+        let number = fields::number(&self.number)?;
+        let operator = match operator {
+            Some(operator) => operator.tag,
+            None => own_authorization(node, &number, None, ConsistencyParam::Local).await?.operator,
+        };
         let args = ChangeStatus {
-            operator: Operator::read(node, &self.scheme, &self.identifier)?.tag,
-            number: fields::number(&self.number)?,
+            operator,
+            number,
             effective_ms: times::takes_effect(self.effective.as_ref())?,
             class: fields::named("class", &self.class)?,
             reference: reference(self.reference)?,
@@ -226,7 +279,7 @@ pub(crate) enum BatchRow {
 }
 
 /// The call of a row. Each row is read by itself, so that a malformed one is that row's error.
-pub(super) fn read_row(node: &dyn NodePort, row: Value) -> Result<OfficerCall, ApiError> {
+pub(super) async fn read_row(node: &dyn NodePort, row: Value) -> Result<OfficerCall, ApiError> {
     let Value::Object(mut row) = row else {
         return Err(Wrong::new("row", "expected an object").into());
     };
@@ -237,9 +290,9 @@ pub(super) fn read_row(node: &dyn NodePort, row: Value) -> Result<OfficerCall, A
     };
     match action {
         Action::Certify => form::<CertifyForm>(row)?.read(node),
-        Action::Amend => form::<AmendForm>(row)?.read(node),
+        Action::Amend => form::<AmendForm>(row)?.read(node).await,
         Action::Suspend | Action::Reinstate | Action::Revoke | Action::Withdraw | Action::Annul => {
-            form::<ChangeForm>(row)?.read(node, action)
+            form::<ChangeForm>(row)?.read(node, action).await
         }
     }
 }

@@ -4,7 +4,7 @@
 //! first page was read at. So pages fit together whatever is recorded meanwhile, and the next one may
 //! be asked of another node, once that has reached the height.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use axum::{Json, extract::State};
 use minicbor::{Decode, Encode};
@@ -24,10 +24,12 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::{AsKnown, StandingAnswer},
     fields::{self, Wrong},
+    names::{Names, key},
     queries::{ask, read_limit},
     times,
 };
 use crate::{
+    auth::Caller,
     codes,
     error::{ApiError, Problem},
     extract::ApiQuery,
@@ -35,6 +37,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
+    state::AppState,
 };
 
 /// Days that `ends_within_days` looks ahead at most: longer than any validity.
@@ -79,6 +82,10 @@ pub(crate) struct ListParams {
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
+    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
+    /// to the record's owner.
+    #[serde(default)]
+    names: bool,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
@@ -108,10 +115,12 @@ pub(crate) struct ListAnswer {
     ),
 )]
 pub(crate) async fn list(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<ListParams>,
 ) -> Result<Json<ListAnswer>, ApiError> {
+    let node = state.node.clone();
     let limit = read_limit(params.limit)? as usize;
     let mut place = Place::read(&*node, &params).await?;
     let mut items = Vec::new();
@@ -121,13 +130,17 @@ pub(crate) async fn list(
         let wanted = limit - items.len();
         let page;
         (page, at) = place.ask(&*node, wanted, params.consistency).await?;
-        items.extend(page.into_iter().filter(|it| place.wants(it)).map(StandingAnswer::from));
+        items.extend(page.into_iter().filter(|it| place.wants(it)));
         calls += 1;
         if items.len() >= limit || place.after.is_empty() || calls >= MAX_LIST_CALLS {
             break;
         }
     }
-    reading.record(place.asked(), at.height, items.len())?;
+    let keys = items.iter().map(|it| key(&it.authorization)).collect();
+    let names = Names::read(&state, &caller, params.names, keys).await;
+    reading.record(names.audited(place.asked()), at.height, items.len())?;
+    let names = names.reported(&state, &caller).await;
+    let items = items.into_iter().map(|it| names.standing(it)).collect();
     let asked =
         place.as_of.unwrap_or(aeo::AsOf { effective_ms: at.time_ms, recorded_ms: at.time_ms });
     let next = (!place.after.is_empty()).then(|| hex::encode(cbor::encode(&place)));

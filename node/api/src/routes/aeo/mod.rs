@@ -5,15 +5,17 @@ mod answers;
 pub(super) mod batch;
 pub(super) mod benefit;
 pub(super) mod commands;
+pub(super) mod eligibility;
 pub(super) mod fields;
 mod forms;
 pub(super) mod history;
 pub(super) mod list;
 pub(super) mod mras;
+pub(super) mod names;
 pub(super) mod pending;
 pub(super) mod queries;
 pub(super) mod tags;
 mod times;
 
-pub(super) use answers::AeoPayload;
+pub(super) use answers::{AeoPayload, IdentifierAnswer};
 pub use times::read_time;

@@ -20,6 +20,7 @@ use super::{
     commands::{Answer, run},
     fields::{self, Wrong},
     forms::call,
+    names::Names,
     queries::{ask, read_limit},
 };
 use crate::{
@@ -29,6 +30,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     port::{NodePort, OfficerCall},
     reading::Reading,
+    state::AppState,
 };
 
 /// A decision on a proposal that a person of the member made.
@@ -105,6 +107,10 @@ pub(crate) struct PendingParams {
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
+    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
+    /// to the record's owner.
+    #[serde(default)]
+    names: bool,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
@@ -132,19 +138,29 @@ pub(crate) struct PendingListAnswer {
     ),
 )]
 pub(crate) async fn list(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<PendingParams>,
 ) -> Result<Json<PendingListAnswer>, ApiError> {
+    let node = state.node.clone();
     let after = hex::decode(params.cursor.unwrap_or_default()).map_err(|_| {
         ApiError::parameter("cursor", "must be the `next` value of the previous page")
     })?;
     let query = PendingQuery { member: node.member(), after, limit: read_limit(params.limit)? };
     let (page, as_of): (PendingPage, _) =
         ask(&*node, "pending", &query, params.consistency).await?;
-    reading.record(json!({ "member": query.member }), as_of.height, page.items.len())?;
-    let pending =
-        page.items.into_iter().map(|it: PendingAction| PendingAnswer::at(it, as_of.time_ms));
+    let keys = page.items.iter().map(|it| (it.member.clone(), it.number.clone())).collect();
+    let names = Names::read(&state, &caller, params.names, keys).await;
+    let asked = names.audited(json!({ "member": query.member }));
+    reading.record(asked, as_of.height, page.items.len())?;
+    let names = names.reported(&state, &caller).await;
+    let pending = page.items.into_iter().map(|it: PendingAction| {
+        let details = names.answer(&it.member, &it.number);
+        let mut answer = PendingAnswer::at(it, as_of.time_ms);
+        answer.details = details;
+        answer
+    });
     Ok(Json(PendingListAnswer {
         pending: pending.collect(),
         next: (!page.next.is_empty()).then(|| hex::encode(&page.next)),

@@ -1,7 +1,5 @@
 //! What anyone with an account asks about operators and their authorizations.
 
-use std::sync::Arc;
-
 use axum::{
     Json,
     extract::State,
@@ -22,9 +20,11 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::{AsKnown, StandingAnswer},
     fields::{self, Operator, Wrong},
+    names::{Names, key},
     times,
 };
 use crate::{
+    auth::Caller,
     codes,
     error::{ApiError, Problem},
     extract::{ApiPath, ApiQuery},
@@ -33,6 +33,7 @@ use crate::{
     port::{NodePort, QueryCall},
     proof::{self, ProofParam},
     reading::Reading,
+    state::AppState,
 };
 
 /// As of when, and how fresh.
@@ -55,9 +56,18 @@ pub(crate) struct AsOfParams {
     /// contains the complete history, so do not specify a time.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
+    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
+    /// to the record's owner.
+    #[serde(default)]
+    names: bool,
 }
 
 impl AsOfParams {
+    /// Whether the response has names. A proof never does.
+    fn has_names(&self) -> bool {
+        self.names && self.proof.is_none()
+    }
+
     /// The times that are asked about.
     fn as_of(&self) -> Result<Option<precinto_protocol::aeo::AsOf>, ApiError> {
         if self.proof.is_some() && (self.effective.is_some() || self.known.is_some()) {
@@ -108,14 +118,14 @@ pub(crate) struct ViaAnswer {
     mode: String,
 }
 
-impl From<FoundOperator> for OperatorAnswer {
-    fn from(found: FoundOperator) -> OperatorAnswer {
+impl OperatorAnswer {
+    fn new(found: FoundOperator, names: &Names) -> OperatorAnswer {
         let via = found.via.into_iter();
         let via = via.map(|it| ViaAnswer { member: it.member, mode: it.mode.to_string() });
         OperatorAnswer {
             operator: found.operator.to_hex(),
             via: via.collect(),
-            authorizations: found.authorizations.into_iter().map(StandingAnswer::from).collect(),
+            authorizations: found.authorizations.into_iter().map(|it| names.standing(it)).collect(),
         }
     }
 }
@@ -138,17 +148,24 @@ impl From<FoundOperator> for OperatorAnswer {
     ),
 )]
 pub(crate) async fn find(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiPath((scheme, identifier)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
 ) -> Result<Response, ApiError> {
+    let node = state.node.clone();
     let operator = read_operator(&*node, &scheme, &identifier)?;
     let as_of = params.as_of()?;
     let query = FindQuery { tag: operator.tag, viewer: Some(node.member()), as_of };
     let (found, at): (FindAnswer, _) = ask(&*node, "find", &query, params.consistency).await?;
-    let results = found.operators.iter().map(|it| it.authorizations.len()).sum::<usize>();
-    reading.record(json!({ "operator": operator.tag.to_hex() }), at.height, results)?;
+    let all = found.operators.iter().flat_map(|it| &it.authorizations);
+    let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
+    let results = keys.len();
+    let names = Names::read(&state, &caller, params.has_names(), keys).await;
+    let asked = names.audited(json!({ "operator": operator.tag.to_hex() }));
+    reading.record(asked, at.height, results)?;
+    let names = names.reported(&state, &caller).await;
     if let Some(ProofParam::Bundle) = params.proof {
         let name = format!("{}-{}", operator.scheme, operator.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
@@ -159,7 +176,7 @@ pub(crate) async fn find(
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
-        operators: found.operators.into_iter().map(OperatorAnswer::from).collect(),
+        operators: found.operators.into_iter().map(|it| OperatorAnswer::new(it, &names)).collect(),
         as_of: AsKnown::new(at, found.as_of),
     };
     Ok(Json(answer).into_response())
@@ -190,27 +207,32 @@ pub(crate) struct NumberAnswer {
     ),
 )]
 pub(crate) async fn number(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
 ) -> Result<Response, ApiError> {
     let as_of = params.as_of()?;
+    let node = state.node.clone();
     let query = NumberQuery { member, number, as_of };
     let asked = json!({ "member": query.member, "number": query.number });
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
-    reading.record(asked, at.height, 1)?;
+    let keys = vec![key(&authorization.authorization)];
+    let names = Names::read(&state, &caller, params.has_names(), keys).await;
+    reading.record(names.audited(asked), at.height, 1)?;
+    let names = names.reported(&state, &caller).await;
     if let Some(ProofParam::Bundle) = params.proof {
         let Authorization { operator, member, number, .. } = &authorization.authorization;
         let what = vec![proof::of_authorization(operator, member, number)];
         return proof::bundle(&*node, &format!("{member}-{number}"), what).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| aeo_now(at)));
-    Ok(Json(NumberAnswer { authorization: authorization.into(), as_of }).into_response())
+    Ok(Json(NumberAnswer { authorization: names.standing(authorization), as_of }).into_response())
 }
 
 /// The present of a state: both times are its ledger time.
-fn aeo_now(at: AsOf) -> precinto_protocol::aeo::AsOf {
+pub(super) fn aeo_now(at: AsOf) -> precinto_protocol::aeo::AsOf {
     precinto_protocol::aeo::AsOf { effective_ms: at.time_ms, recorded_ms: at.time_ms }
 }
 
@@ -254,7 +276,7 @@ pub(super) fn read_operator(
 }
 
 /// Runs a query of the contract: its result, and the state it was read from.
-pub(super) async fn ask<Q, T>(
+pub(in crate::routes) async fn ask<Q, T>(
     node: &dyn NodePort,
     method: &str,
     query: &Q,

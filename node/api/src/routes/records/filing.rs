@@ -4,18 +4,19 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use precinto_protocol::{identity::Role, records::WithdrawalReason};
-use precinto_records::Problem as Fault;
+use precinto_records::{Problem as Fault, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, authors, read_id, read_type};
+use super::{answers::FaultAnswer, authors, completion::complete, read_id, read_type};
 use crate::{
     auth::Caller,
+    clock::now_ms,
     codes,
     error::{ApiError, Problem},
     extract::{ApiJson, ApiPath, ApiQuery},
-    model::{TransactionAnswer, WaitParams},
+    model::{TransactionAnswer, WaitFor, WaitParams},
     port::{NodePort, TransactionView, Wait},
     records::{Filed, RecordsPort, Unfiled},
     routes::{
@@ -23,6 +24,23 @@ use crate::{
         transactions::{check_count, miscounted, settle_each},
     },
 };
+
+/// Options of a filing request.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct FileParams {
+    /// Status to wait for. `committed`: respond when the status is final. `attested`: respond when
+    /// members have also attested the transaction. The node also responds when the timeout expires.
+    #[param(inline)]
+    wait: Option<WaitFor>,
+    /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
+    timeout_ms: Option<u64>,
+    /// `true`, for control results only: fill in `entered` (now) and `author.pseudonym` (the caller's)
+    /// where a document omits them. Repeating a request that omits `entered` files a new version.
+    #[serde(default)]
+    complete: bool,
+}
 
 /// Documents to be filed.
 #[derive(Deserialize, ToSchema)]
@@ -115,7 +133,7 @@ impl FiledAnswer {
 /// content as the newest version changes nothing, so a request can be repeated.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
-    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), WaitParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FileParams),
     request_body = RecordsForm,
     responses(
         (status = 200, description = "The result for each document", body = FiledAnswer),
@@ -127,14 +145,24 @@ pub(crate) async fn file(
     State(keeper): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath(record_type): ApiPath<String>,
-    ApiQuery(wait): ApiQuery<WaitParams>,
+    ApiQuery(params): ApiQuery<FileParams>,
     ApiJson(form): ApiJson<RecordsForm>,
 ) -> Result<Json<FiledAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-    let limit = wait.limit()?;
+    let limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
+    if params.complete && record_type != RecordType::ControlResult {
+        return Err(ApiError::parameter("complete", "is supported only for control results"));
+    }
     check_count(form.records.len())?;
-    let documents: Vec<String> = form.records.iter().map(|it| it.get().to_owned()).collect();
+    let now =
+        jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default().to_string();
+    let pseudonym = hex::encode(officer.pseudonym);
+    let documents = form.records.iter().map(|it| match params.complete {
+        true => complete(it.get(), &now, &pseudonym),
+        false => it.get().to_owned(),
+    });
+    let documents: Vec<String> = documents.collect();
     let results = if form.mode == BatchMode::Check {
         let good = || FilingAnswer { outcome: "good", ..Default::default() };
         let checked = keeper.check(record_type, documents).await.into_iter();

@@ -3,12 +3,14 @@
 pub(crate) mod agreeing;
 pub(crate) mod answers;
 pub(crate) mod approving;
+mod completion;
 pub(crate) mod coverage;
 pub(crate) mod filing;
 pub(crate) mod finding;
 pub(crate) mod history;
 pub(crate) mod opening;
 pub(crate) mod proving;
+pub(crate) mod summary;
 
 use precinto_protocol::{
     agreements::{RecordRef, reading::Content},

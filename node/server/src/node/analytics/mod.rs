@@ -23,14 +23,12 @@ use tokio::{
 };
 use zeroize::Zeroizing;
 
-use self::{
-    models::{Loaded, Models},
-    rates::LiveRates,
-};
+use self::models::{Loaded, Models};
 use super::{
     exchange::Exchange,
     ledger_state::Notarized,
     owner,
+    projection::Live,
     records::{keyed, record_id},
 };
 
@@ -53,7 +51,7 @@ const WITHOUT_REGISTRY: &str =
 pub(super) struct Analytics {
     exchange: Arc<Exchange>,
     models: Models,
-    rates: LiveRates,
+    rates: Live<Counts>,
     turns: Arc<Semaphore>,
     /// The member's secret for record ids, which also keys the random draw.
     key: Zeroizing<[u8; 32]>,
@@ -64,7 +62,7 @@ impl Analytics {
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Analytics> {
         let analytics = Arc::new(Analytics {
             models: Models::new(exchange.clone()),
-            rates: LiveRates::new(exchange.clone()),
+            rates: Live::new(exchange.clone()),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             key: exchange.vault.ids_key(),
             exchange,
@@ -125,7 +123,7 @@ impl Analytics {
         let (member, key) = (self.exchange.member.clone(), self.key.clone());
         let scores = owner::blocking(move || {
             let _turn = turn;
-            let counts = rates.counts();
+            let counts = &*rates;
             let scorer = Scorer { loaded: &loaded, counts, member: &member, key: &key };
             let scores = request.declarations.iter().map(|it| scorer.score(it, &request)).collect();
             Scores { model: loaded.name.clone(), results: counts.results(), scores }

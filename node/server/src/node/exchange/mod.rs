@@ -34,6 +34,7 @@ pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;
+pub(super) use status::LastCount;
 pub(super) use taker::{read_events, take};
 pub(super) use usage::Basis;
 
@@ -120,6 +121,8 @@ pub(super) struct Exchange {
     pub confirmed: Mutex<Confirmed>,
     /// Whether it was since the node started.
     pub has_caught_up: AtomicBool,
+    /// The newest count of deliveries.
+    pub last_count: LastCount,
 }
 
 impl Exchange {
@@ -159,6 +162,12 @@ impl Exchange {
         }
         self.has_caught_up.store(true, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait for an election.
+    pub(super) async fn is_ready(&self) -> bool {
+        self.has_caught_up.load(Ordering::Relaxed)
+            || (self.raft.status().leader.is_some() && self.check_caught_up().await.is_ok())
     }
 
     /// Waits until this node has caught up. Earlier it would ask for what was taken back since, and would not know what it has

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{Deliveries, Holder, NodeError, Partner, ReadBy};
+use precinto_api::{Deliveries, ExchangeStatus, Holder, NodeError, Partner, ReadBy};
 use precinto_exchange::Release;
 use precinto_protocol::{
     agreements::{Agreement, RecordRef},
@@ -10,10 +10,13 @@ use precinto_protocol::{
     records::RecordId,
 };
 use precinto_records::{FILED, RecordType};
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::{Notify, watch},
+    time::{Instant, sleep, timeout},
+};
 
 use super::{Exchange, agreed::Agreed, vault_error};
-use crate::node::{ledger_state::Notarized, owner};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, owner};
 
 /// How far this node's clock may be ahead of ledger time.
 const CLOCKS_DIFFER_MS: u64 = 30_000;
@@ -24,24 +27,66 @@ const COUNT_EVERY: Duration = Duration::from_secs(5);
 /// How many times as long as counting took it waits: it goes through all records, and may have a hundredth of a core.
 const REST: u32 = 99;
 
+/// The same factor while clients request counts: counting may then use a quarter of a core.
+const REST_ON_DEMAND: u32 = 3;
+
+/// Number of deliveries above which requests get the last count instead of a new one: about a second of work.
+const MAX_COUNTED_PER_REQUEST: u64 = 10_000;
+
+/// Duration of a count above which the same applies, for example with many records that are not shared.
+const MAX_COUNT_TIME: Duration = Duration::from_secs(3);
+
+/// The result of the last count, if counting is too slow to do for each request.
+#[derive(Default)]
+pub(in crate::node) struct LastCount {
+    status: watch::Sender<Option<ExchangeStatus>>,
+    /// Signals that a client wants a newer count.
+    wanted: Notify,
+}
+
 impl Exchange {
     /// Keeps the metrics of what is outstanding up to date, for the life of the node.
     pub(in crate::node) async fn watch_outstanding(self: Arc<Self>) {
         self.caught_up().await;
         loop {
             let (this, start) = (self.clone(), Instant::now());
-            match owner::blocking(move || this.partners()).await {
+            match owner::blocking(move || this.count_and_store()).await {
                 Ok(partners) => self.metrics.outstanding(&partners),
                 Err(error) => {
                     tracing::error!(%error, "failed to determine the outstanding records")
                 }
             }
-            sleep(COUNT_EVERY.max(start.elapsed() * REST)).await;
+            let took = start.elapsed();
+            sleep(COUNT_EVERY.max(took * REST_ON_DEMAND)).await;
+            let rest = (took * REST).saturating_sub(start.elapsed());
+            // A request and the timeout both start the next count.
+            let _ = timeout(rest, self.last_count.wanted.notified()).await;
         }
     }
 
+    /// Returns the status of the exchange: counted now, or at a large node the last count.
+    pub(in crate::node) fn status(&self) -> Result<ExchangeStatus, NodeError> {
+        let stored = self.last_count.status.borrow().clone();
+        if let Some(status) = stored {
+            self.last_count.wanted.notify_one();
+            return Ok(status);
+        }
+        Ok(ExchangeStatus { partners: self.count_and_store()?, counted_ms: None })
+    }
+
+    fn count_and_store(&self) -> Result<Vec<Partner>, NodeError> {
+        let (counted_ms, start) = (Some(wall_clock_ms()), Instant::now());
+        let partners = self.partners()?;
+        let totals = partners.iter().map(|it| it.total);
+        let counted: u64 = totals.map(|it| it.given + it.owed + it.held + it.lacking).sum();
+        let is_slow = counted > MAX_COUNTED_PER_REQUEST || start.elapsed() > MAX_COUNT_TIME;
+        let status = is_slow.then(|| ExchangeStatus { partners: partners.clone(), counted_ms });
+        self.last_count.status.send_replace(status);
+        Ok(partners)
+    }
+
     /// How the exchange with each other member stands.
-    pub(in crate::node) fn partners(&self) -> Result<Vec<Partner>, NodeError> {
+    fn partners(&self) -> Result<Vec<Partner>, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let nodes = self.nodes.borrow().clone();
         let others = nodes.iter().filter(|it| it.is_active() && it.member != self.member);

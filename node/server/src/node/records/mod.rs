@@ -17,8 +17,8 @@ use std::{
 
 use futures::{StreamExt, stream};
 use precinto_api::{
-    BoxFuture, Checked, Coverage, Cursor, EventView, FileState, Filed, Holder, KeptRecord,
-    NodeError, NodePort, OfficerCall, Opened, Partner, PendingPage, PortFuture, Proposed,
+    BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
+    KeptRecord, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture, Proposed,
     RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
@@ -345,8 +345,8 @@ impl RecordsPort for Keeper {
         Box::pin(self.read(move |parts| parts.exchange.coverage(record_type, purpose)))
     }
 
-    fn partners(&self) -> PortFuture<'_, Vec<Partner>> {
-        Box::pin(self.blocking(|parts| parts.exchange.partners()))
+    fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
+        Box::pin(self.blocking(|parts| parts.exchange.status()))
     }
 
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>> {

@@ -19,6 +19,7 @@ use crate::{
         port::{Port, SharedPort},
         records::Keeper,
         reporter::Docket,
+        search::Indexes,
         submit::Submitter,
         tlog::{Rounds, Tlog, Witnessed},
     },
@@ -73,6 +74,7 @@ impl Shared {
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
         let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
         let analytics = Analytics::start(exchange.clone());
+        let search = Indexes::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
             webhooks: Webhooks::open(&config.webhooks, node.clone(), records.clone())?,
@@ -80,6 +82,7 @@ impl Shared {
             tlog,
             records,
             analytics,
+            search,
             accounts: self.host.accounts.clone(),
             trail: self.host.trail.clone(),
             channels: self.host.channels.clone(),

@@ -9,7 +9,7 @@ use tokio::sync::{Notify, watch};
 use super::Shared;
 use crate::{
     node::{
-        exchange::{self, Exchange, Quotas},
+        exchange::{self, Exchange, LastCount, Quotas},
         own_calls::OwnCalls,
         owner,
     },
@@ -56,6 +56,7 @@ impl Shared {
             metrics: self.metrics.clone(),
             confirmed: tokio::sync::Mutex::default(),
             has_caught_up: AtomicBool::default(),
+            last_count: LastCount::default(),
         });
         owner::spawn_task("exchange", exchange::take(exchange.clone()));
         owner::spawn_task("destructions", exchange.clone().declare());

@@ -1,0 +1,179 @@
+//! Eligibility of one authorization under every arrangement with its issuer.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use axum::{Json, extract::State};
+use precinto_protocol::aeo::{
+    self, BenefitQuery, BenefitReason, Mra, StandingAuthorization,
+    query::{MraPage, MrasQuery, NumberQuery},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    answers::AsKnown,
+    queries::{aeo_now, ask, by_number},
+    times,
+};
+use crate::{
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    limits::{MAX_LIST_CALLS, MAX_PAGE},
+    model::ConsistencyParam,
+    port::NodePort,
+    reading::Reading,
+};
+
+/// Maximum number of arrangements between two members that one request evaluates.
+const MAX_ARRANGEMENTS: usize = 64;
+
+/// The times of an eligibility check.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EligibilityParams {
+    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: the value of `known`, or now if `known` is also absent.
+    date: Option<String>,
+    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is used.
+    /// Default: all recorded data.
+    known: Option<String>,
+    /// Read consistency: `local` (default) or `linearizable`.
+    #[serde(default)]
+    #[param(inline)]
+    consistency: ConsistencyParam,
+}
+
+/// The eligibility of an authorization for benefits from this node's member.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct EligibilityAnswer {
+    /// One entry for each arrangement to which this node's member and the issuer are both parties,
+    /// sorted by id. Empty for the member's own authorizations.
+    arrangements: Vec<ArrangementEligibility>,
+    #[serde(flatten)]
+    as_of: AsKnown,
+}
+
+/// Eligibility under one mutual recognition arrangement (MRA).
+#[derive(Serialize, ToSchema)]
+struct ArrangementEligibility {
+    /// Id of the arrangement.
+    mra: String,
+    /// Whether at least one pair of the authorization's types and roles is eligible.
+    due: bool,
+    /// Reason code, as in `/v1/aeo/benefit`, of the pair that comes closest to eligibility.
+    #[schema(example = "suspended")]
+    reason: String,
+    /// Time since which this result has applied, if known, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    since_ms: Option<u64>,
+    /// The eligible AEO types.
+    types: Vec<String>,
+    /// The eligible supply chain roles.
+    roles: Vec<String>,
+}
+
+/// Checks an authorization's eligibility for MRA benefits under every arrangement with its issuer.
+#[utoipa::path(
+    get, path = "/v1/aeo/numbers/{member}/{number}/eligibility", operation_id = "eligibility", tag = "aeo",
+    params(
+        ("member" = String, Path, description = "Id of the member that granted the authorization"),
+        ("number" = String, Path, description = "Authorization number"),
+        EligibilityParams,
+    ),
+    responses(
+        (status = 200, description = "The decision under each arrangement", body = EligibilityAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn eligibility(
+    State(node): State<Arc<dyn NodePort>>,
+    reading: Reading,
+    ApiPath((member, number)): ApiPath<(String, String)>,
+    ApiQuery(params): ApiQuery<EligibilityParams>,
+) -> Result<Json<EligibilityAnswer>, ApiError> {
+    let as_of = times::as_of(params.date.as_deref(), params.known.as_deref())?;
+    let asked = json!({ "member": member, "number": number });
+    let query = NumberQuery { member, number, as_of };
+    let (standing, at) = by_number(&*node, query, params.consistency).await?;
+    // All further queries use the same two times, whatever the ledger records meanwhile.
+    let as_of = as_of.unwrap_or_else(|| aeo_now(at));
+    let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
+    let mut arrangements = Vec::new();
+    for mra in arrangements_with(&*node, &standing.authorization.member).await? {
+        arrangements.extend(evaluate(&*node, &mra, &standing, as_of).await?);
+    }
+    reading.record(asked, at.height, 1)?;
+    Ok(Json(EligibilityAnswer { arrangements, as_of: AsKnown::new(at, as_of) }))
+}
+
+async fn arrangements_with(node: &dyn NodePort, partner: &String) -> Result<Vec<Mra>, ApiError> {
+    let (member, mut shared) = (node.member(), Vec::new());
+    if member == *partner {
+        return Ok(shared);
+    }
+    let mut query = MrasQuery { after: String::new(), limit: MAX_PAGE };
+    for _ in 0..MAX_LIST_CALLS {
+        let (page, _): (MraPage, _) = ask(node, "mras", &query, ConsistencyParam::Local).await?;
+        query.after = page.items.last().map_or(query.after, |it| it.id.clone());
+        let has_both = |it: &Mra| [&member, partner].iter().all(|id| it.terms.parties.contains(id));
+        shared.extend(page.items.into_iter().filter(has_both));
+        if shared.len() > MAX_ARRANGEMENTS {
+            break;
+        }
+        if !page.more {
+            return Ok(shared);
+        }
+    }
+    let detail = "there are too many arrangements to check at once; use /v1/aeo/benefit";
+    Err(ApiError::new(codes::TOO_MANY_ITEMS, detail))
+}
+
+/// Evaluates every pair of type and role. Returns `None` if the arrangement was not yet proposed.
+async fn evaluate(
+    node: &dyn NodePort,
+    mra: &Mra,
+    standing: &StandingAuthorization,
+    as_of: aeo::AsOf,
+) -> Result<Option<ArrangementEligibility>, ApiError> {
+    let authorization = &standing.authorization;
+    let (mut types, mut roles) = (BTreeSet::new(), BTreeSet::new());
+    let mut best = (BenefitReason::UnknownMra, None);
+    for &aeo_type in &authorization.terms.types {
+        for &role in &authorization.terms.roles {
+            let query = BenefitQuery {
+                mra: mra.id.clone(),
+                member: node.member(),
+                partner: authorization.member.clone(),
+                tag: authorization.operator,
+                role,
+                aeo_type,
+                as_of: Some(as_of),
+            };
+            let (mut answer, _): (aeo::BenefitAnswer, _) =
+                ask(node, "benefit", &query, ConsistencyParam::Local).await?;
+            // The contract decides by the operator's best authorization, which may be another one.
+            let decisive = answer.authorization.as_ref().map(|it| &it.authorization.number);
+            if decisive.is_some_and(|number| *number != authorization.number) {
+                answer =
+                    aeo::benefit::benefit(&query, as_of, Some(mra), std::slice::from_ref(standing));
+            }
+            if answer.is_due() {
+                types.insert(aeo_type);
+                roles.insert(role);
+            }
+            best = best.max((answer.reason, answer.since_ms));
+        }
+    }
+    let (reason, since_ms) = best;
+    Ok((reason != BenefitReason::UnknownMra).then(|| ArrangementEligibility {
+        mra: mra.id.clone(),
+        due: reason == BenefitReason::Due,
+        reason: reason.to_string(),
+        since_ms,
+        types: types.iter().map(ToString::to_string).collect(),
+        roles: roles.iter().map(ToString::to_string).collect(),
+    }))
+}

@@ -1,0 +1,94 @@
+//! Operators' names from private `aeo` records, added to public authorizations.
+
+use precinto_protocol::{aeo::Authorization, agreements::reading::Content, identity::MemberId};
+use precinto_records::RecordType;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::answers::{IdentifierAnswer, StandingAnswer};
+use crate::{
+    auth::Caller, routes::records::check_reader, search::OperatorDetails, state::AppState,
+};
+
+/// The operator's name and identifiers, from the private `aeo` record of an authorization.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct OperatorDetailsAnswer {
+    /// Id of the record. The member that granted the authorization owns the record.
+    record: String,
+    /// Legal name of the operator.
+    name: String,
+    /// Identifiers of the operator; empty if an agreement withholds them.
+    identifiers: Vec<IdentifierAnswer>,
+}
+
+/// The details that one response contains.
+#[derive(Default)]
+pub(in crate::routes) struct Names(Vec<OperatorDetails>);
+
+/// Returns the member and number of an authorization.
+pub(in crate::routes) fn key(authorization: &Authorization) -> (MemberId, String) {
+    (authorization.member.clone(), authorization.number.clone())
+}
+
+/// Whether the caller may read records of a type, and the node can serve them.
+pub(in crate::routes) async fn may_read(state: &AppState, caller: &Caller, of: RecordType) -> bool {
+    check_reader(caller, of).is_ok() && state.search.is_ready().await
+}
+
+impl Names {
+    /// Reads the details of authorizations if they are `wanted` and the caller may read them.
+    pub(in crate::routes) async fn read(
+        state: &AppState,
+        caller: &Caller,
+        wanted: bool,
+        of: Vec<(MemberId, String)>,
+    ) -> Names {
+        if !wanted || of.is_empty() || !may_read(state, caller, RecordType::Aeo).await {
+            return Names::default();
+        }
+        // The node logs the error. Public data stays available when the vault is not.
+        Names(state.search.details(of).await.unwrap_or_default())
+    }
+
+    /// Adds the number of names to the description of a request in the audit trail.
+    pub(in crate::routes) fn audited(&self, mut asked: serde_json::Value) -> serde_json::Value {
+        if !self.0.is_empty() {
+            asked["names"] = self.0.len().into();
+        }
+        asked
+    }
+
+    /// Counts the reads for the owners' access reports. If that fails, no name may be returned.
+    pub(in crate::routes) async fn reported(self, state: &AppState, caller: &Caller) -> Names {
+        if self.0.is_empty() {
+            return self;
+        }
+        let roles = caller.roles().iter().copied().collect();
+        let records = self.0.iter().map(OperatorDetails::record).collect();
+        let counted = state.records.note_reads(roles, Content::Document, records).await;
+        counted.map(|()| self).unwrap_or_default()
+    }
+
+    pub(in crate::routes) fn get(&self, member: &str, number: &str) -> Option<&OperatorDetails> {
+        self.0.iter().find(|it| it.member == member && it.number == number)
+    }
+
+    pub(super) fn answer(&self, member: &str, number: &str) -> Option<OperatorDetailsAnswer> {
+        self.get(member, number).map(|it| OperatorDetailsAnswer {
+            record: it.id.to_string(),
+            name: it.name.clone(),
+            identifiers: it.identifiers.iter().cloned().map(IdentifierAnswer::from).collect(),
+        })
+    }
+
+    /// Returns an authorization with its details.
+    pub(super) fn standing(
+        &self,
+        standing: precinto_protocol::aeo::StandingAuthorization,
+    ) -> StandingAnswer {
+        let details = self.answer(&standing.authorization.member, &standing.authorization.number);
+        let mut answer = StandingAnswer::from(standing);
+        answer.details = details;
+        answer
+    }
+}

@@ -1,0 +1,146 @@
+//! Keys and pseudonyms: the channel's trust file, the member's identities, and the node's accounts.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    aeo::Date,
+    cbor,
+    genesis::Genesis,
+    governance::{CONTRACT, IdentitiesQuery, IdentityPage},
+    identity::KeyId,
+    registry::{Identity, IdentityStatus},
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::aeo::queries::ask_contract;
+use crate::{
+    codes,
+    error::{ApiError, Problem},
+    limits::MAX_PAGE,
+    model::ConsistencyParam,
+    port::NodePort,
+    state::AppState,
+    trust::TrustFile,
+};
+
+/// Maximum number of identities in a response.
+const MAX_IDENTITIES: usize = 10_000;
+
+/// Returns the channel's trust file, for verifying proofs offline.
+///
+/// A verifier that does not trust this node must compare `channel` and `signers` with another source.
+#[utoipa::path(
+    get, path = "/v1/trust", operation_id = "show_trust", tag = "network",
+    responses(
+        (status = 200, description = "The trust file", body = TrustFile),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn trust(
+    State(node): State<Arc<dyn NodePort>>,
+) -> Result<Json<TrustFile>, ApiError> {
+    let genesis: Genesis = cbor::decode(&node.genesis())
+        .map_err(|error| ApiError::undecodable("the genesis", error))?;
+    Ok(Json(TrustFile::from(&genesis)))
+}
+
+/// The pseudonyms of a node's accounts.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct PseudonymsAnswer {
+    /// All accounts, including disabled ones, sorted by name.
+    accounts: Vec<PseudonymAnswer>,
+}
+
+/// An account and its pseudonym.
+#[derive(Serialize, ToSchema)]
+struct PseudonymAnswer {
+    /// Name of the account.
+    name: String,
+    /// Pseudonym under which the account acts in this channel.
+    pseudonym: String,
+}
+
+/// Lists the pseudonyms of this node's accounts.
+#[utoipa::path(
+    get, path = "/v1/pseudonyms", operation_id = "list_pseudonyms", tag = "session",
+    responses(
+        (status = 200, description = "The accounts", body = PseudonymsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn pseudonyms(State(state): State<AppState>) -> Json<PseudonymsAnswer> {
+    let channel = state.node.channel();
+    let accounts = state.accounts.list().into_iter().map(|account| PseudonymAnswer {
+        name: account.name().to_owned(),
+        pseudonym: hex::encode(account.pseudonym(&channel)),
+    });
+    Json(PseudonymsAnswer { accounts: accounts.collect() })
+}
+
+/// The identities of a member.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct IdentitiesAnswer {
+    /// The identities, sorted by id.
+    identities: Vec<IdentityAnswer>,
+}
+
+/// A signing key that is enrolled on the ledger.
+#[derive(Serialize, ToSchema)]
+struct IdentityAnswer {
+    /// Id of the key.
+    id: String,
+    /// Id of the key's member.
+    member: String,
+    /// Roles in which the key may sign.
+    roles: Vec<String>,
+    /// Start of validity, Unix time in milliseconds.
+    valid_from_ms: u64,
+    /// End of validity, Unix time in milliseconds; absent if the key does not expire.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_until_ms: Option<u64>,
+    /// Whether the member has revoked the key.
+    revoked: bool,
+}
+
+impl From<Identity> for IdentityAnswer {
+    fn from(identity: Identity) -> IdentityAnswer {
+        IdentityAnswer {
+            id: KeyId::of(&identity.public_key).to_string(),
+            member: identity.member,
+            roles: identity.roles.iter().map(ToString::to_string).collect(),
+            valid_from_ms: identity.valid_from_ms,
+            valid_until_ms: Some(identity.valid_until_ms).filter(|it| *it < Date::LAST.start_ms()),
+            revoked: identity.status != IdentityStatus::Active,
+        }
+    }
+}
+
+/// Lists the identities of this node's member.
+#[utoipa::path(
+    get, path = "/v1/identities", operation_id = "list_identities", tag = "network",
+    responses(
+        (status = 200, description = "The identities", body = IdentitiesAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn identities(
+    State(node): State<Arc<dyn NodePort>>,
+) -> Result<Json<IdentitiesAnswer>, ApiError> {
+    let mut query = IdentitiesQuery { member: node.member(), after: None, limit: MAX_PAGE };
+    let mut identities = Vec::new();
+    for _ in 0..MAX_IDENTITIES / MAX_PAGE as usize {
+        let (page, _): (IdentityPage, _) =
+            ask_contract(&*node, (CONTRACT, "identities"), &query, ConsistencyParam::Local).await?;
+        identities.extend(page.items.into_iter().map(IdentityAnswer::from));
+        query.after = page.next;
+        if query.after.is_none() {
+            return Ok(Json(IdentitiesAnswer { identities }));
+        }
+    }
+    let detail = format!(
+        "the member has more than {MAX_IDENTITIES} identities; use `precinto identity list`"
+    );
+    Err(ApiError::new(codes::TOO_MANY_ITEMS, detail))
+}

@@ -1,0 +1,49 @@
+//! Counts of control results.
+
+use axum::{Json, extract::State};
+use precinto_records::RecordType;
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::IntoParams;
+
+use super::check_reader;
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::ApiQuery,
+    reading::Reading,
+    search::ControlSummary,
+    state::AppState,
+};
+
+/// The results to count.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SummaryParams {
+    /// Only results that this member owns. Default: all members.
+    member: Option<String>,
+}
+
+/// Counts the control results that this node's member may use.
+///
+/// The node builds the counters in memory at the first request, and then keeps them current.
+#[utoipa::path(
+    get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
+    responses(
+        (status = 200, description = "The counts", body = ControlSummary),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn summary(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<SummaryParams>,
+) -> Result<Json<ControlSummary>, ApiError> {
+    check_reader(&caller, RecordType::ControlResult)?;
+    let asked = json!({ "member": params.member });
+    let summary = state.search.control_summary(params.member).await?;
+    reading.record(asked, None, None)?;
+    Ok(Json(summary))
+}

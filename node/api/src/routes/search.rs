@@ -1,0 +1,380 @@
+//! One search for everything that an officer may type: names, identifiers, numbers, ids and heights.
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    aeo::{
+        Scheme, StandingAuthorization,
+        query::{FindAnswer, FindQuery, NumberQuery},
+    },
+    agreements::RecordRef,
+    documents::{self, DocumentAnswer, DocumentQuery},
+    hash::Hash,
+    identity::MemberId,
+    outcome::{Status, code::UNKNOWN_CONTRACT},
+    records::{ConsignmentScheme, RecordId},
+    transaction::TransactionId,
+};
+use precinto_records::{Facts, NOTARIZED, RecordType, Terms};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    aeo::{
+        IdentifierAnswer, fields,
+        names::{Names, key, may_read},
+        queries::{ask, ask_contract},
+    },
+    records::note_reads,
+};
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::ApiQuery,
+    model::ConsistencyParam::Local,
+    reading::Reading,
+    records::{KeptRecord, RecordQuestion},
+    state::AppState,
+};
+
+const DEFAULT_LIMIT: usize = 20;
+const MAX_LIMIT: usize = 50;
+const MAX_QUERY_CHARS: usize = 200;
+
+/// A search.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SearchParams {
+    /// Text to search for: 2 to 200 characters, or a number.
+    q: String,
+    /// Maximum number of results of each kind: up to 50, default 20.
+    limit: Option<usize>,
+}
+
+/// The results of a search.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SearchAnswer {
+    /// Authorizations: first the matches by number or identifier, then the matches by name.
+    operators: Vec<OperatorHit>,
+    /// Private records.
+    records: Vec<RecordHit>,
+    /// Ids of transactions.
+    transactions: Vec<String>,
+    /// Heights of blocks.
+    blocks: Vec<u64>,
+    /// SHA-256 digests of documents.
+    documents: Vec<String>,
+    /// Whether there may be more matches than the response contains.
+    more: bool,
+    /// Whether matches may be missing because the node is still building the name index.
+    indexing: bool,
+}
+
+/// An authorization that matches a search.
+#[derive(Serialize, ToSchema)]
+struct OperatorHit {
+    /// Id of the member that granted the authorization.
+    member: String,
+    /// Authorization number.
+    number: String,
+    /// Present status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
+    /// `annulled`.
+    standing: &'static str,
+    /// Legal name, if this node holds a record that the caller may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    /// The published identifier, or else the first identifier in that record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identifier: Option<IdentifierAnswer>,
+}
+
+/// A private record that matches a search.
+#[derive(Serialize, ToSchema)]
+struct RecordHit {
+    /// Record type.
+    #[serde(rename = "type")]
+    record_type: &'static str,
+    /// Id of the member that owns the record.
+    member: String,
+    /// Id of the record.
+    id: String,
+    /// The owner's reference, if this node holds it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+}
+
+/// Searches operators, records, transactions, blocks and documents.
+///
+/// The text may be: the beginnings of words in an operator's name (accents and case are ignored); an
+/// operator's identifier, with or without its scheme; an authorization number; a consignment's
+/// identifier; the reference of a control result; the id of a record or transaction; the digest of a
+/// document; or a block height. Names and records are returned only to roles that may read them, and
+/// these reads are reported to the records' owners.
+#[utoipa::path(
+    get, path = "/v1/search", operation_id = "search", tag = "search", params(SearchParams),
+    responses(
+        (status = 200, description = "The matches", body = SearchAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn search(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<SearchParams>,
+) -> Result<Json<SearchAnswer>, ApiError> {
+    let (text, limit) = (params.q.trim(), params.limit.unwrap_or(DEFAULT_LIMIT));
+    let height = text.parse::<u64>().ok();
+    if height.is_none() && !(2..=MAX_QUERY_CHARS).contains(&text.chars().count()) {
+        let rule = format!("must have 2 to {MAX_QUERY_CHARS} characters, or be a number");
+        return Err(ApiError::parameter("q", rule));
+    }
+    if !(1..=MAX_LIMIT).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
+    }
+    let members = state.node.members().await?.into_iter().map(|it| it.id).collect();
+    let mut search = Search {
+        state: &state,
+        caller: &caller,
+        text,
+        limit,
+        members,
+        more: false,
+        indexing: false,
+    };
+    let (mut operators, mut records) = (search.operators().await?, search.records().await?);
+    let more = search.more || operators.len() > limit || records.len() > limit;
+    operators.truncate(limit);
+    records.truncate(limit);
+    let (transactions, documents) = search.digests().await?;
+    let mut blocks = Vec::new();
+    if let Some(height) = height.filter(|it| it <= &*state.node.heights().borrow()) {
+        blocks.extend(state.node.block(height).await?.map(|_| height));
+    }
+    let keys: Vec<_> = operators.iter().map(|it| key(&it.authorization)).collect();
+    // The text may be a name or an identifier, so the trail has what was found instead.
+    let asked = json!({
+        "authorizations": keys.iter().map(|(a, b)| format!("{a}/{b}")).collect::<Vec<_>>(),
+        "records": records.iter().map(|it| it.1.version.id.to_string()).collect::<Vec<_>>(),
+        "transactions": transactions, "documents": documents,
+    });
+    let names = Names::read(&state, &caller, true, keys).await;
+    let results = operators.len() + records.len() + transactions.len() + documents.len();
+    reading.record(names.audited(asked), None, results + blocks.len())?;
+    let names = names.reported(&state, &caller).await;
+    for same in records.chunk_by(|a, b| a.0 == b.0) {
+        let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
+        note_reads(&*state.records, &caller, same[0].0, &read).await?;
+    }
+    Ok(Json(SearchAnswer {
+        operators: operators.into_iter().map(|it| OperatorHit::new(it, &names)).collect(),
+        records: records.into_iter().map(RecordHit::from).collect(),
+        transactions,
+        blocks,
+        documents,
+        more,
+        indexing: search.indexing,
+    }))
+}
+
+impl OperatorHit {
+    fn new(found: StandingAuthorization, names: &Names) -> OperatorHit {
+        let StandingAuthorization { authorization, standing, .. } = found;
+        let details = names.get(&authorization.member, &authorization.number);
+        let private = || details?.identifiers.first().cloned();
+        OperatorHit {
+            standing: standing.name(),
+            name: details.map(|it| it.name.clone()),
+            identifier: authorization.terms.identifier.or_else(private).map(Into::into),
+            member: authorization.member,
+            number: authorization.number,
+        }
+    }
+}
+
+impl From<(RecordType, KeptRecord)> for RecordHit {
+    fn from((record_type, kept): (RecordType, KeptRecord)) -> RecordHit {
+        let document = kept.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
+        RecordHit {
+            record_type: record_type.name(),
+            member: kept.version.member,
+            id: kept.version.id.to_string(),
+            reference: document.and_then(|it| Some(it["reference"].as_str()?.to_owned())),
+        }
+    }
+}
+
+/// A search in progress.
+struct Search<'a> {
+    state: &'a AppState,
+    caller: &'a Caller,
+    text: &'a str,
+    limit: usize,
+    members: Vec<MemberId>,
+    more: bool,
+    indexing: bool,
+}
+
+impl Search<'_> {
+    /// Finds authorizations by number, identifier and name.
+    async fn operators(&mut self) -> Result<Vec<StandingAuthorization>, ApiError> {
+        let (node, mut found) = (&*self.state.node, Vec::new());
+        if let Ok(number) = fields::number(&self.text.to_ascii_uppercase()) {
+            for member in &self.members {
+                found.extend(self.authorization(member.clone(), number.clone()).await?);
+            }
+        }
+        let identifiers = operator_identifiers(self.text);
+        for (scheme, identifier) in &identifiers {
+            let tag = node.lookup_tag(*scheme, identifier);
+            let query = FindQuery { tag, viewer: Some(node.member()), as_of: None };
+            let answer: Option<(FindAnswer, _)> = optional(ask(node, "find", &query, Local).await)?;
+            let operators = answer.into_iter().flat_map(|it| it.0.operators);
+            found.extend(operators.flat_map(|it| it.authorizations));
+        }
+        for (member, number) in self.in_details(&identifiers).await? {
+            found.extend(self.authorization(member, number).await?);
+        }
+        Ok(distinct(found, |it| key(&it.authorization)))
+    }
+
+    /// Finds the authorizations whose private record has one of the identifiers, or a matching name.
+    async fn in_details(
+        &mut self,
+        identifiers: &[(Scheme, String)],
+    ) -> Result<Vec<(MemberId, String)>, ApiError> {
+        if !may_read(self.state, self.caller, RecordType::Aeo).await {
+            self.indexing = !self.state.search.is_ready().await;
+            return Ok(Vec::new());
+        }
+        let mut found = Vec::new();
+        for (scheme, identifier) in identifiers {
+            let mut terms = Terms::default();
+            terms.operator(*scheme, identifier);
+            let records = self.find(RecordType::Aeo, terms).await?.into_iter();
+            let keys = records.filter_map(|it| match it.version.facts {
+                Facts::Details(facts) => Some((it.version.member, facts.number)),
+                _ => None,
+            });
+            // The vault also holds records that the member may no longer use.
+            let usable = self.state.search.details(keys.collect()).await?.into_iter();
+            let usable = usable.filter(|it| !it.identifiers.is_empty());
+            found.extend(usable.map(|it| (it.member, it.number)));
+        }
+        let named = self.state.search.find_names(self.text.into(), self.limit).await?;
+        self.more |= named.more;
+        self.indexing = named.indexing;
+        found.extend(named.authorizations);
+        Ok(found)
+    }
+
+    async fn authorization(
+        &self,
+        member: MemberId,
+        number: String,
+    ) -> Result<Option<StandingAuthorization>, ApiError> {
+        let query = NumberQuery { member, number, as_of: None };
+        let answer = optional(ask(&*self.state.node, "number", &query, Local).await)?;
+        Ok(answer.and_then(|(found, _)| found))
+    }
+
+    /// Finds records by id, and control results by reference and by consignment identifier.
+    async fn records(&mut self) -> Result<Vec<(RecordType, KeptRecord)>, ApiError> {
+        let mut found = Vec::new();
+        if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
+            for record_type in NOTARIZED {
+                if !may_read(self.state, self.caller, record_type).await {
+                    continue;
+                }
+                for owner in self.members.clone() {
+                    let shown = self.state.records.show(RecordRef { owner, record_type, id }, None);
+                    let shown = optional(shown.await.map_err(ApiError::from))?.flatten();
+                    found.extend(shown.map(|it| (record_type, it)));
+                }
+            }
+        }
+        let results = RecordType::ControlResult;
+        if may_read(self.state, self.caller, results).await {
+            for terms in control_terms(self.text) {
+                found.extend(self.find(results, terms).await?.into_iter().map(|it| (results, it)));
+            }
+        }
+        Ok(distinct(found, |(_, it)| (it.version.member.clone(), it.version.id)))
+    }
+
+    async fn find(&mut self, of: RecordType, terms: Terms) -> Result<Vec<KeptRecord>, ApiError> {
+        let question = RecordQuestion {
+            terms,
+            from_ms: 0,
+            until_ms: u64::MAX,
+            after: None,
+            limit: self.limit + 1,
+            purpose: None,
+            changed_since: None,
+        };
+        let found = self.state.records.find(of, question).await?;
+        self.more |= found.next.is_some();
+        Ok(found.records)
+    }
+
+    /// Returns the transactions and the documents that have the text as their hash.
+    async fn digests(&self) -> Result<(Vec<String>, Vec<String>), ApiError> {
+        let Ok(digest) = self.text.to_ascii_lowercase().parse::<Hash>() else {
+            return Ok(Default::default());
+        };
+        let node = &*self.state.node;
+        let status = node.transaction(TransactionId(digest)).await?.status;
+        let query = DocumentQuery { digest, as_of_ms: None };
+        let document: Option<(Option<DocumentAnswer>, _)> =
+            optional(ask_contract(node, (documents::CONTRACT, "document"), &query, Local).await)?;
+        let hit = |is_found: bool| is_found.then(|| digest.to_hex()).into_iter().collect();
+        Ok((hit(status != Status::Unknown), hit(document.is_some_and(|it| it.0.is_some()))))
+    }
+}
+
+/// Returns the normalized identifier in each scheme that accepts the text.
+fn operator_identifiers(text: &str) -> Vec<(Scheme, String)> {
+    let named = text.split_once([' ', ':']).and_then(|(scheme, identifier)| {
+        Some((scheme.to_ascii_lowercase().parse::<Scheme>().ok()?, identifier))
+    });
+    let candidates = Scheme::ALL.iter().map(|scheme| (*scheme, text)).chain(named);
+    let normalize = |(scheme, text): (Scheme, &str)| {
+        let identifier = scheme.normalize(text).or_else(|_| scheme.normalize(&unpunctuated(text)));
+        Some((scheme, identifier.ok()?))
+    };
+    candidates.filter_map(normalize).collect()
+}
+
+/// Returns the alternative search terms of a control result.
+fn control_terms(text: &str) -> Vec<Terms> {
+    let mut all = Vec::new();
+    for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
+        all.push_mut(Terms::default()).reference(&reference);
+    }
+    for scheme in ConsignmentScheme::ALL {
+        if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
+            all.push_mut(Terms::default()).identifier(*scheme, &identifier);
+        }
+    }
+    all
+}
+
+fn unpunctuated(text: &str) -> String {
+    text.chars().filter(|it| it.is_alphanumeric() || *it == '&').collect()
+}
+
+/// Removes repeated items, and keeps the order.
+fn distinct<T, K: Ord>(mut items: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
+    let mut seen = std::collections::BTreeSet::new();
+    items.retain(|it| seen.insert(key(it)));
+    items
+}
+
+/// Treats a contract that the channel does not have as no match.
+fn optional<T>(result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+    match result {
+        Err(error) if error.problem().code == UNKNOWN_CONTRACT => Ok(None),
+        result => result.map(Some),
+    }
+}

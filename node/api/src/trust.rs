@@ -1,0 +1,74 @@
+//! The trust file of offline verifiers (docs/FORMATS.md).
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    genesis::Genesis,
+    registry::{Signer, SignerSet},
+};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A channel's trust file: the starting point for verifying proofs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TrustFile {
+    /// Genesis hash.
+    pub channel: String,
+    /// The genesis parameter `attest-members`.
+    pub attest_members: Option<u64>,
+    /// The nodes of the genesis.
+    pub signers: Vec<SignerEntry>,
+    /// Number of members that must have signed; more than half of them if absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub members: Option<usize>,
+    /// Ids of the contracts by name.
+    #[serde(default)]
+    pub contracts: BTreeMap<String, u32>,
+    /// The state that an earlier proof established.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pin: Option<PinEntry>,
+}
+
+/// A node that signs checkpoints.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SignerEntry {
+    /// Id of the node.
+    pub node: u64,
+    /// Id of the node's member.
+    pub member: String,
+    /// Ed25519 attestation key.
+    pub key: String,
+}
+
+/// A verified state that later proofs must not precede.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PinEntry {
+    /// Version of the signer set.
+    pub version: u64,
+    /// Hash of the signer set.
+    pub signers: String,
+    /// Number of leaves in the log.
+    pub size: u64,
+    /// Root hash of the log; absent in older files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub root: Option<String>,
+}
+
+impl From<&Genesis> for TrustFile {
+    fn from(genesis: &Genesis) -> TrustFile {
+        let SignerSet { attest_members, signers, .. } = genesis.signer_set();
+        let entry =
+            |Signer { node, member, key }| SignerEntry { node, member, key: hex::encode(key) };
+        TrustFile {
+            channel: genesis.hash().to_hex(),
+            attest_members,
+            signers: signers.into_iter().map(entry).collect(),
+            members: None,
+            contracts: genesis.contracts.iter().map(|it| (it.name.clone(), it.id)).collect(),
+            pin: None,
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! `aeo find` and `aeo eligibility`: commands that take a name, an identifier or a number.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{Asked, DetailedNumber, EligibilityAnswer, OperatorHit},
+};
+use serde_json::json;
+
+use super::{args::Times, show::print_as_known};
+use crate::{
+    exit::{Failure, Negative},
+    identity::known_member,
+    output::{self, Table},
+};
+
+/// Largest number of matches that a node returns.
+const MAX_MATCHES: u32 = 50;
+
+/// `aeo find`.
+#[derive(Debug, Args)]
+pub struct Find {
+    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an authorization number
+    #[arg(required = true)]
+    text: Vec<String>,
+    /// Maximum number of authorizations to list
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_MATCHES)))]
+    limit: u32,
+}
+
+impl Find {
+    /// Lists the matching authorizations.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let text = self.text.join(" ");
+        let found = client.search(&text, self.limit).await?;
+        if json {
+            let (more, indexing) = (found.more, found.indexing);
+            output::json(
+                &json!({"operators": found.operators, "more": more, "indexing": indexing}),
+            );
+            return Ok(());
+        }
+        print_matches(&text, &found.operators);
+        if found.more {
+            output::line(format_args!("There may be more matches: add words, or use --limit"));
+        }
+        if found.indexing {
+            output::notice(format_args!(
+                "The node is still indexing names: matches may be missing"
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn print_matches(text: &str, matches: &[OperatorHit]) {
+    if matches.is_empty() {
+        return output::line(format_args!("No authorization matches {text:?}"));
+    }
+    let mut table = Table::new(["ISSUED BY", "AUTHORIZATION NO.", "NAME", "OPERATOR", "STATUS"]);
+    for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
+        let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
+        let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
+        table.row([member, number, name, identifier, standing]);
+    }
+    output::table(&table);
+}
+
+/// `aeo eligibility`.
+#[derive(Debug, Args)]
+pub struct Eligibility {
+    /// An authorization number, an identifier, or enough of a name to match one operator
+    #[arg(required = true)]
+    text: Vec<String>,
+    /// Only authorizations that this member issued
+    #[arg(long)]
+    member: Option<String>,
+    #[command(flatten)]
+    times: Times,
+    /// Exit with code 5 if the operator is not eligible under any arrangement
+    #[arg(long)]
+    check: bool,
+}
+
+impl Eligibility {
+    /// Checks each matching authorization of one operator.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if let Some(member) = &self.member {
+            known_member(client, member).await?;
+        }
+        let (text, asked) = (self.text.join(" "), Asked::from(self.times));
+        let own = client.status().await?.member;
+        let mut results = Vec::new();
+        for hit in of_one_operator(client, &text, self.member.as_deref(), json).await? {
+            let found = match client.aeo_number_with_names(&hit.member, &hit.number, &asked).await {
+                // The authorization was recorded after the time that --known specifies.
+                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
+                found => found?,
+            };
+            results.push((found, client.aeo_eligibility(&hit.member, &hit.number, &asked).await?));
+        }
+        let due = results.iter().flat_map(|it| &it.1.arrangements).any(|it| it.due);
+        let as_of = results.last().map(|it| it.1.as_of);
+        if json {
+            let entry = |(found, answer): &(DetailedNumber, EligibilityAnswer)| json!({ "authorization": found.authorization, "arrangements": answer.arrangements });
+            let results: Vec<_> = results.iter().map(entry).collect();
+            output::json(&json!({ "due": due, "results": results, "as_of": as_of }));
+        } else if let Some(as_of) = &as_of {
+            results.iter().for_each(|(found, answer)| print_eligibility(&own, found, answer));
+            print_as_known(as_of);
+        } else {
+            print_matches(&text, &[]);
+        }
+        if self.check && !due { Err(Negative.into()) } else { Ok(()) }
+    }
+}
+
+/// Returns the matching authorizations, or lists them and fails if they belong to several operators.
+async fn of_one_operator(
+    client: &Client,
+    text: &str,
+    member: Option<&str>,
+    json: bool,
+) -> anyhow::Result<Vec<OperatorHit>> {
+    let found = client.search(text, MAX_MATCHES).await?;
+    let mut hits = found.operators;
+    hits.retain(|it| member.is_none_or(|member| member == it.member));
+    let is_number = |it: &OperatorHit| it.number.eq_ignore_ascii_case(text.trim());
+    let by_number = hits.iter().any(is_number);
+    if by_number {
+        hits.retain(is_number);
+    } else if found.indexing {
+        let hint = "try again in a moment, or specify the authorization number";
+        return Err(Failure::retry("indexing", "the node is still indexing names", hint).into());
+    }
+    let mut operators = BTreeSet::new();
+    for hit in &hits {
+        let answer = client.aeo_number(&hit.member, &hit.number, Consistency::Local).await?;
+        operators.insert(answer.authorization.authorization.operator);
+        if operators.len() > 1 {
+            break;
+        }
+    }
+    if operators.len() <= 1 && (by_number || !found.more) {
+        return Ok(hits);
+    }
+    if json {
+        output::json(&json!({ "candidates": hits }));
+    } else if !hits.is_empty() {
+        print_matches(text, &hits);
+    }
+    let hint = "specify the authorization number, and its issuer with --member";
+    let message = format!("{text:?} matches several operators");
+    Err(Failure::usage("ambiguous-operator", message, hint).into())
+}
+
+fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
+    let (standing, details) = (&found.authorization.public, &found.authorization.details);
+    let (member, number) = (&standing.authorization.member, &standing.authorization.number);
+    let name = details.as_ref().map(|it| format!(" ({})", it.name)).unwrap_or_default();
+    output::line(format_args!("{number} of {member}{name}: {}", standing.standing));
+    if member == own {
+        output::line(format_args!("  MRA benefits do not apply: {own} issued this authorization"));
+    } else if answer.arrangements.is_empty() {
+        output::line(format_args!("  Not eligible: {own} has no arrangement with {member}"));
+    }
+    for it in &answer.arrangements {
+        let since = it.since_ms.map(|ms| format!(" since {} UTC", output::time(ms)));
+        let (mra, since) = (&it.mra, since.unwrap_or_default());
+        if it.due {
+            let (types, roles) = (it.types.join("+"), it.roles.join("+"));
+            output::line(format_args!("  Eligible under {mra}{since}: {types} as {roles}"));
+        } else {
+            output::line(format_args!("  Not eligible under {mra}{since} [{}]", it.reason));
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! Lookups across records, from in-memory indexes and the vault's own index.
+
+mod names;
+mod summary;
+mod transactions;
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::{
+    BoxFuture, ControlSummary, NameMatches, NodeError, OperatorDetails, PortFuture, SearchPort,
+    TransactionFilter, TransactionPage,
+};
+use precinto_exchange::Search;
+use precinto_protocol::{
+    aeo::{PublicIdentifier, Scheme},
+    identity::MemberId,
+};
+use precinto_records::{Facts, RecordType, Terms};
+use serde_json::Value;
+use tokio::time::sleep;
+
+use self::{
+    names::{NameIndex, Query},
+    summary::Counters,
+};
+use super::{
+    cursor::RecordKey,
+    exchange::{Agreed, Exchange, vault_error},
+    owner,
+    port::internal,
+    projection::{Live, Projection},
+};
+
+/// Interval at which the indexes follow the ledger between requests.
+const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+
+/// Pause after a failed update, so that a damaged vault does not flood the log.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// Maximum number of index matches that one search checks against the vault and the agreements.
+const MAX_CANDIDATES: usize = 500;
+
+/// The indexes of one channel.
+pub(super) struct Indexes {
+    exchange: Arc<Exchange>,
+    names: Live<NameIndex>,
+    /// Built at the first request.
+    counters: Live<Counters>,
+}
+
+impl Indexes {
+    /// Starts building the name index in the background.
+    pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
+        let (names, counters) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
+        let indexes = Arc::new(Indexes { exchange, names, counters });
+        owner::spawn_task("indexes", indexes.clone().follow());
+        indexes
+    }
+
+    async fn follow(self: Arc<Self>) {
+        loop {
+            sleep(FOLLOW_EVERY).await;
+            if self.exchange.is_ready().await
+                && let Err(error) = self.names.current().await
+            {
+                tracing::error!(%error, "failed to update the index of operators' names");
+                sleep(RETRY_AFTER).await;
+            }
+            if self.counters.is_in_use().await
+                && let Err(error) = self.counters.current().await
+            {
+                tracing::error!(%error, "failed to update the counts of control results");
+                sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Exchange, &Agreed) -> Result<T, NodeError> + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.exchange.check_caught_up().await?;
+        let exchange = self.exchange.clone();
+        owner::blocking(move || {
+            read(&exchange, &Agreed::newest(&exchange.ledger, &exchange.member)?)
+        })
+        .await
+    }
+}
+
+impl SearchPort for Indexes {
+    fn is_ready(&self) -> BoxFuture<'_, bool> {
+        Box::pin(self.exchange.is_ready())
+    }
+
+    fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (index, is_current) = self.names.latest().await?;
+            let find = move |exchange: &Exchange, agreed: &Agreed| {
+                let query = Query::new(&text);
+                let mut found = NameMatches { indexing: !is_current, ..NameMatches::default() };
+                for (examined, key) in index.find(&query).enumerate() {
+                    if found.authorizations.len() == limit || examined == MAX_CANDIDATES {
+                        found.more = true;
+                        break;
+                    }
+                    // The index may be behind a withdrawal or a change of an agreement.
+                    if let Some((number, document)) = usable(exchange, agreed, key)?
+                        && query.matches(&names::of_document(&document))
+                    {
+                        found.authorizations.push((key.owner.clone(), number));
+                    }
+                }
+                Ok(found)
+            };
+            self.read(find).await
+        })
+    }
+
+    fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (counters, is_current) = self.counters.latest().await?;
+            Ok(ControlSummary { indexing: !is_current, ..counters.summary(member.as_deref()) })
+        })
+    }
+
+    fn transactions(&self, filter: TransactionFilter) -> PortFuture<'_, TransactionPage> {
+        let view = self.exchange.ledger.view();
+        Box::pin(owner::blocking(move || {
+            transactions::page(&view, &filter).map_err(|error| internal(&error))
+        }))
+    }
+
+    fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
+        Box::pin(self.read(move |exchange, agreed| {
+            let found = of.iter().map(|(member, number)| details(exchange, agreed, member, number));
+            found.filter_map(Result::transpose).collect()
+        }))
+    }
+}
+
+/// Returns the authorization number and the document of an `aeo` record, as far as the member may use it now.
+fn usable(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    key: &RecordKey,
+) -> Result<Option<(String, Value)>, NodeError> {
+    let version = agreed.ledger.version(&key.clone().with(RecordType::Aeo))?;
+    let Some(version) = version else { return Ok(None) };
+    let Some(basis) = NameIndex::basis(exchange, agreed, &version)? else { return Ok(None) };
+    let (Some(mut entry), Facts::Details(facts)) =
+        (exchange.readable(&version.commitment)?, version.facts)
+    else {
+        return Ok(None);
+    };
+    basis.restrict(&mut entry)?;
+    let document = serde_json::from_str(&entry.text).map_err(|it| internal(&it.into()))?;
+    Ok(Some((facts.number, document)))
+}
+
+/// Looks up the details of an authorization in the vault's index, so that they do not depend on the name index.
+fn details(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    member: &str,
+    number: &str,
+) -> Result<Option<OperatorDetails>, NodeError> {
+    let (mut rare, mut frequent) = (Terms::default(), Terms::default());
+    rare.reference(number);
+    frequent.member(member);
+    let search = Search {
+        kind: RecordType::Aeo.name().into(),
+        terms: [rare.into_sorted(), frequent.into_sorted()].concat(),
+        from_ms: 0,
+        until_ms: u64::MAX,
+        after: None,
+        limit: MAX_CANDIDATES,
+    };
+    let mut previous = None;
+    for commitment in exchange.vault.find(&search).map_err(vault_error)?.commitments {
+        let Some(entry) = exchange.readable(&commitment)? else { continue };
+        if previous.replace(entry.id) == Some(entry.id) {
+            continue;
+        }
+        let key = RecordKey { owner: member.into(), id: entry.id };
+        if let Some((number, document)) =
+            usable(exchange, agreed, &key)?.filter(|it| it.0 == number)
+            && let Some(name) = document["names"][0]["name"].as_str()
+        {
+            let identifiers = document["identifiers"].as_array().into_iter().flatten();
+            return Ok(Some(OperatorDetails {
+                member: key.owner,
+                number,
+                id: key.id,
+                name: name.into(),
+                identifiers: identifiers.filter_map(identifier).collect(),
+            }));
+        }
+    }
+    Ok(None)
+}
+
+fn identifier(written: &Value) -> Option<PublicIdentifier> {
+    let scheme: Scheme = written["scheme"].as_str()?.parse().ok()?;
+    let value = scheme.normalize(written["value"].as_str()?).ok()?;
+    Some(PublicIdentifier { scheme: scheme.name().into(), value })
+}

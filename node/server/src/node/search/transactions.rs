@@ -1,0 +1,82 @@
+//! Pages of executed transactions, read backwards from the blocks.
+
+use anyhow::Context;
+use precinto_api::{Cursor, TransactionFilter, TransactionOutline, TransactionPage};
+use precinto_protocol::{
+    block::Block,
+    cbor,
+    outcome::{Outcome, OutcomeRecord},
+    transaction::{Transaction, TransactionId},
+};
+use precinto_storage::LedgerView;
+
+/// Maximum number of blocks and transactions that one page examines.
+const MAX_EXAMINED: usize = 4_000;
+
+pub(super) fn page(
+    view: &LedgerView,
+    filter: &TransactionFilter,
+) -> anyhow::Result<TransactionPage> {
+    // The oldest summary is of the genesis or of a snapshot, and has no block.
+    let first = view.summaries(0, 1)?.first().map_or(0, |it| it.height) + 1;
+    let newest = Cursor { height: last_height(view, first, filter.until_ms)?, index: u32::MAX };
+    let start = filter.start.map_or(newest, |start| start.min(newest));
+    let (mut page, mut examined) = (TransactionPage::default(), 0);
+    for height in (first..=start.height).rev() {
+        let Some(summary) = view.summary(height)?.filter(|it| it.time_ms >= filter.from_ms) else {
+            break;
+        };
+        examined += 1;
+        if examined > MAX_EXAMINED {
+            return Ok(TransactionPage { next: Some(Cursor { height, index: u32::MAX }), ..page });
+        }
+        if summary.outcomes == 0 {
+            continue;
+        }
+        let block = view.block(height)?.context("a block with transactions is missing")?;
+        for stored in view.outcomes(height, 0, summary.outcomes as usize)?.into_iter().rev() {
+            let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
+            let position = Cursor { height, index: record.index };
+            if position > start {
+                continue;
+            }
+            examined += 1;
+            if examined > MAX_EXAMINED || page.transactions.len() == filter.limit {
+                return Ok(TransactionPage { next: Some(position), ..page });
+            }
+            if filter.member.as_ref().is_some_and(|it| *it != record.member)
+                || filter.committed.is_some_and(|it| it != (record.outcome == Outcome::Committed))
+            {
+                continue;
+            }
+            let item = Block::item_of(&block, record.index).context("a block lacks an item")?;
+            let transaction = Transaction::decode(item)?;
+            let call = transaction.statement.call();
+            if filter.contract.as_ref().is_none_or(|it| *it == call.contract) {
+                page.transactions.push(TransactionOutline {
+                    id: TransactionId(stored.id),
+                    position,
+                    time_ms: record.time_ms,
+                    member: record.member,
+                    contract: call.contract.clone(),
+                    method: call.method.clone(),
+                    outcome: record.outcome,
+                });
+            }
+        }
+    }
+    Ok(page)
+}
+
+/// Returns the height of the last block up to a ledger time, or a height below `first` if there is none.
+fn last_height(view: &LedgerView, first: u64, until_ms: u64) -> anyhow::Result<u64> {
+    let (mut low, mut high) = (first - 1, view.head()?.map_or(0, |head| head.block.height));
+    while low < high {
+        let middle = high - (high - low) / 2;
+        match view.summary(middle)?.is_some_and(|it| it.time_ms <= until_ms) {
+            true => low = middle,
+            false => high = middle - 1,
+        }
+    }
+    Ok(low)
+}

@@ -1,0 +1,125 @@
+//! Search, operators' names and eligibility.
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{
+    client::Client,
+    error::ClientError,
+    types::{
+        Asked, DetailedFound, DetailedList, DetailedNumber, DetailedPending, EligibilityAnswer,
+        ExchangeStatus, ListFilter, SearchAnswer,
+    },
+};
+
+/// A read of a name is reported to the owner of its record. A node of an earlier release returns no
+/// names to the `*_with_names` methods.
+impl Client {
+    /// Searches operators, records, transactions, blocks and documents, for up to `limit` (at most 50) of each.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn search(&self, text: &str, limit: u32) -> Result<SearchAnswer, ClientError> {
+        self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
+    }
+
+    /// [`Client::exchange`] with the age of the counts.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn exchange_status(&self) -> Result<ExchangeStatus, ClientError> {
+        self.get(&["v1", "exchange"], &()).await
+    }
+
+    /// Checks an authorization's eligibility under every arrangement between the node's member and `member`.
+    ///
+    /// # Errors
+    /// `unknown-authorization` if `member` did not grant `number`.
+    pub async fn aeo_eligibility(
+        &self,
+        member: &str,
+        number: &str,
+        asked: &Asked,
+    ) -> Result<EligibilityAnswer, ClientError> {
+        let Asked { effective, known, consistency } = asked;
+        let query = (("date", effective), ("known", known), ("consistency", consistency));
+        self.get(&["v1", "aeo", "numbers", member, number, "eligibility"], &query).await
+    }
+
+    /// [`Client::aeo_find`] with names.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn aeo_find_with_names(
+        &self,
+        scheme: &str,
+        identifier: &str,
+        asked: &Asked,
+    ) -> Result<DetailedFound, ClientError> {
+        self.with_names(&["v1", "aeo", "operators", scheme, identifier], asked).await
+    }
+
+    /// [`Client::aeo_number`] with the name.
+    ///
+    /// # Errors
+    /// `unknown-authorization` if `member` did not grant `number`.
+    pub async fn aeo_number_with_names(
+        &self,
+        member: &str,
+        number: &str,
+        asked: &Asked,
+    ) -> Result<DetailedNumber, ClientError> {
+        self.with_names(&["v1", "aeo", "numbers", member, number], asked).await
+    }
+
+    /// [`Client::aeo_list`] with names.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn aeo_list_with_names(
+        &self,
+        filter: &ListFilter,
+        cursor: Option<&str>,
+        limit: Option<u32>,
+    ) -> Result<DetailedList, ClientError> {
+        self.with_names(&["v1", "aeo", "authorizations"], &Page { filter, cursor, limit }).await
+    }
+
+    /// [`Client::aeo_pending`] with names.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn aeo_pending_with_names(
+        &self,
+        cursor: Option<&str>,
+        limit: Option<u32>,
+    ) -> Result<DetailedPending, ClientError> {
+        self.with_names(&["v1", "aeo", "pending"], &Page { filter: (), cursor, limit }).await
+    }
+
+    async fn with_names<T: DeserializeOwned>(
+        &self,
+        path: &[&str],
+        query: &impl Serialize,
+    ) -> Result<T, ClientError> {
+        #[derive(Serialize)]
+        struct WithNames<Q> {
+            #[serde(flatten)]
+            query: Q,
+            names: bool,
+        }
+        match self.get(path, &WithNames { query, names: true }).await {
+            Err(ClientError::Problem(it)) if it.detail.contains("unknown field `names`") => {
+                self.get(path, query).await
+            }
+            result => result,
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Page<'a, F> {
+    #[serde(flatten)]
+    filter: F,
+    cursor: Option<&'a str>,
+    limit: Option<u32>,
+}
