@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use futures::future::try_join_all;
-use precinto_client::Client;
+use precinto_client::{Client, ClientError};
 use precinto_protocol::{aeo::Date, genesis::Genesis, registry::Node};
 use precinto_sample::{Options, Sample, write};
 use tokio::time::{Instant, sleep};
@@ -18,10 +18,10 @@ use super::{
 };
 use crate::{output, target::Target};
 
-/// Maximum time for the nodes to catch up with the loaded data.
-const REPLICATED_WITHIN: Duration = Duration::from_secs(180);
+/// Maximum time for which one step is repeated or awaited.
+const FINISHED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Pause between two checks of replication.
+/// Pause between two attempts.
 const POLL: Duration = Duration::from_millis(200);
 
 /// A member whose data is being loaded.
@@ -95,9 +95,9 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
 
     same_height(clients).await?;
     for member in members {
-        wait_until("the delivery of the sample records", async || {
+        poll("the delivery of the sample records", async || {
             let partners = member.staff.officer.exchange().await?.partners;
-            Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0))
+            Ok(partners.iter().all(|it| it.total.owed + it.total.lacking == 0).then_some(()))
         })
         .await?;
     }
@@ -144,22 +144,28 @@ async fn same_height(nodes: &[Client]) -> anyhow::Result<()> {
         anyhow::Ok(statuses.into_iter().map(|it| it.as_of.height))
     };
     let highest = heights().await?.max();
-    wait_until("the replication of the ledger", async || Ok(heights().await?.min() >= highest))
-        .await
+    let is_replicated = async || Ok((heights().await?.min() >= highest).then_some(()));
+    poll("the replication of the ledger", is_replicated).await
 }
 
-/// Polls until `is_done` returns true. `what` names the awaited work in the error after a timeout.
-async fn wait_until(
+/// Repeats an idempotent `attempt` until it returns a value or a permanent error. `what` names the work in the
+/// error after a timeout.
+pub(super) async fn poll<T>(
     what: &str,
-    is_done: impl AsyncFn() -> anyhow::Result<bool>,
-) -> anyhow::Result<()> {
-    let deadline = Instant::now() + REPLICATED_WITHIN;
-    while !is_done().await? {
-        ensure!(
-            Instant::now() < deadline,
-            "{what} did not finish within {REPLICATED_WITHIN:?}: see the node.log of each node"
-        );
+    attempt: impl AsyncFn() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
+    let deadline = Instant::now() + FINISHED_WITHIN;
+    loop {
+        match attempt().await {
+            Ok(Some(value)) => return Ok(value),
+            Err(error) if !error.downcast_ref().is_some_and(ClientError::retryable) => {
+                return Err(error);
+            }
+            _ => ensure!(
+                Instant::now() < deadline,
+                "{what} did not finish within {FINISHED_WITHIN:?}: see the node.log of each node"
+            ),
+        }
         sleep(POLL).await;
     }
-    Ok(())
 }

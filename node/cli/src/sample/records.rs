@@ -5,36 +5,46 @@ use std::fs;
 use anyhow::{Context, bail};
 use precinto_client::{
     Client,
-    types::{BatchMode, Filing},
+    types::{BatchMode, Filing, Status, TransactionAnswer},
 };
 use precinto_protocol::commitment::RecordType::{self, ControlResult, ReferenceData};
 use serde_json::{Value, value::RawValue};
 
-use super::load::Member;
+use super::load::{Member, poll};
 use crate::{WAIT, record::attach, tx};
 
-/// Records in one request.
-const BATCH: usize = 250;
+/// Records in one request: few enough that a busy machine responds in time.
+const BATCH: usize = 100;
 
-/// Files JSON documents, and returns the ids of their records.
+/// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is sent again
+/// after a timeout or an election.
 pub(super) async fn file(
     client: &Client,
     record_type: RecordType,
     documents: impl Iterator<Item = &str>,
 ) -> anyhow::Result<Vec<String>> {
     let documents = documents.map(|it| RawValue::from_string(it.into()));
-    let mut ids = Vec::new();
+    let (what, mut ids) = (format!("filing {record_type} records"), Vec::new());
     for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(BATCH) {
-        let filed = client.file_records(record_type.name(), batch, BatchMode::SkipBad, Some(WAIT));
-        for filing in filed.await?.results {
-            let Filing { id: Some(id), transaction: Some(done), error: None, .. } = filing else {
-                bail!("failed to file a {record_type} record: {}", serde_json::to_string(&filing)?);
-            };
-            tx::committed(&done)?;
-            ids.push(id);
-        }
+        let filed = poll(&what, async || {
+            let mode = BatchMode::SkipBad;
+            let answer = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
+            answer.results.into_iter().map(final_id).collect::<anyhow::Result<Option<Vec<_>>>>()
+        });
+        ids.extend(filed.await?);
     }
     Ok(ids)
+}
+
+/// Returns the id of a record that is on the ledger, or `None` if the record must be filed again.
+fn final_id(filing: Filing) -> anyhow::Result<Option<String>> {
+    let is_committed = |it: &TransactionAnswer| it.status == Status::Committed;
+    match filing.outcome.as_str() {
+        "unchanged" => Ok(filing.id),
+        "filed" => Ok(filing.id.filter(|_| filing.transaction.as_ref().is_some_and(is_committed))),
+        _ if filing.error.as_ref().is_some_and(|it| it.retryable) => Ok(None),
+        _ => bail!("the node did not file a record: {}", serde_json::to_string(&filing)?),
+    }
 }
 
 fn read(member: &Member, name: &str) -> anyhow::Result<String> {
