@@ -20,6 +20,7 @@ export type { Cosigner } from "./head.js";
 export type { Role } from "./leaves.js";
 export type { LogEntry, ProvenListing, StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
+export { fromQrText, toQrText } from "./qr.js";
 export { type Reason, Refused } from "./refused.js";
 export type { Signer, SignerSet } from "./signers.js";
 export type { ProvenTransaction } from "./transaction.js";
