@@ -19,6 +19,12 @@ for generator in generate_log_state generate_core; do
   "$venv/bin/python" -B "schemas/vectors/$generator.py" --check
 done
 
+# shellcheck source=scripts/npm.sh
+. scripts/npm.sh
+install_packages sdk/typescript
+install_packages explorer
+npm --prefix explorer run --silent lint
+
 scripts/lint-docker.sh
 
 cargo-deny --all-features check licenses bans sources

@@ -137,6 +137,8 @@ main() {
   { have cc && have make; } || missing+=(build-essential)
   have_libclang || missing+=(libclang-dev)
   have protoc || missing+=(protobuf-compiler)
+  have_node || missing+=(nodejs)
+  have npm || missing+=(npm)
   local part
   for part in "$@"; do
     case "$part" in
@@ -150,9 +152,7 @@ main() {
     # Where they cannot be had, faults of links and disks are left out.
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;
     typescript)
-      have_node || missing+=(nodejs)
-      have npm || missing+=(npm)
-      # Where it cannot be had, the verifying page is not tested.
+      # The tests of the explorer and of the verifier page need a browser.
       have apt-get && ! have_browser && missing+=(chromium)
       ;;
     ops)

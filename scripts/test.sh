@@ -25,4 +25,5 @@ stage "generated requests" tests/security/schemathesis.sh
 stage "compatibility with earlier releases" scripts/compat.sh
 stage "Python" scripts/python.sh
 stage "TypeScript" scripts/typescript.sh
+stage "explorer" npm --prefix explorer test --silent
 report_skips

@@ -13,6 +13,7 @@ COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml ./
 COPY sdk sdk
 COPY node node
 COPY contracts contracts
+COPY explorer explorer
 COPY tests tests
 COPY benches benches
 COPY docs docs
@@ -20,6 +21,7 @@ COPY schemas schemas
 COPY network-configs network-configs
 ENV CARGO_TARGET_DIR=/build
 RUN scripts/build-contracts.sh \
+ && scripts/build-explorer.sh \
  && . scripts/env.sh \
  && cargo build --release --locked --package precinto
 

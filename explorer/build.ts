@@ -1,0 +1,57 @@
+/** Builds the pages into `dist`, or into the directory of the first argument. The node's binary embeds `dist`. */
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { build } from "esbuild";
+
+const out = process.argv[2] ?? "dist";
+const ENTRY = "src/main.tsx";
+
+rmSync(out, { recursive: true, force: true });
+const { metafile } = await build({
+  entryPoints: [ENTRY],
+  outdir: join(out, "assets"),
+  publicPath: "/assets",
+  entryNames: "[name]-[hash]",
+  bundle: true,
+  splitting: true,
+  minify: true,
+  metafile: true,
+  format: "esm",
+  target: "es2022",
+  loader: { ".woff2": "file" },
+  logLevel: "warning",
+});
+
+const [script, { cssBundle = "" } = {}] =
+  Object.entries(metafile.outputs).find(([, it]) => it.entryPoint === ENTRY) ?? [];
+if (!script) throw new Error(`esbuild wrote no output for ${ENTRY}`);
+const page = readFileSync("public/index.html", "utf8");
+writeFileSync(
+  join(out, "index.html"),
+  page.replace("main.js", basename(script)).replace("main.css", basename(cssBundle)),
+);
+copyFileSync("public/favicon.svg", join(out, "favicon.svg"));
+copyFileSync("../sdk/typescript/dist/verify.html", join(out, "verify.html"));
+
+const gzipped = new Map<string, number>();
+for (const name of readdirSync(out, { recursive: true, encoding: "utf8" })) {
+  // The entry's style sheet includes those of all pages.
+  if (name.endsWith(".css") && basename(name) !== basename(cssBundle)) rmSync(join(out, name));
+  else if (/\.(html|js|css|svg)$/.test(name)) {
+    const bytes = gzipSync(readFileSync(join(out, name)), { level: 9 });
+    writeFileSync(join(out, `${name}.gz`), bytes);
+    gzipped.set(basename(name), bytes.length);
+  }
+}
+
+// The shell is the entry with everything that it imports statically.
+const outputs = new Map(Object.entries(metafile.outputs).map(([path, it]) => [basename(path), it]));
+const shell = new Set([basename(script)]);
+for (const name of shell) {
+  for (const it of outputs.get(name)?.imports ?? []) if (it.kind === "import-statement") shell.add(basename(it.path));
+}
+const kilobytes = (names: string[]): number =>
+  Math.round(names.reduce((sum, it) => sum + (gzipped.get(it) ?? 0), 0) / 1000);
+const scripts = [...gzipped.keys()].filter((name) => name.endsWith(".js"));
+console.log(`explorer: gzipped JavaScript: shell ${kilobytes([...shell])} KB, all pages ${kilobytes(scripts)} KB`);

@@ -1,0 +1,78 @@
+/** The typed client of the node's HTTP API. The session is an HttpOnly cookie, so scripts never hold a token. */
+import { QueryClient } from "@tanstack/react-query";
+import createClient from "openapi-fetch";
+import type { components, paths } from "./schema";
+
+export type Schemas = components["schemas"];
+
+/** The additional channel in the page's address (`/c/<name>/...`); undefined for `main`. */
+export const channel = /^\/c\/([a-z0-9-]+)/.exec(location.pathname)?.[1];
+export const baseUrl = channel ? `/channels/${channel}` : "";
+
+/** An error response of the node, or a failure that the page describes in the same way. */
+export class ApiError extends Error {
+  constructor(
+    readonly code: string,
+    detail = "",
+    readonly hint = "",
+    readonly retryable = false,
+  ) {
+    super(detail);
+  }
+}
+
+/** A request is a background request if the user has been idle this long. It does not extend the session. */
+const IDLE_MS = 10_000;
+let lastInput = Date.now();
+for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInput = Date.now()), true);
+
+export const api = createClient<paths>({ baseUrl });
+api.use({
+  onRequest({ request }) {
+    if (Date.now() - lastInput > IDLE_MS) request.headers.set("Precinto-Background", "1");
+  },
+});
+
+export const queries = new QueryClient({
+  defaultOptions: {
+    queries: {
+      // Reads of records are audited and reported to their owners, so nothing is refetched without a reason.
+      refetchOnWindowFocus: false,
+      refetchOnReconnect: false,
+      networkMode: "always",
+      retry: (count, error) => count < 2 && error instanceof ApiError && error.retryable,
+    },
+    mutations: { networkMode: "always" },
+  },
+});
+
+/** Returns the body of a successful response, and throws an `ApiError` for anything else. */
+export async function ok<T>(request: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
+  const { data, error, response } = await request.catch((cause: unknown) => {
+    throw cause instanceof TypeError ? new ApiError("unreachable") : cause;
+  });
+  if (response.ok) return data as T;
+  const problem = error as Partial<Schemas["Problem"]> | undefined;
+  // A reverse proxy's error page is not a problem document.
+  if (!problem?.code) throw new ApiError("unreachable", `HTTP ${response.status}`);
+  if (problem.code === "unauthorized") dispatchEvent(new Event("precinto:unauthorized"));
+  throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable);
+}
+
+/** Parameters of a write that waits for its transaction. */
+export const WAIT = { query: { wait: "committed", timeout_ms: 20_000 } } as const;
+
+/** Returns the transaction if it is committed. A write that is still pending is an error: its outcome is unknown. */
+export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["TransactionAnswer"] {
+  if (transaction.status === "committed") return transaction;
+  throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
+}
+
+/** Returns the result of filing one record, and throws if the node refused the record. */
+export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
+  if (!result) throw new ApiError("internal");
+  const faults = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
+  if (result.error) throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint);
+  if (result.transaction) committed(result.transaction);
+  return result;
+}

@@ -1,0 +1,178 @@
+/** Mutual recognition arrangements (MRAs). */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { isoDay, useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, Loaded } from "../../ui/feedback";
+import { Button, Check, Checks, Input } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Facts, Row } from "../../ui/layout";
+import { Member, Status, useMembers } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { allPages, Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { useOptions } from "./parts";
+
+type Mra = Schemas["MraAnswer"];
+type Step = "accept" | "leave";
+
+/** The step that a member can take next; undefined if it is not a party or has left. */
+export function nextStep(mra: Mra, member: string): Step | undefined {
+  if (!mra.parties.includes(member) || mra.departures.some((it) => it.member === member)) return undefined;
+  return mra.acceptances.some((it) => it.member === member) ? "leave" : "accept";
+}
+
+export const ARRANGEMENTS = {
+  queryKey: ["aeo", "mras"],
+  queryFn: (): Promise<Mra[]> =>
+    allPages(async (cursor) => {
+      const page = await ok(api.GET("/v1/aeo/mras", { params: { query: { cursor } } }));
+      return { rows: page.mras, next: page.next };
+    }),
+};
+
+function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
+  const [t, format, roles] = [useText(messages), useFormat(), useOptions()("role")];
+  return {
+    covers: (it) =>
+      `${it.types.join(", ")}: ${it.roles.length === roles.length ? t("allRoles") : it.roles.map((role) => t.code("role", role)).join(", ")}${it.needs_consent ? `. ${t("needsConsent")}` : ""}`,
+    period: (it) => `${format.day(it.valid_from)} – ${it.valid_until ? format.day(it.valid_until) : t("noEnd")}`,
+  };
+}
+
+export function Arrangements(): ReactElement {
+  const [t, c, { member, can }, { covers, period }] = [useText(messages), useText(common), useSession(), useWords()];
+  const [open, setOpen] = useState<{ mra: Mra; step: Step }>();
+  const action = (mra: Mra): ReactElement | undefined => {
+    const step = nextStep(mra, member);
+    return step && <Button onClick={() => setOpen({ mra, step })}>{t(`mra.${step}`)}</Button>;
+  };
+  return (
+    <>
+      <Loaded query={useQuery(ARRANGEMENTS)}>
+        {(rows) => (
+          <Table
+            label={t("arrangements")}
+            rows={rows}
+            empty={t("noArrangements")}
+            columns={[
+              { title: t("arrangement"), cell: (it) => <code>{it.id}</code> },
+              { title: t("parties"), cell: (it) => <Parties mra={it} /> },
+              { title: t("covers"), text: covers },
+              { title: t("period"), text: period },
+              can("supervisor") && { title: c("actions"), cell: action },
+            ]}
+          />
+        )}
+      </Loaded>
+      {open && <TakeStep {...open} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+function Parties({ mra }: { mra: Mra }): ReactElement[] {
+  const [t, format] = [useText(messages), useFormat()];
+  return mra.parties.map((member) => {
+    const left = mra.departures.find((it) => it.member === member);
+    const accepted = nextStep(mra, member) === "leave";
+    return (
+      <div key={member}>
+        <Member id={member} />{" "}
+        <Status tone={left ? "ended" : accepted ? "valid" : "neutral"}>
+          {left
+            ? t("party.left", { day: format.day(left.effective_ms) })
+            : t(accepted ? "party.accepted" : "party.awaited")}
+        </Status>
+      </div>
+    );
+  });
+}
+
+function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
+  const [t, { covers, period }] = [useText(messages), useWords()];
+  async function submit(): Promise<void> {
+    const params = { ...WAIT, path: { id: mra.id } };
+    committed(
+      await ok(
+        step === "accept"
+          ? api.POST("/v1/aeo/mras/{id}/accept", { params })
+          : api.POST("/v1/aeo/mras/{id}/leave", { params, body: {} }),
+      ),
+    );
+    announce(t("done"));
+    await refresh("aeo");
+  }
+  return (
+    <FormDialog
+      title={`${t("arrangement")} ${mra.id}`}
+      submit={t(`mra.${step}`)}
+      danger={step === "leave"}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <Facts
+        items={[
+          [t("parties"), <Parties mra={mra} />],
+          [t("covers"), covers(mra)],
+          [t("period"), period(mra)],
+        ]}
+      />
+      <p>{t(`confirm.${step}`)}</p>
+    </FormDialog>
+  );
+}
+
+export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactElement {
+  const [t, options, members, { member }] = [useText(messages), useOptions(), useMembers(), useSession()];
+  const draft = useDraft("arrangement", {
+    id: "",
+    parties: [] as string[],
+    types: [] as string[],
+    roles: [] as string[],
+    valid_from: isoDay(),
+    valid_until: "",
+    needs_consent: false,
+  });
+  async function submit(): Promise<void> {
+    const body = {
+      ...draft.value,
+      parties: [member, ...draft.value.parties],
+      valid_until: draft.value.valid_until || undefined,
+    };
+    committed(await ok(api.POST("/v1/aeo/mras", { params: WAIT, body })));
+    draft.clear();
+    announce(t("done"));
+    await refresh("aeo");
+  }
+  return (
+    <FormDialog title={t("mra.propose")} submit={t("mra.propose")} onSubmit={submit} onClose={onClose}>
+      <Input label={t("mraId")} hint={t("mraIdHint")} required pattern="[a-z0-9\-]+" {...draft.bind("id")} />
+      <Checks
+        label={t("partners")}
+        options={members.options.filter(([id]) => id !== member)}
+        required
+        {...draft.bind("parties")}
+      />
+      <Checks label={t("types")} options={options("type")} required {...draft.bind("types")} />
+      <Checks label={t("roles")} options={options("role")} required {...draft.bind("roles")} />
+      <Row>
+        <Input type="date" label={t("validFrom")} required {...draft.bind("valid_from")} />
+        <Input
+          type="date"
+          label={t("validUntil")}
+          optional
+          min={draft.value.valid_from}
+          {...draft.bind("valid_until")}
+        />
+      </Row>
+      <Check
+        label={t("needsConsent")}
+        checked={draft.value.needs_consent}
+        onChange={(needs_consent) => draft.set({ needs_consent })}
+      />
+    </FormDialog>
+  );
+}

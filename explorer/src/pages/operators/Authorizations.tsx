@@ -1,0 +1,80 @@
+/** The list of all members' authorizations. */
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { DayInput, Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { Day, Member, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { List } from "../../ui/tables";
+import { messages } from "./messages";
+import { identifierText, OperatorLink, Standing, useOptions } from "./parts";
+
+export function Authorizations(): ReactElement {
+  const [t, c, members, options] = [useText(messages), useText(common), useMembers(), useOptions()];
+  const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
+  const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
+  const days = filters.value.ends_within_days;
+  return (
+    <>
+      <Row>
+        <Select label={t("issuer")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select label={c("status")} blank={c("all")} options={options("standing")} {...filters.bind("standing")} />
+        <Select label={t("role")} blank={c("all")} options={options("role")} {...filters.bind("role")} />
+        <Select label={t("expiring")} blank={c("all")} options={periods} {...filters.bind("ends_within_days")} />
+        <DayInput label={t("asOf")} {...filters.bind("effective")} />
+      </Row>
+      <AuthorizationList
+        filters={{ ...filters.value, ends_within_days: days ? Number(days) : undefined }}
+        empty={t("noAuthorizations")}
+      />
+    </>
+  );
+}
+
+type Filters = { member?: string; standing?: string; role?: string; ends_within_days?: number; effective?: string };
+
+export function AuthorizationList({ filters, empty }: { filters: Filters; empty: string }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const identifier = (it: Schemas["StandingAnswer"]): string => {
+    const known = it.identifier ?? it.details?.identifiers[0];
+    return known ? identifierText(known) : "";
+  };
+  return (
+    <List<Schemas["StandingAnswer"]>
+      label={t("authorizations")}
+      queryKey={["authorizations", filters]}
+      contract="aeo"
+      exportAs="authorizations"
+      empty={empty}
+      load={async (cursor) => {
+        const page = await ok(
+          api.GET("/v1/aeo/authorizations", { params: { query: { ...filters, names: true, cursor } } }),
+        );
+        return { rows: page.authorizations, next: page.next };
+      }}
+      columns={[
+        {
+          title: t("operator"),
+          text: (it) => it.details?.name,
+          cell: (it) => <OperatorLink of={it} name={it.details?.name} />,
+        },
+        {
+          title: c("status"),
+          text: (it) => t.code("standing", it.standing),
+          cell: (it) => <Standing standing={it.standing} />,
+        },
+        { title: t("issuer"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
+        { title: t("number"), text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
+        { title: t("identifier"), text: identifier, cell: (it) => <code>{identifier(it)}</code> },
+        { title: t("types"), text: (it) => it.types.join(", ") },
+        {
+          title: t("validUntil"),
+          text: (it) => it.valid_until,
+          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+        },
+      ]}
+    />
+  );
+}

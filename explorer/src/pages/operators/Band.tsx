@@ -1,0 +1,80 @@
+/** An authorization's life as a strip coloured by status, with a marker for the day that the page shows. */
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import type { Schemas } from "../../api/client";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
+import { messages } from "./messages";
+import css from "./operators.module.css";
+import { Standing, toneOf } from "./parts";
+
+/** The marker must rest this long before the page asks the node. */
+const REST_MS = 250;
+
+/** Returns the times at which the status changes, in order. */
+function periods(history: Schemas["HistoryEntry"][]): { from: number; standing: string }[] {
+  const latest = history.at(-1)?.authorization;
+  if (!latest) return [];
+  const start = Date.parse(latest.valid_from);
+  if (latest.status === "annulled") return [{ from: start, standing: "annulled" }];
+  const changes = history
+    .filter((it) => it.action !== "amend")
+    .map((it) => ({ from: Math.max(start, it.effective_ms), standing: it.authorization.status }));
+  // A change replaces those that were recorded earlier but take effect later.
+  const counting = changes.filter((it, at) => changes.slice(at + 1).every((later) => later.from > it.from));
+  const expiry = latest.valid_until ? Date.parse(latest.valid_until) + DAY_MS : Infinity;
+  const ended = counting.find((it) => toneOf(it.standing) === "ended");
+  if (expiry === Infinity || (ended && ended.from <= expiry)) return counting;
+  return [
+    ...counting.filter((it) => it.from < expiry),
+    { from: expiry, standing: "expired" },
+    ...(ended ? [ended] : []),
+  ];
+}
+
+export function Band(props: {
+  history: Schemas["HistoryEntry"][];
+  shownMs: number;
+  onChange: (day: string) => void;
+}): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const [dragged, setDragged] = useState<number>();
+  const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
+  const [today, all] = [dayOf(Date.now()), periods(props.history)];
+  const days = [today, ...all.map((it) => dayOf(it.from))];
+  const margin = Math.max(7, Math.round((Math.max(...days) - Math.min(...days)) / 12));
+  const [first, last] = [Math.min(...days) - margin, Math.max(...days) + margin];
+  const percent = (ms: number): number => ((ms / DAY_MS - first) / (last - first)) * 100;
+  const timer = useRef<number>(undefined);
+  useEffect(() => () => clearTimeout(timer.current), []);
+  function drag(day: number): void {
+    setDragged(day);
+    clearTimeout(timer.current);
+    timer.current = window.setTimeout(() => props.onChange(day === today ? "" : isoDay(day * DAY_MS)), REST_MS);
+  }
+  const day = dragged ?? dayOf(props.shownMs);
+  return (
+    <div className={css.band}>
+      <div>
+        {all.map((it) => (
+          <span key={it.from} data-tone={toneOf(it.standing)} style={{ left: `${percent(it.from)}%` }} />
+        ))}
+        <input
+          type="range"
+          aria-label={t("timeline")}
+          aria-valuetext={format.day(day * DAY_MS)}
+          min={first}
+          max={last}
+          value={day}
+          onChange={(it) => drag(it.target.valueAsNumber)}
+          onBlur={() => setDragged(undefined)}
+        />
+      </div>
+      <ol>
+        {all.map((it) => (
+          <li key={it.from}>
+            <Standing standing={it.standing} /> {format.day(it.from)}
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}

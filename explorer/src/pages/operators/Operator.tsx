@@ -1,0 +1,265 @@
+/** One authorization: is this company an AEO, and is it eligible for our MRA benefits? */
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import type { Proven } from "precinto";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { usePerson, useSession } from "../../api/session";
+import { Seal } from "../../proof/Seal";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded, Note } from "../../ui/feedback";
+import { Button, DayInput } from "../../ui/fields";
+import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Day, Member, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import { Approvals } from "./Approvals";
+import { Band } from "./Band";
+import { Changes } from "./Changes";
+import { messages } from "./messages";
+import css from "./operators.module.css";
+import { identifierText, toneOf } from "./parts";
+
+type Id = { member: string; number: string };
+
+/** Reads the status, the eligibility and the history, so that the page never shows one without the others. */
+async function load(path: Id, day: string | undefined) {
+  const { authorization, ...asOf } = await ok(
+    api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { effective: day } } }),
+  );
+  const known = String(asOf.time_ms);
+  const { arrangements } = await ok(
+    api.GET("/v1/aeo/numbers/{member}/{number}/eligibility", {
+      params: { path, query: { date: String(asOf.effective_ms), known } },
+    }),
+  );
+  const history: Schemas["HistoryEntry"][] = [];
+  for (;;) {
+    const { entries } = await ok(
+      api.GET("/v1/aeo/numbers/{member}/{number}/history", {
+        params: { path, query: { from: history.length, known } },
+      }),
+    );
+    if (entries.length === 0) return { authorization, asOf, arrangements, history, day };
+    history.push(...entries);
+  }
+}
+
+type State = Awaited<ReturnType<typeof load>>;
+
+export function Operator(path: Id): ReactElement {
+  const [t, format, { member }] = [useText(messages), useFormat(), useSession()];
+  const filters = useFilters("on");
+  const day = filters.value.on;
+  const query = useQuery({
+    queryKey: ["aeo", path, day],
+    queryFn: () => load(path, day),
+    placeholderData: keepPreviousData,
+    gcTime: 0,
+  });
+  // The name is a private record, and each read is reported to its owner: read it once, not after every event.
+  const details = useQuery({
+    queryKey: ["details", path],
+    queryFn: () => ok(api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { names: true } } })),
+  }).data?.authorization.details;
+  const published = query.data?.authorization.identifier;
+  const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(identifierText);
+  const title = details?.name ?? path.number;
+  return (
+    <div className={day && css.otherDay}>
+      <Page
+        title={title}
+        lead={[details ? path.number : t("noName"), ...identifiers].join(" · ")}
+        actions={<Button onClick={() => print()}>{t("print")}</Button>}
+      >
+        {day && (
+          <Actions>
+            <Button kind="link" onClick={() => filters.set({ on: "" })}>
+              {t("backToToday")}
+            </Button>
+          </Actions>
+        )}
+        <Loaded query={query}>
+          {(state) => (
+            <Columns margin={<Provenance state={state} />}>
+              <Stack>
+                {state.day && (
+                  <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
+                )}
+                <Answer state={state} />
+                <div className={css.timeline}>
+                  <Band
+                    history={state.history}
+                    shownMs={state.asOf.effective_ms}
+                    onChange={(on) => filters.set({ on })}
+                  />
+                  <DayInput label={t("asOf")} {...filters.bind("on")} />
+                </div>
+                {path.member === member && !state.day && <Changes authorization={state.authorization} name={title} />}
+              </Stack>
+              {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
+              <Terms of={state.authorization} />
+              <History entries={state.history} />
+            </Columns>
+          )}
+        </Loaded>
+      </Page>
+    </div>
+  );
+}
+
+function Answer({ state: { authorization, arrangements } }: { state: State }): ReactElement {
+  const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const { standing, since_ms, valid_from } = authorization;
+  const values = {
+    issuer: members.name(authorization.member),
+    day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
+  };
+  const benefits = t(arrangements.some((it) => it.due) ? "eligibleVerdict" : "notEligibleVerdict");
+  return (
+    <Verdict tone={toneOf(standing)} then={authorization.member !== member && benefits}>
+      {t(`verdict.${standing}` as "verdict.valid", values)}
+    </Verdict>
+  );
+}
+
+function Eligibility({ state }: { state: State }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return (
+    <Section title={t("eligibility")}>
+      <Table
+        label={t("arrangements")}
+        rows={state.arrangements}
+        empty={t("noArrangement")}
+        columns={[
+          { title: t("arrangement"), cell: (it) => <code>{it.mra}</code> },
+          {
+            title: c("status"),
+            cell: (it) => <Status tone={it.due ? "valid" : "ended"}>{t(it.due ? "eligible" : "notEligible")}</Status>,
+          },
+          {
+            title: t("explanation"),
+            text: (it) =>
+              it.due
+                ? `${it.types.join(", ")}: ${it.roles.map((role) => t.code("role", role)).join(", ")}`
+                : t.code("reason", it.reason),
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return (
+    <Section title={t("terms")}>
+      <Facts
+        items={[
+          [t("types"), of.types.map((it) => t.code("type", it)).join(", ")],
+          [t("roles"), of.roles.map((it) => t.code("role", it)).join(", ")],
+          [t("validFrom"), <Day at={of.valid_from} />],
+          [t("validUntil"), of.valid_until ? <Day at={of.valid_until} /> : t("noEnd")],
+          [t("consent"), c(of.consent ? "yes" : "no")],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function History({ entries }: { entries: Schemas["HistoryEntry"][] }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return (
+    <Section title={t("history")}>
+      <Table
+        label={t("change")}
+        rows={entries.toReversed()}
+        empty=""
+        columns={[
+          { title: t("change"), text: (it) => t.code("action", it.action) },
+          { title: t("effective"), cell: (it) => <Day at={it.effective_ms} /> },
+          {
+            title: t("reason"),
+            text: (it) => [it.class && t.code("class", it.class), it.reference].filter(Boolean).join(", "),
+          },
+          { title: c("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
+          { title: c("transaction"), cell: (it) => <TransactionId id={it.transaction} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** Whether the proof has this authorization's history as the page shows it, and yields the same status and terms. */
+function supports({ claims }: Proven, { authorization: shown, asOf, history }: State): boolean {
+  const all = claims.flatMap((claim) => (claim.kind === "listing" && claim.authorizations?.found) || []);
+  const found = all.find((it) => it.member === shown.member && it.number === shown.number);
+  const proven = found?.standing(BigInt(asOf.effective_ms), BigInt(asOf.time_ms));
+  if (!found || !proven) return false;
+  const { types, roles, validUntil, identifier } = proven.terms;
+  const day = (days: number | null): string | undefined => (days === null ? undefined : isoDay(days * DAY_MS));
+  const inProof = [
+    [proven.standing, Number(proven.sinceMs), day(found.validFrom), day(validUntil), types, roles, identifier?.[1]],
+    found.history.map((it) => [it.transaction, it.action, Number(it.effectiveMs), it.reason, it.reference]),
+  ];
+  const onPage = [
+    [
+      shown.standing,
+      shown.since_ms,
+      shown.valid_from,
+      shown.valid_until,
+      shown.types,
+      shown.roles,
+      shown.identifier?.value,
+    ],
+    history.map((it) => [it.transaction, it.action, it.effective_ms, it.class, it.reference]),
+  ];
+  return JSON.stringify(inProof) === JSON.stringify(onPage);
+}
+
+function Provenance({ state }: { state: State }): ReactElement {
+  const [t, c, person, { members }] = [useText(messages), useText(common), usePerson(), useSession()];
+  const { member, number } = state.authorization;
+  const last = state.history.at(-1);
+  return (
+    <>
+      <Seal
+        queryKey={[member, number, last?.transaction, state.day]}
+        name={`${member}-${number}`}
+        limits={t("proofLimits")}
+        load={() =>
+          ok(
+            api.GET("/v1/aeo/numbers/{member}/{number}", {
+              params: { path: { member, number }, query: { proof: "bundle" } },
+              parseAs: "arrayBuffer",
+            }),
+          )
+        }
+        supports={(proven) => supports(proven, state)}
+      />
+      <Facts
+        items={[
+          [
+            t("issuer"),
+            <>
+              <Member id={member} />
+              <br />
+              {members.find((it) => it.id === member)?.name}
+            </>,
+          ],
+          [
+            t("lastChange"),
+            last && (
+              <>
+                {t.code("action", last.action)}, <Time at={last.recorded_ms} />
+              </>
+            ),
+          ],
+          [t("proposedBy"), person(last?.proposed_by?.pseudonym)],
+          [t("by"), person(last?.by.pseudonym)],
+          [c("transaction"), last && <TransactionId id={last.transaction} />],
+        ]}
+      />
+    </>
+  );
+}

@@ -1,0 +1,166 @@
+/** The forms that grant an authorization and amend its terms. */
+import type { ReactElement } from "react";
+import { useLocation } from "wouter";
+import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { isoDay, useText } from "../../text";
+import { announce, Note } from "../../ui/feedback";
+import { Check, Checks, Input, Select } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Row, Stack } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { messages } from "./messages";
+import { operatorPath, useOptions } from "./parts";
+
+const SCHEMES =
+  "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
+    " ",
+  );
+
+interface Terms {
+  types: string[];
+  roles: string[];
+  consent: boolean;
+}
+
+function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Terms>) => void }): ReactElement {
+  const [t, options] = [useText(messages), useOptions()];
+  return (
+    <>
+      <Checks
+        label={t("types")}
+        options={options("type")}
+        required
+        value={value.types}
+        onChange={(types) => set({ types })}
+      />
+      <Checks
+        label={t("roles")}
+        options={options("role")}
+        required
+        value={value.roles}
+        onChange={(roles) => set({ roles })}
+      />
+      <Check label={t("consents")} checked={value.consent} onChange={(consent) => set({ consent })} />
+    </>
+  );
+}
+
+export function Certify({ onClose }: { onClose: () => void }): ReactElement {
+  const [t, { member, members }, [, navigate]] = [useText(messages), useSession(), useLocation()];
+  const country = members.find((it) => it.id === member)?.country ?? "";
+  const draft = useDraft("certify", {
+    ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
+    ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
+    scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "",
+  });
+  const { name, street, city, granted, ...form } = draft.value;
+  async function submit(): Promise<void> {
+    const { number, scheme, identifier } = form;
+    const record = {
+      number,
+      names: [{ kind: "legal", name: name.trim() }],
+      addresses: [{ kind: "registered", street: street.trim() || undefined, city: city.trim(), country }],
+      identifiers: [{ scheme, value: identifier.trim() }],
+    };
+    const file = async (mode: Schemas["BatchMode"]): Promise<unknown> => {
+      const body = { mode, records: [record as never] };
+      return filed(
+        (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
+      );
+    };
+    // The grant and the private record are two transactions. If the second fails, the next attempt repeats only that one.
+    if (!granted) {
+      await file("check");
+      committed(
+        await ok(
+          api.POST("/v1/aeo/authorizations", {
+            params: WAIT,
+            body: { ...form, valid_until: form.valid_until || undefined },
+          }),
+        ),
+      );
+      draft.set({ granted: true });
+    }
+    await file("strict");
+    draft.clear();
+    announce(t("done"));
+    navigate(operatorPath({ member, number }));
+  }
+  return (
+    <FormDialog title={t("do.certify")} submit={t("do.certify")} onSubmit={submit} onClose={onClose}>
+      {granted && <Note tone="suspended">{t("onlyDetailsLeft")}</Note>}
+      <Input label={t("legalName")} hint={t("privateHint")} required {...draft.bind("name")} />
+      <Row>
+        <Input label={t("street")} optional {...draft.bind("street")} />
+        <Input label={t("city")} required {...draft.bind("city")} />
+      </Row>
+      <fieldset disabled={granted}>
+        <Stack>
+          <Row>
+            <Select
+              label={t("scheme")}
+              options={SCHEMES.map((it) => [it, it.toUpperCase().replace("-", " ")])}
+              required
+              {...draft.bind("scheme")}
+            />
+            <Input label={t("identifier")} required {...draft.bind("identifier")} />
+          </Row>
+          <Row>
+            <Input
+              label={t("number")}
+              hint={t("numberHint")}
+              required
+              pattern="[A-Z0-9\-]{1,24}"
+              value={form.number}
+              onChange={(it) => draft.set({ number: it.toUpperCase() })}
+            />
+            <Input type="date" label={t("validFrom")} required {...draft.bind("valid_from")} />
+            <Input type="date" label={t("validUntil")} optional min={form.valid_from} {...draft.bind("valid_until")} />
+          </Row>
+          <TermsFields value={form} set={draft.set} />
+          <Check label={t("publish")} checked={form.publish} onChange={(publish) => draft.set({ publish })} />
+        </Stack>
+      </fieldset>
+    </FormDialog>
+  );
+}
+
+export function Amend(props: {
+  authorization: Schemas["StandingAnswer"];
+  name: string;
+  onClose: () => void;
+}): ReactElement {
+  const t = useText(messages);
+  const { number, types, roles, consent, valid_until, record } = props.authorization;
+  const draft = useDraft(`amend:${number}`, { types, roles, consent, valid_until: valid_until ?? "", effective: "" });
+  async function submit(): Promise<void> {
+    const { valid_until, effective } = draft.value;
+    const body = {
+      ...draft.value,
+      number,
+      record,
+      valid_until: valid_until || undefined,
+      effective: effective || undefined,
+    };
+    committed(await ok(api.POST("/v1/aeo/authorizations/amend", { params: WAIT, body })));
+    draft.clear();
+    announce(t("done"));
+    await refresh("aeo");
+  }
+  return (
+    <FormDialog
+      title={`${t("action.amend")}: ${props.name}`}
+      submit={t("do.amend")}
+      onSubmit={submit}
+      onClose={props.onClose}
+    >
+      <TermsFields value={draft.value} set={draft.set} />
+      <Row>
+        <Input type="date" label={t("validUntil")} optional {...draft.bind("valid_until")} />
+        <Input type="date" label={t("effective")} hint={t("effectiveHint")} optional {...draft.bind("effective")} />
+      </Row>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,63 @@
+import { type ReactElement, useState } from "react";
+import { Route, Switch, useLocation } from "wouter";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Approvals } from "./Approvals";
+import { Arrangements, ProposeArrangement } from "./Arrangements";
+import { Authorizations } from "./Authorizations";
+import { messages } from "./messages";
+import { Operator } from "./Operator";
+import { Certify } from "./TermsForms";
+
+export default function Operators(): ReactElement {
+  return (
+    <Switch>
+      <Route path="/operators">
+        <Overview>
+          <Authorizations />
+        </Overview>
+      </Route>
+      <Route path="/operators/arrangements">
+        <Overview>
+          <Arrangements />
+        </Overview>
+      </Route>
+      <Route path="/operators/approvals">
+        <Overview>
+          <Approvals />
+        </Overview>
+      </Route>
+      <Route path="/operators/:member/:number">
+        {({ member, number }) => <Operator member={member} number={number} />}
+      </Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Overview({ children }: { children: ReactElement }): ReactElement {
+  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const [open, setOpen] = useState(false);
+  const arranging = path === "/operators/arrangements";
+  const Create = arranging ? ProposeArrangement : Certify;
+  const create = (
+    <Button kind="primary" onClick={() => setOpen(true)}>
+      {t(arranging ? "mra.propose" : "do.certify")}
+    </Button>
+  );
+  return (
+    <Page title={t("title")} actions={can(arranging ? "supervisor" : "officer") && create}>
+      <Tabs
+        tabs={[
+          ["/operators", t("authorizations")],
+          ["/operators/arrangements", t("arrangements")],
+          ["/operators/approvals", t("approvals")],
+        ]}
+      />
+      {children}
+      {open && <Create onClose={() => setOpen(false)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,44 @@
+/** Pieces of an authorization that lists, search results and other sections show. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { useText } from "../../text";
+import type { Options } from "../../ui/fields";
+import { Status, type Tone } from "../../ui/marks";
+import { terms } from "./terms";
+
+export function toneOf(standing: string): Tone {
+  if (standing === "valid" || standing === "suspended") return standing;
+  return standing === "not-yet-valid" ? "neutral" : "ended";
+}
+
+export function Standing({ standing }: { standing: string }): ReactElement {
+  return <Status tone={toneOf(standing)}>{useText(terms).code("standing", standing)}</Status>;
+}
+
+export const operatorPath = (of: { member: string; number: string }): string =>
+  `/operators/${encodeURIComponent(of.member)}/${encodeURIComponent(of.number)}`;
+
+/** The operator's name as a link, or the authorization number if the name is not available. */
+export function OperatorLink({
+  of,
+  name,
+}: {
+  of: { member: string; number: string };
+  name?: string | null;
+}): ReactElement {
+  return <Link href={operatorPath(of)}>{name ?? of.number}</Link>;
+}
+
+/** For example, "RUT 214033020011" for the scheme `uy-rut`. */
+export const identifierText = (it: { scheme: string; value: string }): string =>
+  `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
+
+/** Returns the values of a code list with their words. */
+export function useOptions(): (list: "standing" | "type" | "role" | "class") => Options {
+  const t = useText(terms);
+  return (list) =>
+    Object.keys(terms)
+      .filter((key) => key.startsWith(`${list}.`))
+      .map((key) => key.slice(list.length + 1))
+      .map((value) => [value, t.code(list, value)]);
+}

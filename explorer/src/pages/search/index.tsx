@@ -1,0 +1,81 @@
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Empty, Loaded, Note } from "../../ui/feedback";
+import { Page, Section } from "../../ui/layout";
+import { Member } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import { messages as operatorMessages } from "../operators/messages";
+import { identifierText, OperatorLink, Standing } from "../operators/parts";
+import { messages } from "./messages";
+
+const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } } }));
+type Found = Awaited<ReturnType<typeof search>>;
+
+export default function Search(): ReactElement {
+  const t = useText(messages);
+  const { q = "" } = useFilters("q").value;
+  const enabled = /^(\d|.{2,})$/s.test(q);
+  const query = useQuery({ queryKey: ["search", q], queryFn: () => search(q), enabled, gcTime: 0 });
+  return (
+    <Page key={q} title={t("title", { q })}>
+      {enabled ? <Loaded query={query}>{(found) => <Results found={found} />}</Loaded> : <Empty>{t("short")}</Empty>}
+    </Page>
+  );
+}
+
+function Results({ found }: { found: Found }): ReactElement {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const others: { kind: string; text: string; href?: string; member?: string }[] = [
+    ...found.records.map(({ type, member, id, reference }) => ({
+      kind: type,
+      member,
+      text: reference ?? id,
+      href: type === "control-result" ? `/controls/${member}/${id}` : undefined,
+    })),
+    ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
+    ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),
+    ...found.blocks.map((height) => ({ kind: "block", text: String(height), href: `/ledger/blocks/${height}` })),
+  ];
+  return (
+    <>
+      {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
+      {found.operators.length + others.length === 0 && <Empty>{t("nothing")}</Empty>}
+      {found.operators.length > 0 && (
+        <Section title={t("operators")}>
+          <Table
+            label={o("authorizations")}
+            rows={found.operators}
+            empty=""
+            columns={[
+              { title: o("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+              { title: c("status"), cell: (it) => <Standing standing={it.standing} /> },
+              { title: o("issuer"), cell: (it) => <Member id={it.member} /> },
+              { title: o("number"), cell: (it) => <code>{it.number}</code> },
+              { title: o("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },
+            ]}
+          />
+        </Section>
+      )}
+      {others.length > 0 && (
+        <Section title={t("others")}>
+          <Table
+            label={t("result")}
+            rows={others}
+            empty=""
+            columns={[
+              { title: t("result"), cell: (it) => (it.href ? <Link href={it.href}>{it.text}</Link> : it.text) },
+              { title: t("kind"), text: (it) => t.code("kind", it.kind) },
+              { title: c("administration"), cell: (it) => it.member && <Member id={it.member} /> },
+            ]}
+          />
+        </Section>
+      )}
+      {found.more && <Note>{t("more")}</Note>}
+    </>
+  );
+}

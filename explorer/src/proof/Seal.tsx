@@ -1,0 +1,182 @@
+/** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
+import { type QueryKey, useQuery } from "@tanstack/react-query";
+import { type Proven, Refused, toHex, toQrText, verify } from "precinto";
+import { type ReactElement, useMemo, useState } from "react";
+import { encode } from "uqr";
+import { ApiError } from "../api/client";
+import { useSession } from "../api/session";
+import { useFormat, useText } from "../text";
+import { common } from "../text/common";
+import { ErrorNote, Note } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { download } from "../ui/files";
+import { Dialog } from "../ui/forms";
+import { Actions, Facts } from "../ui/layout";
+import { Hash, Member, Status } from "../ui/marks";
+import { messages } from "./messages";
+import css from "./proof.module.css";
+import { Ring } from "./Ring";
+import { forgetTrust, pinnedTrust, useTrust } from "./trust";
+
+/** Members sign a new block within a second or two. Until then a proof lacks their signatures, or the block. */
+const SIGNING_MS = 1_000;
+const ATTEMPTS = 6;
+
+/** The proof is genuine, but it does not support the page. */
+class Mismatch extends Error {}
+
+interface SealProps {
+  /** Identifies the subject and its version, so that a change fetches a new proof. */
+  queryKey: QueryKey;
+  load: () => Promise<unknown>;
+  /** Whether the proof concerns the page's subject and agrees with the page. */
+  supports: (proven: Proven) => boolean;
+  /** Name of the file, without its extension. */
+  name: string;
+  /** What this page shows beyond the proof. */
+  limits?: string;
+}
+
+/** `load` returns the proof as an ArrayBuffer. */
+export function Seal({ queryKey, load, supports, name, limits }: SealProps): ReactElement {
+  const [t, c, format, { members }] = [useText(messages), useText(common), useFormat(), useSession()];
+  const [open, setOpen] = useState(false);
+  const pinned = useTrust().data;
+  const query = useQuery({
+    queryKey: ["proof", ...queryKey],
+    gcTime: 0,
+    retryDelay: SIGNING_MS,
+    retry: (count, error) =>
+      count < ATTEMPTS && (error instanceof Mismatch || (error instanceof ApiError && error.retryable)),
+    refetchInterval: ({ state }) =>
+      state.data &&
+      state.data.proven.signedBy.length < members.length &&
+      state.dataUpdateCount + state.errorUpdateCount < ATTEMPTS
+        ? SIGNING_MS
+        : false,
+    async queryFn() {
+      const bytes = new Uint8Array((await load()) as ArrayBuffer);
+      const proven = verify(bytes, (await pinnedTrust()).trust);
+      if (!supports(proven)) throw new Mismatch();
+      return { bytes, proven };
+    },
+  });
+  const { error } = query;
+  const data = error ? undefined : query.data;
+  const signed = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
+  const summary = data
+    ? t("signed", { count: data.proven.signedBy.length, total: members.length })
+    : t(error ? "notVerified" : "verifying");
+  return (
+    <div>
+      <button
+        className={css.seal}
+        data-tone={data ? "valid" : error ? "ended" : "neutral"}
+        data-loading={query.isPending || undefined}
+        aria-haspopup="dialog"
+        onClick={() => setOpen(true)}
+      >
+        <Ring arcs={signed} size={56} />
+        <span>
+          <strong>{summary}</strong>
+          {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
+        </span>
+      </button>
+      {data && (
+        <div className={css.printed}>
+          <QrCode proof={data.bytes} />
+        </div>
+      )}
+      {open && (
+        <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
+          {error && <Refusal error={error} retry={query.refetch} />}
+          {data && (
+            <>
+              <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
+              <ul>
+                {members.map(({ id }, at) => (
+                  <li key={id}>
+                    <Member id={id} />:{" "}
+                    <Status tone={signed[at] ? "valid" : "neutral"}>
+                      {t(signed[at] ? "signature" : "noSignature")}
+                    </Status>
+                  </li>
+                ))}
+              </ul>
+            </>
+          )}
+          <Facts
+            items={[
+              [t("notProven"), data && `${limits ?? ""} ${t("limits")}`],
+              [t("fingerprint"), pinned && <Hash value={toHex(pinned.trust.channel)} whole />],
+            ]}
+          />
+          {data && (
+            <details>
+              <summary>{t("qr")}</summary>
+              <QrCode proof={data.bytes} />
+            </details>
+          )}
+          <Actions>
+            {pinned && (
+              <Button kind="link" onClick={() => download("trust.json", pinned.text)}>
+                {t("downloadTrust")}
+              </Button>
+            )}
+            ·
+            <a href="/verify.html" download>
+              {t("downloadVerifier")}
+            </a>
+          </Actions>
+          <Actions>
+            {data && (
+              <Button kind="primary" onClick={() => download(`${name}.precinto`, data.bytes)}>
+                {t("downloadProof")}
+              </Button>
+            )}
+            <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+          </Actions>
+        </Dialog>
+      )}
+    </div>
+  );
+}
+
+function Refusal({ error, retry }: { error: Error; retry: () => unknown }): ReactElement {
+  const t = useText(messages);
+  if (error instanceof Mismatch) return <Note tone="ended">{t("mismatch")}</Note>;
+  if (!(error instanceof Refused)) return <ErrorNote error={error} retry={() => retry()} />;
+  return (
+    <Note tone="ended">
+      <p>{t(`refused.${error.reason}`)}</p>
+      <p lang="en">
+        <small>{error.message}</small>
+      </p>
+      {error.reason === "other-network" && (
+        <Button kind="link" onClick={forgetTrust}>
+          {t("trustNew")}
+        </Button>
+      )}
+    </Note>
+  );
+}
+
+/** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
+const QR_CAPACITY = 4_296;
+
+function QrCode({ proof }: { proof: Uint8Array }): ReactElement {
+  const t = useText(messages);
+  const code = useMemo(() => {
+    const text = toQrText(proof);
+    if (text.length > QR_CAPACITY) return undefined;
+    // A fixed mask saves trying all eight, which takes long for a code of this size.
+    const { data, size } = encode(text, { ecc: "L", border: 4, maskPattern: 0 });
+    return { size, path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join("") };
+  }, [proof]);
+  if (!code) return <p>{t("qrTooLarge")}</p>;
+  return (
+    <svg className={css.code} viewBox={`0 0 ${code.size} ${code.size}`} role="img" aria-label={t("qr")}>
+      <path d={code.path} />
+    </svg>
+  );
+}

@@ -1,0 +1,83 @@
+/** The account's dialog: preferences, channel, password and logout. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, channel, ok } from "../api/client";
+import { useSession } from "../api/session";
+import { useFormat, useText } from "../text";
+import { common } from "../text/common";
+import { announce } from "../ui/feedback";
+import { Button, Input, Select } from "../ui/fields";
+import { Dialog, Form, FormDialog } from "../ui/forms";
+import { Actions, Row } from "../ui/layout";
+import { messages } from "./messages";
+import { Preferences } from "./Preferences";
+
+async function logOut(): Promise<void> {
+  await ok(api.DELETE("/v1/session"));
+  sessionStorage.clear();
+  location.assign("/");
+}
+
+export function Account({ onClose }: { onClose: () => void }): ReactElement {
+  const [t, c, format, { account }] = [useText(messages), useText(common), useFormat(), useSession()];
+  const [changing, setChanging] = useState(false);
+  const { data } = useQuery({ queryKey: ["channels"], queryFn: () => ok(api.GET("/v1/channels")) });
+  const channels = ["main", ...(data?.channels.map((it) => it.name) ?? [])];
+  if (changing) return <ChangePassword onClose={onClose} />;
+  return (
+    <Dialog title={account.name} onClose={onClose}>
+      <p>{format.list(account.roles.map((role) => c.code("role", role)))}</p>
+      <Row>
+        <Preferences />
+        {channels.length > 1 && (
+          <Select
+            label={t("channel")}
+            options={channels.map((it) => [it, it])}
+            blank={false}
+            value={channel ?? "main"}
+            onChange={(name) => location.assign(name === "main" ? "/" : `/c/${name}/`)}
+          />
+        )}
+      </Row>
+      <Actions>
+        <Button kind="link" onClick={() => setChanging(true)}>
+          {t("changePassword")}
+        </Button>
+      </Actions>
+      <Form submit={t("logOut")} onSubmit={logOut} onCancel={onClose} cancel={c("close")} />
+    </Dialog>
+  );
+}
+
+function ChangePassword({ onClose }: { onClose: () => void }): ReactElement {
+  const t = useText(messages);
+  const [current, setCurrent] = useState("");
+  const [chosen, setChosen] = useState("");
+  const [repeated, setRepeated] = useState("");
+  async function change(): Promise<void> {
+    if (chosen !== repeated) throw new Error(t("passwordsDiffer"));
+    await ok(api.PUT("/v1/session/password", { body: { current, new: chosen } }));
+    announce(t("passwordChanged"));
+  }
+  const secret = { type: "password", required: true, autoComplete: "new-password" };
+  return (
+    <FormDialog title={t("changePassword")} submit={t("changePassword")} onSubmit={change} onClose={onClose}>
+      <Input
+        {...secret}
+        label={t("currentPassword")}
+        value={current}
+        onChange={setCurrent}
+        autoComplete="current-password"
+      />
+      <Input
+        {...secret}
+        label={t("newPassword")}
+        hint={t("passwordHint")}
+        value={chosen}
+        onChange={setChosen}
+        minLength={12}
+      />
+      <Input {...secret} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
+    </FormDialog>
+  );
+}

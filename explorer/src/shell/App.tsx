@@ -1,0 +1,69 @@
+/** Chooses between the login page and the application, and asks for a new login when the session ends. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useEffect, useState } from "react";
+import { api, ApiError, ok, queries } from "../api/client";
+import { follow } from "../api/live";
+import { type Session, SessionContext } from "../api/session";
+import { useText } from "../text";
+import { Loaded, Toast } from "../ui/feedback";
+import { Dialog } from "../ui/forms";
+import { Frame } from "./Frame";
+import { Entrance, LoginForm } from "./Login";
+import { messages } from "./messages";
+
+async function loadSession(): Promise<{ session: Session; height: number } | null> {
+  try {
+    const account = await ok(api.GET("/v1/session"));
+    const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
+    const can: Session["can"] = (...roles) => roles.some((role) => account.roles.includes(role));
+    return {
+      session: { account, members, can, member: status.member, genesis: status.channel },
+      height: status.height,
+    };
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "unauthorized") return null;
+    throw error;
+  }
+}
+
+export function App(): ReactElement {
+  const query = useQuery({ queryKey: ["session"], queryFn: loadSession, staleTime: Infinity });
+  if (query.data) return <LoggedIn {...query.data} />;
+  return (
+    <Entrance>
+      <Loaded query={query}>{() => <LoginForm onLogin={() => query.refetch()} />}</Loaded>
+    </Entrance>
+  );
+}
+
+function LoggedIn({ session, height }: { session: Session; height: number }): ReactElement {
+  const t = useText(messages);
+  const [expired, setExpired] = useState(false);
+  useEffect(() => follow(height), [height]);
+  useEffect(() => {
+    const expire = (): void => setExpired(true);
+    addEventListener("precinto:unauthorized", expire);
+    return () => removeEventListener("precinto:unauthorized", expire);
+  }, []);
+  function resume(name: string): void {
+    // Another person must not see the pages that are in memory.
+    if (name !== session.account.name) return location.reload();
+    setExpired(false);
+    void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });
+  }
+  return (
+    <SessionContext value={session}>
+      {/* The pages stay mounted, so that their input is kept. */}
+      <div data-expired={expired || undefined}>
+        <Frame />
+      </div>
+      {expired && (
+        <Dialog title={t("expired")}>
+          <p>{t("expiredHint")}</p>
+          <LoginForm account={session.account.name} onLogin={resume} />
+        </Dialog>
+      )}
+      <Toast />
+    </SessionContext>
+  );
+}

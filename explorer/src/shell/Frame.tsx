@@ -1,0 +1,177 @@
+/** The masthead, the navigation and the current page. */
+import { useQuery } from "@tanstack/react-query";
+import { Component, type ReactElement, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
+import { Link, useLocation } from "wouter";
+import { api, ApiError, channel, ok, queries } from "../api/client";
+import { useSession } from "../api/session";
+import { Ring } from "../proof/Ring";
+import { useText } from "../text";
+import { ErrorNote, Loading } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { NotFound, Page } from "../ui/layout";
+import { useMembers } from "../ui/marks";
+import { Account } from "./Account";
+import { messages } from "./messages";
+import { SEARCH, type Section, SECTIONS } from "./sections";
+import css from "./shell.module.css";
+
+const POLL_MS = 5_000;
+
+/** Polls the node. The poll also notices that the session has ended, or that another tab has changed the account. */
+function useConnection(): "ready" | "degraded" | "offline" {
+  const { account } = useSession();
+  const { data, error } = useQuery({
+    queryKey: ["connection"],
+    refetchInterval: POLL_MS,
+    refetchOnWindowFocus: true,
+    retry: false,
+    async queryFn() {
+      const who = await ok(api.GET("/v1/session"));
+      if (who.name !== account.name) location.reload();
+      return (await api.GET("/readyz")).response.ok;
+    },
+  });
+  const offline = error !== null && !(error instanceof ApiError && error.code === "unauthorized");
+  useEffect(() => {
+    if (!offline) void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });
+  }, [offline]);
+  return offline ? "offline" : data === false ? "degraded" : "ready";
+}
+
+export function Frame(): ReactElement {
+  const [t, { account, member, can }, members] = [useText(messages), useSession(), useMembers()];
+  const [path] = useLocation();
+  const [open, setOpen] = useState<"menu" | "account">();
+  const connection = useConnection();
+  const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
+  const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
+  useEffect(() => void scrollTo(0, 0), [path]);
+  return (
+    <div className={css.frame}>
+      <header className={css.masthead}>
+        <a className={css.skip} href="#content">
+          {t("skip")}
+        </a>
+        <button className={css.menu} aria-expanded={open === "menu"} onClick={() => setOpen(open ? undefined : "menu")}>
+          {t("menu")}
+        </button>
+        <Link className={css.brand} href="/">
+          <Ring arcs={[true, true, true, true]} size={28} />
+          <b>Precinto</b>
+          <span>
+            {members.name(member)}
+            {channel && ` · ${channel}`}
+          </span>
+        </Link>
+        <SearchBox />
+        <span className={css.connection} data-state={connection}>
+          {t(`state.${connection}`)}
+        </span>
+        <button aria-haspopup="dialog" onClick={() => setOpen("account")}>
+          {account.name}
+        </button>
+      </header>
+      <nav className={css.navigation} aria-label={t("menu")} data-open={open === "menu"}>
+        {SECTIONS.filter(allowed).map((it) => (
+          <Link
+            key={it.path}
+            href={it.path}
+            aria-current={it === current ? "page" : undefined}
+            onClick={() => setOpen(undefined)}
+          >
+            {t(it.name)}
+          </Link>
+        ))}
+      </nav>
+      <main id="content" className={css.content}>
+        {connection !== "ready" && (
+          <p className={css.warning} role="alert">
+            {t(`warning.${connection}`)}
+          </p>
+        )}
+        <Boundary key={path}>
+          <Suspense fallback={<Loading />}>
+            {!current ? (
+              <NotFound />
+            ) : allowed(current) ? (
+              <current.page />
+            ) : (
+              <Page title={t("refused")}>
+                <ErrorNote error={new ApiError("role-required")} />
+              </Page>
+            )}
+          </Suspense>
+        </Boundary>
+      </main>
+      {open === "account" && <Account onClose={() => setOpen(undefined)} />}
+    </div>
+  );
+}
+
+/** Searches on Enter only, because every search is audited. The key `/` moves the focus here. */
+function SearchBox(): ReactElement {
+  const t = useText(messages);
+  const [, navigate] = useLocation();
+  const input = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    const focus = (event: KeyboardEvent): void => {
+      if (event.key !== "/" || document.activeElement?.matches("input, select, textarea")) return;
+      event.preventDefault();
+      input.current?.focus();
+      input.current?.select();
+    };
+    addEventListener("keydown", focus);
+    return () => removeEventListener("keydown", focus);
+  }, []);
+  return (
+    <form
+      role="search"
+      className={css.search}
+      onSubmit={(event) => {
+        event.preventDefault();
+        navigate(`/search?${new URLSearchParams({ q: input.current?.value.trim() ?? "" })}`);
+        input.current?.blur();
+      }}
+    >
+      <input
+        ref={input}
+        type="search"
+        aria-label={t("search")}
+        aria-keyshortcuts="/"
+        placeholder={t("searchHint")}
+        maxLength={200}
+        required
+      />
+      <kbd aria-hidden>/</kbd>
+    </form>
+  );
+}
+
+/** Catches a page that fails, for example because the node was upgraded and no longer has the page's script. */
+class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
+  override state: { error?: Error } = {};
+
+  static getDerivedStateFromError(error: Error): { error: Error } {
+    return { error };
+  }
+
+  override render(): ReactNode {
+    return this.state.error ? <Failed error={this.state.error} /> : this.props.children;
+  }
+}
+
+function Failed({ error }: { error: Error }): ReactElement {
+  const t = useText(messages);
+  return (
+    <Page
+      title={t("failed")}
+      actions={
+        <Button kind="primary" onClick={() => location.reload()}>
+          {t("reload")}
+        </Button>
+      }
+    >
+      <ErrorNote error={error} />
+    </Page>
+  );
+}

@@ -1,0 +1,41 @@
+/** A chart whose title states its finding, with the same data as a table. Only lazily loaded pages import this. */
+import { plot, type PlotOptions } from "@observablehq/plot";
+import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
+import { useText } from "../text";
+import { common } from "../text/common";
+import css from "./ui.module.css";
+
+export function Chart(props: { title: string; note?: string; options: PlotOptions; table: ReactNode }): ReactElement {
+  const { title, options } = props;
+  const frame = useRef<HTMLDivElement>(null);
+  const [width, setWidth] = useState(0);
+  useEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setWidth(Math.round(entry?.contentRect.width ?? 0)));
+    if (frame.current) observer.observe(frame.current);
+    return () => observer.disconnect();
+  }, []);
+  useEffect(() => {
+    if (width === 0) return;
+    const drawing = plot({ width, height: 260, style: { font: "13px var(--sans)", background: "none" }, ...options });
+    // The table is the accessible form of the data.
+    drawing.setAttribute("aria-hidden", "true");
+    frame.current?.replaceChildren(drawing);
+  }, [options, width]);
+  return (
+    <figure className={css.chart}>
+      <figcaption>
+        <strong>{title}</strong>
+        {props.note && (
+          <p>
+            <small>{props.note}</small>
+          </p>
+        )}
+      </figcaption>
+      <div ref={frame} />
+      <details>
+        <summary>{useText(common)("asTable")}</summary>
+        {props.table}
+      </details>
+    </figure>
+  );
+}

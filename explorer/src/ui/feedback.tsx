@@ -1,0 +1,92 @@
+/** Loading, empty, error and success states. */
+import { type ReactElement, type ReactNode, useEffect, useState } from "react";
+import { ApiError } from "../api/client";
+import { useText } from "../text";
+import { common } from "../text/common";
+import { errors } from "../text/errors";
+import type { Tone } from "./marks";
+import css from "./ui.module.css";
+
+export function Note({ tone = "neutral", children }: { tone?: Tone; children: ReactNode }): ReactElement {
+  return (
+    <div className={css.note} data-tone={tone}>
+      {children}
+    </div>
+  );
+}
+
+export const Empty = ({ children }: { children: ReactNode }): ReactElement => <p className={css.empty}>{children}</p>;
+
+export function Loading(): ReactElement {
+  return (
+    <p className={css.loading} role="status" data-loading>
+      {useText(common)("loading")}
+    </p>
+  );
+}
+
+/** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
+export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
+  const [t, c] = [useText(errors), useText(common)];
+  const { code = "", hint = "" } = error instanceof ApiError ? error : {};
+  const known = `error.${code}` in errors;
+  return (
+    <div className={css.note} data-tone="ended" role="alert">
+      <p>{known ? t.code("error", code) : error.message}</p>
+      {code && (
+        <p lang="en">
+          <small>
+            {known ? error.message : hint} <code>[{code}]</code>
+          </small>
+        </p>
+      )}
+      {retry && (
+        <button type="button" className={css.button} data-kind="link" onClick={retry}>
+          {c("retry")}
+        </button>
+      )}
+    </div>
+  );
+}
+
+interface Query<T> {
+  data: T | undefined;
+  error: Error | null;
+  refetch: () => unknown;
+}
+
+/** Shows a query's data. If a refetch fails, the error appears above the older data, so that open forms stay. */
+export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ReactNode }): ReactElement {
+  return (
+    <>
+      {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      {query.data === undefined ? !query.error && <Loading /> : children(query.data)}
+    </>
+  );
+}
+
+const TOAST_MS = 5_000;
+
+/** Confirms a completed action, to screen readers too. */
+export function announce(text: string): void {
+  dispatchEvent(new CustomEvent("precinto:announce", { detail: text }));
+}
+
+export function Toast(): ReactElement {
+  const [text, setText] = useState("");
+  useEffect(() => {
+    let timer: number | undefined;
+    const show = (event: Event): void => {
+      setText((event as CustomEvent<string>).detail);
+      clearTimeout(timer);
+      timer = window.setTimeout(() => setText(""), TOAST_MS);
+    };
+    addEventListener("precinto:announce", show);
+    return () => removeEventListener("precinto:announce", show);
+  }, []);
+  return (
+    <div className={css.toast} role="status">
+      {text}
+    </div>
+  );
+}

@@ -1,0 +1,101 @@
+/** Forms and dialogs. */
+import { useMutation } from "@tanstack/react-query";
+import { type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
+import { useText } from "../text";
+import { common } from "../text/common";
+import { ErrorNote } from "./feedback";
+import { Button } from "./fields";
+import { Actions } from "./layout";
+import css from "./ui.module.css";
+
+/** A modal dialog, open while it is rendered. Without `onClose` the user cannot dismiss it. */
+export function Dialog({
+  title,
+  onClose,
+  children,
+}: {
+  title: string;
+  onClose?: () => void;
+  children: ReactNode;
+}): ReactElement {
+  const [dialog, id] = [useRef<HTMLDialogElement>(null), useId()];
+  useEffect(() => {
+    const opener = document.activeElement;
+    dialog.current?.showModal();
+    return () => void (opener instanceof HTMLElement && opener.focus());
+  }, [dialog]);
+  return (
+    <dialog
+      ref={dialog}
+      className={css.dialog}
+      aria-labelledby={id}
+      onClose={(event) => {
+        event.stopPropagation();
+        if (onClose) onClose();
+        else event.currentTarget.showModal();
+      }}
+    >
+      <div className={css.stack}>
+        <h2 id={id}>{title}</h2>
+        {children}
+      </div>
+    </dialog>
+  );
+}
+
+interface FormProps {
+  /** Label of the submit button. */
+  submit: string;
+  /** Whether the action cannot be undone. */
+  danger?: boolean;
+  /** If this fails, the form shows the error and keeps its input. */
+  onSubmit: () => Promise<unknown>;
+  onCancel?: () => void;
+  /** Label of the second button; by default, "Cancel". */
+  cancel?: string;
+  children?: ReactNode;
+}
+
+export function Form({ submit, danger, onSubmit, onCancel, cancel, children }: FormProps): ReactElement {
+  const c = useText(common);
+  const { mutate, isPending, error } = useMutation({ mutationFn: onSubmit });
+  return (
+    <form
+      className={css.stack}
+      onSubmit={(event) => {
+        event.preventDefault();
+        event.stopPropagation();
+        if (!isPending) mutate();
+      }}
+    >
+      {children}
+      {error && (
+        <div ref={reveal}>
+          <ErrorNote error={error} />
+        </div>
+      )}
+      <Actions>
+        <Button type="submit" kind={danger ? "danger" : "primary"} aria-disabled={isPending}>
+          {isPending ? c("working") : submit}
+        </Button>
+        {onCancel && <Button onClick={onCancel}>{cancel ?? c("cancel")}</Button>}
+      </Actions>
+    </form>
+  );
+}
+
+const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
+
+/** A form in a dialog, which closes when the form succeeds. */
+export function FormDialog({
+  title,
+  onClose,
+  onSubmit,
+  ...form
+}: Omit<FormProps, "onCancel"> & { title: string; onClose: () => void }): ReactElement {
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <Form {...form} onCancel={onClose} onSubmit={() => onSubmit().then(onClose)} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,98 @@
+/** The frame of a page and its parts. */
+import { Fragment, type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
+import { Link, useLocation } from "wouter";
+import { useText } from "../text";
+import { common } from "../text/common";
+import css from "./ui.module.css";
+
+interface Parent {
+  children?: ReactNode;
+}
+
+export const Stack = ({ children }: Parent): ReactElement => <div className={css.stack}>{children}</div>;
+/** Fields side by side, such as the filters of a list. */
+export const Row = ({ children }: Parent): ReactElement => <div className={css.row}>{children}</div>;
+/** Buttons side by side. They are not printed. */
+export const Actions = ({ children }: Parent): ReactElement => <div className={css.actions}>{children}</div>;
+
+export function Page(props: Parent & { title: string; lead?: ReactNode; actions?: ReactNode }): ReactElement {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => void (document.title = `${props.title} · Precinto`), [props.title]);
+  useEffect(() => {
+    // After navigation the keyboard continues at the title, unless the page or the search box has taken the focus.
+    if (!document.activeElement?.matches("input, select, textarea")) heading.current?.focus();
+  }, []);
+  return (
+    <div className={css.page}>
+      <div className={css.heading}>
+        <div>
+          <h1 ref={heading} tabIndex={-1}>
+            {props.title}
+          </h1>
+          {props.lead && <p className={css.lead}>{props.lead}</p>}
+        </div>
+        {props.actions && <Actions>{props.actions}</Actions>}
+      </div>
+      {props.children}
+    </div>
+  );
+}
+
+export function NotFound(): ReactElement {
+  const c = useText(common);
+  return <Page title={c("notFound")} lead={c("notFoundHint")} />;
+}
+
+export function Section({ title, actions, children }: Parent & { title: string; actions?: ReactNode }): ReactElement {
+  const id = useId();
+  return (
+    <section className={css.section} aria-labelledby={id}>
+      <div className={css.heading}>
+        <h2 id={id}>{title}</h2>
+        {actions && <Actions>{actions}</Actions>}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+/** A detail page: the content, and a margin with its provenance. */
+export function Columns({ margin, children }: Parent & { margin: ReactNode }): ReactElement {
+  return (
+    <div className={css.columns}>
+      <div>{children}</div>
+      <aside aria-label={useText(common)("provenance")}>{margin}</aside>
+    </div>
+  );
+}
+
+/** Labelled values. A value that is undefined, null, false or empty is left out. */
+export function Facts({ items }: { items: [label: string, value: ReactNode][] }): ReactElement {
+  return (
+    <dl className={css.facts}>
+      {items.map(
+        ([label, value], index) =>
+          (value || value === 0) && (
+            <Fragment key={index}>
+              <dt>{label}</dt>
+              <dd>{value}</dd>
+            </Fragment>
+          ),
+      )}
+    </dl>
+  );
+}
+
+/** Links to the pages of one section. */
+export function Tabs({ tabs }: { tabs: [href: string, label: string][] }): ReactElement {
+  const [location] = useLocation();
+  return (
+    <nav className={css.tabs} aria-label={useText(common)("sections")}>
+      {tabs.map(([href, label]) => (
+        <Link key={href} href={href} aria-current={href === location ? "page" : undefined}>
+          {label}
+        </Link>
+      ))}
+    </nav>
+  );
+}

@@ -1,0 +1,136 @@
+/** Small values that look the same on every page. */
+import type { ReactElement, ReactNode } from "react";
+import { Link } from "wouter";
+import { useSession } from "../api/session";
+import { useFormat, useText } from "../text";
+import { common } from "../text/common";
+import { announce } from "./feedback";
+import css from "./ui.module.css";
+
+export type Tone = "valid" | "suspended" | "ended" | "neutral";
+
+/** A status has a shape as well as a colour. */
+const SHAPES: Record<Tone, string> = {
+  valid: "M1 6.5l3.5 3.5L11 2",
+  suspended: "M3.5 1v10M8.5 1v10",
+  ended: "M1.5 1.5l9 9m0-9l-9 9",
+  neutral: "M6 1.5a4.5 4.5 0 100 9 4.5 4.5 0 000-9z",
+};
+
+const Shape = ({ tone }: { tone: Tone }): ReactElement => (
+  <svg viewBox="0 0 12 12" aria-hidden>
+    <path d={SHAPES[tone]} />
+  </svg>
+);
+
+export function Status({ tone, children }: { tone: Tone; children: ReactNode }): ReactElement {
+  return (
+    <span className={css.status} data-tone={tone}>
+      <Shape tone={tone} />
+      {children}
+    </span>
+  );
+}
+
+/** The answer of a page, as a sentence. `then` is a second sentence in the colour of ink. */
+export function Verdict({ tone, children, then }: { tone: Tone; children: ReactNode; then?: ReactNode }): ReactElement {
+  return (
+    <p className={css.verdict} data-tone={tone} role="status">
+      <span>
+        <Shape tone={tone} />
+        {children}
+      </span>{" "}
+      {then}
+    </p>
+  );
+}
+
+export interface Members {
+  /** The member's country, or its official name if another member has the same country. */
+  name: (id: string) => string;
+  /** The member's colour in tags and charts. */
+  colour: (id: string) => string;
+  /** All members, as the options of a `Select`. */
+  options: [id: string, name: string][];
+}
+
+export function useMembers(): Members {
+  const [{ members }, format] = [useSession(), useFormat()];
+  const name = (id: string): string => {
+    const member = members.find((it) => it.id === id);
+    if (!member) return id;
+    return members.some((it) => it !== member && it.country === member.country)
+      ? member.name
+      : format.country(member.country);
+  };
+  return {
+    name,
+    colour: (id) =>
+      `var(--member-${
+        Math.max(
+          0,
+          members.findIndex((it) => it.id === id),
+        ) % 8
+      })`,
+    options: members.map(({ id }) => [id, name(id)]),
+  };
+}
+
+export function Member({ id }: { id: string }): ReactElement {
+  const [{ members }, { name, colour }] = [useSession(), useMembers()];
+  const member = members.find((it) => it.id === id);
+  return (
+    <span className={css.member}>
+      {member && (
+        <abbr title={member.name} style={{ color: colour(id) }} aria-hidden>
+          {member.country}
+        </abbr>
+      )}
+      {name(id)}
+    </span>
+  );
+}
+
+/** An id or digest, shortened, with a button that copies all of it. */
+export function Hash({ value, href, whole }: { value: string; href?: string; whole?: boolean }): ReactElement {
+  const c = useText(common);
+  const text = (
+    <code title={value}>{whole || value.length <= 16 ? value : `${value.slice(0, 8)}…${value.slice(-4)}`}</code>
+  );
+  async function copy(): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(value);
+      announce(c("copied"));
+    } catch {
+      // Browsers offer the clipboard only over TLS or on loopback.
+      prompt(c("copyByHand"), value);
+    }
+  }
+  return (
+    <span className={whole ? undefined : css.nowrap} style={whole ? { overflowWrap: "anywhere" } : undefined}>
+      {href ? <Link href={href}>{text}</Link> : text}
+      <button type="button" className={css.copy} aria-label={c("copy")} onClick={copy}>
+        <svg viewBox="0 0 16 16" aria-hidden>
+          <path d="M5.5 5.5h8v8h-8zM10.5 3.5v-1h-8v8h1" />
+        </svg>
+      </button>
+    </span>
+  );
+}
+
+export const TransactionId = ({ id }: { id: string }): ReactElement => (
+  <Hash value={id} href={`/ledger/transactions/${id}`} />
+);
+
+export function Time({ at }: { at: number | string }): ReactElement {
+  return <time className={css.nowrap}>{useFormat().time(at)}</time>;
+}
+
+export function Day({ at }: { at: number | string }): ReactElement {
+  return <time className={css.nowrap}>{useFormat().day(at)}</time>;
+}
+
+/** Takes the place of a field that its owner does not share. */
+export function Withheld(): ReactElement {
+  return <span className={css.withheld}>{useText(common)("withheld")}</span>;
+}

@@ -1,0 +1,66 @@
+/** State that outlives a component: drafts in the tab's storage, and filters in the address. */
+import { useState } from "react";
+import { useSearchParams } from "wouter";
+import { useSession } from "../api/session";
+
+export interface Draft<T> {
+  value: T;
+  set: (changes: Partial<T>) => void;
+  /** The `value` and `onChange` of one field. */
+  bind: <K extends keyof T>(name: K) => { value: T[K]; onChange: (value: T[K]) => void };
+  /** Forgets the draft, after it was submitted. */
+  clear: () => void;
+}
+
+/** A form's input. It survives navigation, a reload and an expired session, until the user logs out. Not for secrets. */
+export function useDraft<T extends object>(name: string, initial: T): Draft<T> {
+  const { account, genesis } = useSession();
+  const key = `draft:${genesis}:${account.name}:${name}`;
+  // Only changed fields are stored, so the others follow `initial`.
+  const [changed, setChanged] = useState(() => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Partial<T>);
+  const value = { ...initial, ...changed };
+  const set = (changes: Partial<T>): void =>
+    setChanged((before) => {
+      const after = { ...before, ...changes };
+      sessionStorage.setItem(key, JSON.stringify(after));
+      return after;
+    });
+  return {
+    value,
+    set,
+    bind: (field) => ({ value: value[field], onChange: (it) => set({ [field]: it } as unknown as Partial<T>) }),
+    clear() {
+      sessionStorage.removeItem(key);
+      setChanged({});
+    },
+  };
+}
+
+export interface Filters<Name extends string> {
+  /** The filters that are set, ready to be sent as query parameters. */
+  value: Partial<Record<Name, string>>;
+  set: (changes: Partial<Record<Name, string>>) => void;
+  bind: (name: Name) => { value: string; onChange: (value: string) => void };
+}
+
+/** Filters in the query string, so that a list can be bookmarked and shared. */
+export function useFilters<Name extends string>(...names: Name[]): Filters<Name> {
+  const [params, setParams] = useSearchParams();
+  const set: Filters<Name>["set"] = (changes) => {
+    const next = new URLSearchParams(location.search);
+    for (const [name, value] of Object.entries<string | undefined>(changes)) {
+      if (value) next.set(name, value);
+      else next.delete(name);
+    }
+    setParams(next, { replace: true });
+  };
+  const entries = names.flatMap((name) => (params.get(name) ? [[name, params.get(name)]] : []));
+  return {
+    value: Object.fromEntries(entries) as Filters<Name>["value"],
+    set,
+    bind: (name) => ({
+      value: params.get(name) ?? "",
+      onChange: (it) => set({ [name]: it } as Filters<Name>["value"]),
+    }),
+  };
+}

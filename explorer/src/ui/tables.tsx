@@ -1,0 +1,149 @@
+/** Tables, and lists that follow the API's cursors. */
+import { type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
+import type { ReactElement, ReactNode } from "react";
+import { queries } from "../api/client";
+import { useChanges } from "../api/live";
+import { useText } from "../text";
+import { common } from "../text/common";
+import { Empty, Loaded } from "./feedback";
+import { Button } from "./fields";
+import { type Cell, csv, download } from "./files";
+import { Actions } from "./layout";
+import css from "./ui.module.css";
+
+export interface Column<T> {
+  title: string;
+  /** What the table shows; by default, `text`. */
+  cell?: (row: T) => ReactNode;
+  /** The value in a CSV export. A column without it is not exported. */
+  text?: (row: T) => Cell;
+  numeric?: boolean;
+}
+
+interface TableProps<T> {
+  /** The table's name for screen readers. */
+  label: string;
+  columns: (Column<T> | false)[];
+  /** Shown instead of a table without rows. */
+  empty: string;
+  /** Identifies a row. Needed if rows have state and can move. */
+  rowKey?: (row: T) => string;
+}
+
+export function Table<T>({
+  label,
+  columns,
+  rows,
+  empty,
+  rowKey,
+}: TableProps<T> & { rows: readonly T[] }): ReactElement {
+  if (rows.length === 0) return <Empty>{empty}</Empty>;
+  const shown = columns.filter((it) => it !== false);
+  return (
+    <div className={css.scroll} role="group" aria-label={label} tabIndex={0}>
+      <table className={css.table}>
+        <caption className={css.hidden}>{label}</caption>
+        <thead>
+          <tr>
+            {shown.map((it, at) => (
+              <th key={at} scope="col" data-numeric={it.numeric}>
+                {it.title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, index) => (
+            <tr key={rowKey?.(row) ?? index}>
+              {shown.map((it, at) => (
+                <td key={at} data-numeric={it.numeric}>
+                  {(it.cell ?? it.text)?.(row)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+export interface Rows<T> {
+  rows: T[];
+  next?: string | null;
+}
+
+/** The API may return an empty page although more follow. One click skips at most this many. */
+const MAX_EMPTY_PAGES = 20;
+
+interface ListProps<T> extends TableProps<T> {
+  /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
+  queryKey: QueryKey;
+  load: (cursor: string | undefined) => Promise<Rows<T>>;
+  /** The contract (or `ledger`) whose events offer a refresh. */
+  contract?: string;
+  /** Name of the CSV file, without its extension. */
+  exportAs?: string;
+}
+
+export function List<T>({ queryKey, load, contract, exportAs, ...table }: ListProps<T>): ReactElement {
+  const c = useText(common);
+  const [changes, reset] = useChanges(contract);
+  const query = useInfiniteQuery({
+    queryKey,
+    initialPageParam: undefined as string | undefined,
+    getNextPageParam: (page: Rows<T>) => page.next,
+    gcTime: 0,
+    async queryFn({ pageParam }) {
+      let page = await load(pageParam);
+      for (let skipped = 0; page.rows.length === 0 && page.next && skipped < MAX_EMPTY_PAGES; skipped++)
+        page = await load(page.next);
+      return page;
+    },
+  });
+  const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  function save(): void {
+    const columns = table.columns.filter((it) => it !== false).filter((it) => it.text);
+    const lines = [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.text?.(row)))];
+    download(`${exportAs}.csv`, csv(lines), "text/csv");
+  }
+  function refresh(): void {
+    reset();
+    void queries.resetQueries({ queryKey });
+  }
+  return (
+    <div className={css.section}>
+      {changes > 0 && (
+        <Actions>
+          <Button kind="link" onClick={refresh}>
+            {c("changes", { count: changes })}
+          </Button>
+        </Actions>
+      )}
+      <Loaded query={query}>{() => (rows.length > 0 || !query.hasNextPage) && <Table {...table} rows={rows} />}</Loaded>
+      <Actions>
+        {query.hasNextPage && (
+          <Button onClick={() => query.fetchNextPage({ cancelRefetch: false })}>
+            {c(query.isFetchingNextPage ? "loading" : "more")}
+          </Button>
+        )}
+        {exportAs && rows.length > 0 && (
+          <Button kind="link" onClick={save}>
+            {c("exportCsv", { count: rows.length })}
+          </Button>
+        )}
+      </Actions>
+    </div>
+  );
+}
+
+const MAX_PAGES = 100;
+
+/** Reads a list that is short by nature to its end. */
+export async function allPages<T>(load: (cursor: string | undefined) => Promise<Rows<T>>): Promise<T[]> {
+  const pages = [await load(undefined)];
+  for (let next; (next = pages.at(-1)?.next); pages.push(await load(next))) {
+    if (pages.length === MAX_PAGES) throw new Error(`The list has more than ${MAX_PAGES} pages. Use the command line.`);
+  }
+  return pages.flatMap((page) => page.rows);
+}

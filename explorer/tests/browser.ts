@@ -1,0 +1,135 @@
+/**
+ * A real browser on real nodes.
+ *
+ * SCREENSHOTS names a directory for a picture of every inspected page. EXPLORER_DIST names a directory of built
+ * pages to use instead of those in the binary.
+ */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { promisify } from "node:util";
+import axe from "axe-core";
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import { PROGRAM } from "./program";
+
+const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS, PATH = "" } = process.env;
+assert(EXPLORER_NETWORK, "run the tests with `npm test`, which starts a network");
+export const NETWORK = EXPLORER_NETWORK;
+const WAIT_MS = 60_000;
+
+const candidates = PATH.split(delimiter).flatMap((it) =>
+  ["chromium", "chromium-browser", "google-chrome"].map((name) => join(it, name)),
+);
+const executablePath = candidates.find(existsSync);
+assert(executablePath, "the tests need Chromium on the PATH");
+
+/** Text that must stay text wherever a page shows it. */
+export const MARKUP = `<img src=x onerror=alert(1)><b>{x}</b> & "Ñ"`;
+
+/** A suffix that makes names unique, so that tests can run again on the same network. */
+export const unique = (): string => Date.now().toString(36).slice(-6);
+
+export function login(member: string, role: string): { url: string; name: string; password: string } {
+  const logins = JSON.parse(readFileSync(join(NETWORK, "samples/logins.json"), "utf8"));
+  return logins.find((it: { member: string; roles: string[] }) => it.member === member && it.roles.includes(role));
+}
+
+/** Runs a command of the CLI on the network, and returns its JSON output. */
+export async function cli(...args: string[]) {
+  const { stdout } = await promisify(execFile)(PROGRAM, ["--dir", NETWORK, "--json", ...args], { maxBuffer: 1 << 26 });
+  return JSON.parse(stdout);
+}
+
+export interface Users {
+  /** Opens a page of a member's node in a new browser profile, logged in with this role unless it is null. */
+  open: (member: string, role: string | null, path: string, options?: BrowserContextOptions) => Promise<Page>;
+  step: (name: string, body: () => Promise<void>) => Promise<void>;
+}
+
+/** A test with one browser. It fails on a script error, a violation of the CSP or a request to another origin. */
+export function story(name: string, body: (users: Users) => Promise<void>): void {
+  test(name, async (t: TestContext) => {
+    const browser = await chromium.launch({ executablePath });
+    const problems: string[] = [];
+    try {
+      await body({ open: (...args) => open(browser, problems, ...args), step: (name, body) => t.test(name, body) });
+      assert.deepEqual(problems, []);
+    } finally {
+      await browser.close();
+    }
+  });
+}
+
+async function open(
+  browser: Browser,
+  problems: string[],
+  member: string,
+  role: string | null,
+  path: string,
+  options?: BrowserContextOptions,
+): Promise<Page> {
+  const { url, name, password } = login(member, role ?? "officer");
+  const context = await browser.newContext({
+    baseURL: url,
+    locale: "en-GB",
+    viewport: { width: 1280, height: 800 },
+    reducedMotion: "reduce",
+    ...options,
+  });
+  context.setDefaultTimeout(WAIT_MS);
+  if (role) {
+    const response = await context.request.post("/v1/session/cookie", {
+      data: { name, password },
+      headers: { Origin: url },
+    });
+    assert(response.ok(), await response.text());
+  }
+  if (EXPLORER_DIST) {
+    await context.route(
+      ({ pathname, protocol }) => protocol === "http:" && !/^\/(v1|channels|readyz)\b/.test(pathname),
+      (route) => {
+        const file = join(EXPLORER_DIST, new URL(route.request().url()).pathname);
+        return route.fulfill({
+          path: /\.\w+$/.test(file) && existsSync(file) ? file : join(EXPLORER_DIST, "index.html"),
+        });
+      },
+    );
+  }
+  const page = await context.newPage();
+  page.on("pageerror", (error) => problems.push(String(error.stack)));
+  page.on("console", (it) => it.text().includes("Content Security Policy") && problems.push(it.text()));
+  page.on("request", (it) => /^https?:/.test(it.url()) && !it.url().startsWith(`${url}/`) && problems.push(it.url()));
+  await page.goto(path);
+  return page;
+}
+
+/** Waits until the text is visible. */
+export const see = (within: Page | Locator, text: string | RegExp): Promise<void> =>
+  within.getByText(text).filter({ visible: true }).first().waitFor();
+
+export const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
+  within.getByRole("button", { name, exact: true }).click();
+
+/** Checks the loaded page in both themes: no serious accessibility finding, and no sideways scrolling. */
+export async function inspect(page: Page, name: string): Promise<void> {
+  await page.locator("[data-loading]").first().waitFor({ state: "detached" });
+  await page.evaluate(axe.source);
+  for (const theme of ["dark", "light"]) {
+    await page.evaluate(`document.documentElement.dataset.theme = "${theme}"`);
+    // Only colours differ between the themes.
+    const options = JSON.stringify({
+      resultTypes: ["violations"],
+      runOnly: theme === "dark" ? ["color-contrast"] : undefined,
+    });
+    const violations = await page.evaluate<axe.Result[]>(`axe.run(${options}).then((it) => it.violations)`);
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-${theme}.png`), fullPage: true });
+    assert.deepEqual(
+      serious.map(({ id, nodes }) => `${name}, ${theme}: ${id}: ${nodes[0]?.html}`),
+      [],
+    );
+  }
+  assert(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${name} is wider than the window`);
+}

@@ -1,0 +1,60 @@
+/**
+ * Starts the development network with its sample data, and runs the test files against it, one at a time.
+ *
+ * Arguments name the files to run. EXPLORER_NETWORK names the directory of a network that is already running.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { PROGRAM, TARGET } from "./program";
+
+const START_MS = 300_000;
+const all = readdirSync("tests").filter((name) => name.endsWith(".test.ts"));
+const files = process.argv.length > 2 ? process.argv.slice(2) : all.map((name) => join("tests", name));
+
+async function runTests(network: string): Promise<void> {
+  const options = ["--import", "tsx", "--test", "--test-concurrency=1", "--test-reporter=spec"];
+  const tests = spawn(process.execPath, [...options, ...files], {
+    stdio: "inherit",
+    env: { ...process.env, EXPLORER_NETWORK: network },
+  });
+  const [code] = await once(tests, "exit");
+  process.exitCode = code ?? 1;
+}
+
+if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK);
+else {
+  const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
+  const [config, network] = [join(directory, "dev.toml"), join(directory, "network")];
+  // All of 127.0.0.0/8 is loopback, so this network shares no port with another.
+  const address = `127.${(process.pid >> 8) & 255}.${process.pid & 255}.99`;
+  writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));
+  const command = [
+    "network",
+    "run",
+    "--samples",
+    "--dir",
+    network,
+    "--config",
+    config,
+    "--contracts",
+    join(TARGET, "contracts"),
+  ];
+  const nodes = spawn(PROGRAM, command, { stdio: ["ignore", "pipe", "inherit"] });
+  const exited = once(nodes, "exit");
+  try {
+    await new Promise<void>((resolve, reject) => {
+      createInterface(nodes.stdout).on("line", (line) => line.includes("The network is running.") && resolve());
+      exited.then(() => reject(new Error("the network stopped while starting")), reject);
+      setTimeout(() => reject(new Error("the network did not start in time")), START_MS).unref();
+    });
+    await runTests(network);
+  } finally {
+    nodes.kill();
+    await exited;
+    rmSync(directory, { recursive: true });
+  }
+}

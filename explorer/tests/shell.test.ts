@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { inspect, login, press, see, story } from "./browser";
+
+story("logging in, languages, roles and a lost connection", async ({ open, step }) => {
+  const { name, password } = login("br-rfb", "officer");
+  const page = await open("br-rfb", null, "/operators/uy-dna/UY-OEA-0001");
+
+  await step("a deep link survives the login, and scripts cannot read the session", async () => {
+    await page.getByLabel("Account").fill(name);
+    await page.getByLabel("Password").fill("not the password");
+    await page.keyboard.press("Enter");
+    await see(page, "The account name or the password is wrong");
+    await inspect(page, "login");
+    await page.getByLabel("Password").fill(password);
+    await page.keyboard.press("Enter");
+    await see(page, "Verified in this browser");
+    await inspect(page, "operator-sample");
+    assert.equal(await page.evaluate("document.cookie"), "");
+  });
+
+  await step("a role sees only its sections", async () => {
+    assert.equal(await page.getByRole("link", { name: "Administration" }).count(), 0);
+    await page.goto("/admin");
+    await see(page, "Your account does not have the role");
+    await page.goto("/nowhere");
+    await see(page, "Page not found");
+  });
+
+  await step("a lost connection is shown and recovers", async () => {
+    await page.context().setOffline(true);
+    await see(page, "The connection to the node is lost");
+    await page.context().setOffline(false);
+    await see(page, /^Connected$/);
+  });
+
+  await step("input survives the end of the session", async () => {
+    await page.goto("/operators");
+    await press(page, "Certify an operator");
+    await page.getByLabel("Legal name").fill("Half typed");
+    await page.context().clearCookies();
+    const again = page.getByRole("dialog", { name: "Your session has ended" });
+    await again.getByLabel("Password").fill(password);
+    await press(again, "Log in");
+    await again.waitFor({ state: "detached" });
+    assert.equal(await page.getByLabel("Legal name").inputValue(), "Half typed");
+    await page.keyboard.press("Escape");
+  });
+
+  await step("the account's dialog changes the language and logs out", async () => {
+    await press(page, name);
+    await inspect(page, "account");
+    await page.getByLabel("Language").selectOption("pt");
+    await see(page, "Operadores Econômicos Autorizados");
+    await press(page, "Sair");
+    await page.getByRole("heading", { name: "Entrar" }).waitFor();
+    assert.equal((await page.request.get("/v1/session")).status(), 401);
+  });
+
+  await step("a tablet has a menu, and follows the browser's language", async () => {
+    const tablet = await open("br-rfb", "officer", "/operators/uy-dna/UY-OEA-0001", {
+      viewport: { width: 768, height: 1024 },
+      hasTouch: true,
+      locale: "fr-FR",
+    });
+    await see(tablet, "Vérifié dans ce navigateur");
+    await inspect(tablet, "tablet");
+    await press(tablet, "Menu");
+    await tablet.getByRole("link", { name: "Opérateurs" }).click();
+    await see(tablet, "Opérateurs économiques agréés");
+  });
+});
