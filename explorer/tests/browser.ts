@@ -2,7 +2,7 @@
  * A real browser on real nodes.
  *
  * SCREENSHOTS names a directory for a picture of every inspected page. EXPLORER_DIST names a directory of built
- * pages to use instead of those in the binary.
+ * pages to use instead of those in the binary. WAIT_MS limits each wait.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -17,7 +17,7 @@ import { PROGRAM } from "./program";
 const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS, PATH = "" } = process.env;
 assert(EXPLORER_NETWORK, "run the tests with `npm test`, which starts a network");
 export const NETWORK = EXPLORER_NETWORK;
-const WAIT_MS = 60_000;
+const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 
 const candidates = PATH.split(delimiter).flatMap((it) =>
   ["chromium", "chromium-browser", "google-chrome"].map((name) => join(it, name)),

@@ -58,7 +58,19 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     assert.deepEqual([...new Set(await brazil.locator("tbody td:nth-child(2)").allInnerTexts())], ["Suspended"]);
     for (const text of [number.toLowerCase(), duns, word.replace("Ñandú", "NANDU").slice(0, -1)]) {
       await search(brazil, text);
-      await brazil.getByRole("link", { name, exact: true }).waitFor();
+      // The name arrives a moment after the authorization, and a search is not repeated automatically.
+      const found = brazil.getByRole("link", { name, exact: true });
+      for (
+        let tries = 0;
+        tries < 20 &&
+        !(await found.waitFor({ timeout: 3_000 }).then(
+          () => true,
+          () => false,
+        ));
+        tries++
+      )
+        await brazil.reload();
+      await found.waitFor();
     }
     await inspect(brazil, "search");
     await brazil.getByRole("link", { name, exact: true }).click();

@@ -46,12 +46,15 @@ export const queries = new QueryClient({
   },
 });
 
+/** The OpenAPI document describes a proof file as an array of numbers. Requests for one parse it as an ArrayBuffer. */
+type Body<T> = Exclude<T, number[]>;
+
 /** Returns the body of a successful response, and throws an `ApiError` for anything else. */
-export async function ok<T>(request: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
+export async function ok<T>(request: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<Body<T>> {
   const { data, error, response } = await request.catch((cause: unknown) => {
     throw cause instanceof TypeError ? new ApiError("unreachable") : cause;
   });
-  if (response.ok) return data as T;
+  if (response.ok) return data as Body<T>;
   const problem = error as Partial<Schemas["Problem"]> | undefined;
   // A reverse proxy's error page is not a problem document.
   if (!problem?.code) throw new ApiError("unreachable", `HTTP ${response.status}`);

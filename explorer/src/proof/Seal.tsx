@@ -42,7 +42,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
   const [t, c, format, { members }] = [useText(messages), useText(common), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
-  const query = useQuery({
+  const query = useQuery<{ bytes: Uint8Array<ArrayBuffer>; proven: Proven }>({
     queryKey: ["proof", ...queryKey],
     gcTime: 0,
     retryDelay: SIGNING_MS,

@@ -72,7 +72,7 @@ export function DayInput({
   const [typed, setTyped] = useState<string>();
   function change(day: string): void {
     const partial = day !== "" && day < "1970";
-    setTyped(partial ? day : undefined);
+    setTyped(partial || day === "" ? day : undefined);
     if (!partial) onChange(day);
   }
   return (

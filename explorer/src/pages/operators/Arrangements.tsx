@@ -46,13 +46,14 @@ function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => strin
 export function Arrangements(): ReactElement {
   const [t, c, { member, can }, { covers, period }] = [useText(messages), useText(common), useSession(), useWords()];
   const [open, setOpen] = useState<{ mra: Mra; step: Step }>();
+  const query = useQuery(ARRANGEMENTS);
   const action = (mra: Mra): ReactElement | undefined => {
     const step = nextStep(mra, member);
     return step && <Button onClick={() => setOpen({ mra, step })}>{t(`mra.${step}`)}</Button>;
   };
   return (
     <>
-      <Loaded query={useQuery(ARRANGEMENTS)}>
+      <Loaded query={query}>
         {(rows) => (
           <Table
             label={t("arrangements")}

@@ -71,7 +71,13 @@ export function Band(props: {
       <ol>
         {all.map((it) => (
           <li key={it.from}>
-            <Standing standing={it.standing} /> {format.day(it.from)}
+            {it.standing === "expired" && dayOf(it.from) > today ? (
+              t("lastDay", { day: format.day(it.from - DAY_MS) })
+            ) : (
+              <>
+                <Standing standing={it.standing} /> {t("from", { day: format.day(it.from) })}
+              </>
+            )}
           </li>
         ))}
       </ol>

@@ -37,7 +37,11 @@ export function Changes({
   return (
     <Actions>
       {OFFERED[authorization.standing]?.map((change) => (
-        <Button key={change} onClick={() => setOpen(change)}>
+        <Button
+          key={change}
+          kind={change === "withdraw" || change === "annul" ? "link" : undefined}
+          onClick={() => setOpen(change)}
+        >
           {t(`do.${change}`)}
         </Button>
       ))}

@@ -93,7 +93,11 @@ export function Operator(path: Id): ReactElement {
                     shownMs={state.asOf.effective_ms}
                     onChange={(on) => filters.set({ on })}
                   />
-                  <DayInput label={t("asOf")} {...filters.bind("on")} />
+                  <DayInput
+                    label={t("asOf")}
+                    value={day ?? isoDay()}
+                    onChange={(on) => filters.set({ on: on === isoDay() ? "" : on })}
+                  />
                 </div>
                 {path.member === member && !state.day && <Changes authorization={state.authorization} name={title} />}
               </Stack>

@@ -114,6 +114,8 @@ export const messages = {
     "Il s’agit du statut au {day}, et non de celui d’aujourd’hui.",
   ],
   backToToday: ["Back to today", "Volver a hoy", "Voltar para hoje", "Revenir à aujourd’hui"],
+  from: ["from {day}", "desde el {day}", "a partir de {day}", "à compter du {day}"],
+  lastDay: ["Last day: {day}", "Último día: {day}", "Último dia: {day}", "Dernier jour : {day}"],
   timeline: ["Day on the timeline", "Día en la línea de tiempo", "Dia na linha do tempo", "Jour sur la frise"],
   terms: ["Authorization", "Autorización", "Autorização", "Autorisation"],
   consent: [
