@@ -1,1 +1,70 @@
-export { NotFound as default } from "../../ui/layout";
+import { lazy, type ReactElement, Suspense } from "react";
+import { Route, Switch, useLocation } from "wouter";
+import { ApiError } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { ErrorNote, Loading } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Approvals, useHasProposals } from "./Approvals";
+import { Correction, NewResult } from "./Entry";
+import { messages } from "./messages";
+import { ResultPage } from "./ResultPage";
+import { Results } from "./Results";
+
+const Charts = lazy(() => import("./Charts"));
+
+export default function Controls(): ReactElement {
+  const [t, { can, member }] = [useText(messages), useSession()];
+  const author = can("inspector", "officer");
+  const refused = (
+    <Page title={t("title")}>
+      <ErrorNote error={new ApiError("role-required")} />
+    </Page>
+  );
+  return (
+    <Switch>
+      <Route path="/controls">
+        <Overview>
+          <Results />
+        </Overview>
+      </Route>
+      <Route path="/controls/charts">
+        <Overview>
+          <Charts />
+        </Overview>
+      </Route>
+      <Route path="/controls/approvals">
+        <Overview>
+          <Approvals />
+        </Overview>
+      </Route>
+      <Route path="/controls/new">{author ? <NewResult /> : refused}</Route>
+      <Route path={`/controls/${member}/:id/correct`}>
+        {({ id = "" }) => (author ? <Correction member={member} id={id} /> : refused)}
+      </Route>
+      <Route path="/controls/:member/:id">{(id) => <ResultPage member={id.member} id={id.id} />}</Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Overview({ children }: { children: ReactElement }): ReactElement {
+  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const tabs: [string, string][] = [
+    ["/controls", t("results")],
+    ["/controls/charts", t("charts")],
+  ];
+  if (useHasProposals() || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
+  const enter = (
+    <LinkButton kind="primary" href="/controls/new">
+      {t("enter")}
+    </LinkButton>
+  );
+  return (
+    <Page title={t("title")} actions={can("inspector", "officer") && enter}>
+      <Tabs tabs={tabs} />
+      <Suspense fallback={<Loading />}>{children}</Suspense>
+    </Page>
+  );
+}

@@ -1,0 +1,207 @@
+/** Charts of the control results that the member may use. They come from counters, so no record is read. */
+import * as Plot from "@observablehq/plot";
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import chapters from "../../../../schemas/codes/hs-chapters.json";
+import { api, ok, type Schemas } from "../../api/client";
+import { useFormat, useLanguage, useText } from "../../text";
+import { common } from "../../text/common";
+import { Chart } from "../../ui/Chart";
+import { Empty, Loaded, Note } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import css from "./controls.module.css";
+import { messages } from "./messages";
+
+type Summary = Schemas["ControlSummary"];
+type Bar = { name: string; count: number; of?: number };
+
+const MAX_BARS = 8;
+const COUNTING_MS = 1_000;
+const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
+const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
+
+export default function Charts(): ReactElement {
+  const [t, c, members, filters] = [useText(messages), useText(common), useMembers(), useFilters("member")];
+  const query = useQuery({
+    queryKey: ["controls", "summary", filters.value],
+    queryFn: () => ok(api.GET("/v1/records/control-result/summary", { params: { query: filters.value } })),
+    refetchInterval: ({ state }) => (state.data?.indexing ? COUNTING_MS : false),
+  });
+  return (
+    <>
+      <Row>
+        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+      </Row>
+      <Loaded query={query}>
+        {(summary) => (
+          <>
+            {summary.indexing && <Note tone="suspended">{t("counting")}</Note>}
+            {!summary.indexing && summary.rows.length === 0 && <Empty>{t("noCounts")}</Empty>}
+            <Rates rows={summary.rows} />
+            <Breakdowns summary={summary} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+/** The share of inspections with a finding, by month. Random and targeted controls are never added up. */
+function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
+  const [t, format] = [useText(messages), useFormat()];
+  const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
+  const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
+  const months = [...new Set(inspected.map((it) => it.month))].sort();
+  const tally = (of: Summary["rows"]): { part: number; whole: number; rate: number } => {
+    const [part, whole] = [sum(of.filter((it) => it.finding !== "conforming")), sum(of)];
+    return { part, whole, rate: part / whole };
+  };
+  const series = (["targeted", "random"] as const)
+    .map((name) => {
+      const own = inspected.filter((it) => it.random === (name === "random"));
+      const points = months.map((month) => ({
+        month,
+        x: new Date(month),
+        ...tally(own.filter((it) => it.month === month)),
+      }));
+      return { name, total: tally(own), points: points.filter((it) => it.whole > 0) };
+    })
+    .filter((it) => it.points.length > 0);
+  const [first, second] = series;
+  if (!first) return null;
+  const title = second
+    ? t("rates", { targeted: percent(first.total.rate), random: percent(second.total.rate) })
+    : t(`rate.${first.name}`, { rate: percent(first.total.rate) });
+  const every = Math.ceil(months.length / 7);
+  const higher = series.toSorted((a, b) => (b.points.at(-1)?.rate ?? 0) - (a.points.at(-1)?.rate ?? 0))[0];
+  return (
+    <Chart
+      title={title}
+      note={`${series.map((it) => `${t(it.name)}: ${t("outOf", it.total)}.`).join(" ")} ${t("ratesNote")}`}
+      options={{
+        marginLeft: 48,
+        marginRight: 104,
+        x: {
+          type: "utc",
+          label: null,
+          inset: 16,
+          ticks: months.filter((_, at) => at % every === 0).map((it) => new Date(it)),
+          tickFormat: (date: Date) => format.month(date.toISOString()),
+        },
+        y: { label: null, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
+        r: { range: [0, 6] },
+        marks: series.flatMap((it) => {
+          const [at, colour] = [{ x: "x", y: "rate" }, COLOURS[it.name]];
+          const label = { text: () => t(it.name), textAnchor: "start", dx: 12, dy: it === higher ? -7 : 7 } as const;
+          return [
+            Plot.line(it.points, { ...at, stroke: colour, strokeDasharray: it.name === "random" ? "4 3" : undefined }),
+            Plot.dot(it.points, { ...at, r: "whole", fill: colour }),
+            Plot.text(it.points.slice(-1), { ...at, ...label, fill: colour, fontWeight: 600 }),
+          ];
+        }),
+      }}
+      table={
+        <Table
+          label={title}
+          rows={months}
+          empty=""
+          columns={[
+            { title: t("month"), text: format.month },
+            ...series.map(({ name, points }) => ({
+              title: t(name),
+              numeric: true,
+              text(month: string) {
+                const point = points.find((it) => it.month === month);
+                return point && `${percent(point.rate)} (${t("outOf", { part: point.part, whole: point.whole })})`;
+              },
+            })),
+          ]}
+        />
+      }
+    />
+  );
+}
+
+function Breakdowns({ summary }: { summary: Summary }): ReactElement {
+  const [t, format, language] = [useText(messages), useFormat(), useLanguage()];
+  const ranked = (bars: Bar[]): Bar[] => bars.filter((it) => it.count > 0).sort((a, b) => b.count - a.count);
+  function chapter(number: number): string {
+    const code = String(number).padStart(2, "0");
+    // The titles of the chapters exist only in English.
+    const title = language === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
+    return title ? `${code} ${title}` : t("chapter", { number: code });
+  }
+  const categories = ranked(
+    summary.categories.map((it) => ({ name: t.code("category", it.category), count: it.count })),
+  );
+  const origins = ranked(
+    summary.origins.map((it) => ({ name: format.country(it.country), count: it.findings, of: it.count })),
+  );
+  const goods = ranked(summary.chapters.map((it) => ({ name: chapter(it.chapter), count: it.findings, of: it.count })));
+  const delays = summary.delays.map((it) => ({ name: t.code("delay", String(it.days ?? "more")), count: it.count }));
+  const share = format.number(sum(summary.delays.filter((it) => it.days === 0)) / sum(delays), { style: "percent" });
+  const top = (bars: Bar[]): { name: string } => ({
+    name: format.list(bars.filter((it) => it.count === bars[0]?.count).map((it) => it.name)),
+  });
+  return (
+    <div className={css.charts}>
+      <Bars title={t("topOrigin", top(origins))} note={t("mixedNote")} column={t("field.origin")} bars={origins} />
+      <Bars title={t("topChapter", top(goods))} note={t("mixedNote")} column={t("field.lines")} bars={goods} />
+      <Bars title={t("topCategory", top(categories))} column={t("category")} bars={categories} />
+      <Bars title={t("prompt", { share })} column={t("delay")} bars={delays} />
+    </div>
+  );
+}
+
+/** Draws the first bars; the table has all. */
+function Bars({
+  title,
+  note,
+  column,
+  bars,
+}: {
+  title: string;
+  note?: string;
+  column: string;
+  bars: Bar[];
+}): ReactElement | null {
+  const [t, format] = [useText(messages), useFormat()];
+  if (sum(bars) === 0) return null;
+  const shown = bars.slice(0, MAX_BARS);
+  const figure = ({ count, of }: Bar): string => (of ? t("outOf", { part: count, whole: of }) : format.number(count));
+  return (
+    <Chart
+      title={title}
+      note={note}
+      options={{
+        height: shown.length * 28 + 8,
+        marginTop: 4,
+        marginBottom: 4,
+        marginLeft: 168,
+        marginRight: 88,
+        x: { axis: null },
+        y: { domain: shown.map((it) => it.name), padding: 0.35 },
+        marks: [
+          Plot.axisY({ label: null, tickSize: 0, lineWidth: 13, textOverflow: "ellipsis" }),
+          Plot.barX(shown, { x: "count", y: "name", fill: "var(--secondary)" }),
+          Plot.text(shown, { x: "count", y: "name", text: figure, textAnchor: "start", dx: 6 }),
+        ],
+      }}
+      table={
+        <Table
+          label={title}
+          rows={bars}
+          empty=""
+          columns={[
+            { title: column, text: (it) => it.name },
+            { title: t("results"), text: figure, numeric: true },
+          ]}
+        />
+      }
+    />
+  );
+}

@@ -1,0 +1,67 @@
+/** The content of a control result, in words. */
+import type { ReactElement, ReactNode } from "react";
+import { useText } from "../../text";
+import { Facts, Section } from "../../ui/layout";
+import { Withheld } from "../../ui/marks";
+import css from "./controls.module.css";
+import { get, type JsonObject, listAt, steps } from "./json";
+import { messages } from "./messages";
+import { fieldsOf } from "./schema";
+import { useWords } from "./words";
+
+const pointers = (names: string): string[] => names.split(" ").map((it) => `/${it}`);
+const CONTROL = pointers("reference result kind controlled entered office place controls seals measures recovered");
+const CONSIGNMENT = pointers(
+  "identifiers direction transport_mode route/departure route/via route/destination operators hs_edition",
+);
+
+/** All fields that the document can have, under their headings. */
+export function useGroups(document: JsonObject): { title: string; fields: string[] }[] {
+  const [t, { label }] = [useText(messages), useWords()];
+  const group = (at: string): { title: string; fields: string[] } => ({
+    title: label(at),
+    fields: fieldsOf(at).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),
+  });
+  const entries = (list: string): ReturnType<typeof group>[] => {
+    const present = listAt(document, list).map((_, at) => group(`${list}/${at}`));
+    return present.length > 0 ? present : [{ title: label(list), fields: [list] }];
+  };
+  return [
+    ...entries("/irregularities"),
+    { title: t("control"), fields: CONTROL },
+    { title: t("consignment"), fields: CONSIGNMENT },
+    ...entries("/lines"),
+    group("/selection"),
+    group("/author"),
+  ];
+}
+
+/** Whether an agreement's pattern covers a field. In a pattern, `*` stands for every entry of a list. */
+function covers(pattern: string, pointer: string): boolean {
+  const field = steps(pointer);
+  return steps(pattern).every((step, at) => at < field.length && (step === "*" || step === field[at]));
+}
+
+/** `withheld` has the patterns of the fields that the owner does not share. */
+export function Content({ document, withheld = [] }: { document: JsonObject; withheld?: string[] }): ReactElement {
+  const words = useWords();
+  function show(pointer: string): ReactNode {
+    const text = words.value(pointer, get(document, pointer));
+    if (text) return <span className={css.text}>{text}</span>;
+    return withheld.some((it) => covers(it, pointer)) && <Withheld />;
+  }
+  return (
+    <>
+      {useGroups(document).map(({ title, fields }) => {
+        const items = fields.map((it): [string, ReactNode] => [words.label(it), show(it)]);
+        return (
+          items.some(([, value]) => value) && (
+            <Section key={title} title={title}>
+              <Facts items={items} />
+            </Section>
+          )
+        );
+      })}
+    </>
+  );
+}

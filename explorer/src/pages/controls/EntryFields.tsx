@@ -1,0 +1,149 @@
+/** The fields of the entry form, in the order in which an inspector knows them. */
+import { Fragment, type ReactElement } from "react";
+import { useText } from "../../text";
+import { Section, Stack } from "../../ui/layout";
+import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
+import { textAt } from "./json";
+import { messages } from "./messages";
+import { categoryOf, fieldsOf } from "./schema";
+import { useWords } from "./words";
+
+const below = (at: string, names: string): string[] => names.split(" ").map((name) => `${at}/${name}`);
+const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
+
+export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
+  const [t, { document }] = [useText(messages), useEditor()];
+  const [reason, dismissal] = [textAt(document, "/selection/reason"), document.kind === "dismissal"];
+  return (
+    <>
+      {/* The first two fields are usually right as they are, so the keyboard starts after them. */}
+      <Grid>
+        <Item at="/kind" required />
+        <Item at="/controlled" required />
+        <Item at="/reference" required wide readOnly={correcting} autoFocus={!correcting} />
+      </Grid>
+      <Section title={t("consignment")}>
+        <Grid>
+          <Item at="/direction" required />
+          <Item at="/transport_mode" required />
+          <Item at="/place" optional />
+        </Grid>
+        <Entries at="/identifiers">
+          {(at) => (
+            <Grid>
+              <Item at={`${at}/scheme`} />
+              <Item at={`${at}/value`} wide />
+            </Grid>
+          )}
+        </Entries>
+        <Entries at="/lines">{(at) => <Line at={at} />}</Entries>
+        <More title={t("moreConsignment")} fields={below("", "office hs_edition route operators")}>
+          <Grid>{items("", "office route/departure route/destination hs_edition")}</Grid>
+          <Entries at="/route/via">
+            {(at) => (
+              <Grid>
+                <Item at={at} />
+              </Grid>
+            )}
+          </Entries>
+          <Entries at="/operators">{(at) => <Grid>{items(at, "role scheme value")}</Grid>}</Entries>
+        </More>
+      </Section>
+      <Section title={t("control")}>
+        <Grid>
+          <Item at="/selection/reason" required />
+          <Item at="/selection/rule" when={reason === "risk-rule"} />
+          <Item at="/selection/model" when={reason === "model"} />
+          <Item at="/selection/score" when={reason === "model"} optional />
+        </Grid>
+        {dismissal && <Suspicions />}
+        <Choices at="/controls" />
+      </Section>
+      <Section title={t("finding")}>
+        <Grid>
+          <Item at="/result" required wide />
+          <Item at="/author/method" required />
+          <Item at="/seals" optional />
+        </Grid>
+        <Entries at="/irregularities">{(at) => <Irregularity at={at} />}</Entries>
+        <Item at="/author/remarks" hint={t("noNames")} optional />
+        <More
+          title={t("moreOutcome")}
+          fields={below("", `measures recovered author/confidence${dismissal ? "" : " selection/suspicions"}`)}
+        >
+          <Choices at="/measures" />
+          <Grid>{items("", "recovered/amount recovered/currency author/confidence")}</Grid>
+          {!dismissal && <Suspicions />}
+        </More>
+      </Section>
+    </>
+  );
+}
+
+function Suspicions(): ReactElement {
+  return (
+    <Entries at="/selection/suspicions">
+      {(at) => (
+        <Grid>
+          <Item at={`${at}/type`} wide />
+          {items(at, "verdict line")}
+        </Grid>
+      )}
+    </Entries>
+  );
+}
+
+function Line({ at }: { at: string }): ReactElement {
+  const [t, { document }, { label }] = [useText(messages), useEditor(), useWords()];
+  return (
+    <Stack>
+      <Grid>
+        <Item at={`${at}/hs`} />
+        <Item at={`${at}/description`} wide />
+        <Item at={`${at}/origin`} />
+      </Grid>
+      <More title={t("details")} fields={below(at, "line national_code net_mass quantity value checked")}>
+        <Grid>
+          {items(at, "line national_code quantity/amount quantity/unit net_mass value/amount value/currency")}
+        </Grid>
+        <fieldset>
+          <legend>
+            <h3>{t("field.checked")}</h3>
+          </legend>
+          <Grid>
+            {fieldsOf(`${at}/checked`).map((it) => (
+              <Fragment key={it}>
+                <Item at={`${it}/verdict`} label={label(it)} />
+                <Item at={`${it}/found`} when={textAt(document, `${it}/verdict`) === "wrong"} />
+              </Fragment>
+            ))}
+          </Grid>
+        </fieldset>
+      </More>
+    </Stack>
+  );
+}
+
+function Irregularity({ at }: { at: string }): ReactElement {
+  const [t, { document }] = [useText(messages), useEditor()];
+  const narcotics = categoryOf(textAt(document, `${at}/type`)) === "narcotics";
+  return (
+    <Stack>
+      <Grid>
+        <Item at={`${at}/type`} wide />
+        <Item at={`${at}/severity`} />
+        <Item at={`${at}/concealment`} optional />
+        <Item at={`${at}/goods`} wide optional />
+        <Item at={`${at}/quantity/amount`} optional />
+        <Item at={`${at}/quantity/unit`} />
+        {fieldsOf(`${at}/drug`).map((it) => (
+          <Item key={it} at={it} when={narcotics} />
+        ))}
+      </Grid>
+      <More title={t("details")} fields={below(at, "line hs national_code note")}>
+        <Grid>{items(at, "line hs national_code")}</Grid>
+        <Item at={`${at}/note`} hint={t("noNames")} />
+      </More>
+    </Stack>
+  );
+}

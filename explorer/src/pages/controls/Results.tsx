@@ -1,0 +1,147 @@
+/** The list of the control results that this node holds. */
+import { type ReactElement, type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { api, ok } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Button, DayInput, Input, type Options, Select } from "../../ui/fields";
+import { Actions } from "../../ui/layout";
+import { Day, Member, Status, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { List } from "../../ui/tables";
+import css from "./controls.module.css";
+import { get, listAt, textAt } from "./json";
+import { messages } from "./messages";
+import { documentOf, factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
+import { CATEGORIES } from "./schema";
+import { useWords } from "./words";
+
+const FILTERS = ["text", "identifier", "hs", "member", "finding", "category", "from", "until"] as const;
+/** Outlines lack the reference and the date, so every row is a reported read. Short pages keep those few. */
+const PAGE = 25;
+
+/** Adds the scheme that an identifier's shape implies. */
+function withScheme(typed: string): string {
+  const value = typed.replace(/[\s./-]/g, "").toUpperCase();
+  const shapes = {
+    container: /^[A-Z]{3}[UJZ]\d{7}$/,
+    parcel: /^[A-Z]{2}\d{9}[A-Z]{2}$/,
+    mrn: /^\d\d[A-Z]{2}\w{13}\d$/,
+  };
+  return `${Object.entries(shapes).find(([, shape]) => shape.test(value))?.[0] ?? "ucr"} ${value}`;
+}
+
+/** Takes effect on Enter or when it loses the focus, because every search is audited. */
+function TextFilter(props: { label: string; value: string; onChange: (value: string) => void }): ReactElement {
+  const [typed, setTyped] = useState<string>();
+  function apply(): void {
+    if (typed !== undefined) props.onChange(typed.trim());
+    setTyped(undefined);
+  }
+  return (
+    <Input
+      label={props.label}
+      enterKeyHint="search"
+      value={typed ?? props.value}
+      onChange={setTyped}
+      onBlur={apply}
+      onKeyDown={({ key }) => key === "Enter" && apply()}
+    />
+  );
+}
+
+export function Results(): ReactElement {
+  const [t, c, members, words] = [useText(messages), useText(common), useMembers(), useWords()];
+  const filters = useFilters(...FILTERS);
+  const { identifier, hs } = filters.value;
+  const query = { ...filters.value, identifier: identifier && withScheme(identifier), hs: hs?.replace(/[\s.]/g, "") };
+  const filtered = Object.keys(filters.value).length > 0;
+  const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
+
+  const field = (it: Result, pointer: string): string => textAt(documentOf(it), pointer);
+  const each = (it: Result, list: string, name: string): string[] =>
+    listAt(documentOf(it), list)
+      .map((entry) => textAt(entry, `/${name}`))
+      .filter(Boolean);
+  const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
+  const categories = (it: Result): string =>
+    factsOf(it)
+      .categories.map((code) => t.code("category", code))
+      .join(", ");
+  const day = (it: Result): ReactNode => field(it, "/controlled") && <Day at={field(it, "/controlled")} />;
+  return (
+    <>
+      <div className={css.filters} role="search" aria-label={t("title")}>
+        <TextFilter label={t("words")} {...filters.bind("text")} />
+        <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
+        <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
+        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select
+          label={t("finding")}
+          blank={c("all")}
+          options={options("finding", FINDINGS)}
+          {...filters.bind("finding")}
+        />
+        <Select
+          label={t("category")}
+          blank={c("all")}
+          options={options("category", CATEGORIES)}
+          {...filters.bind("category")}
+        />
+        <DayInput label={t("from")} {...filters.bind("from")} />
+        <DayInput label={t("until")} {...filters.bind("until")} />
+      </div>
+      {filtered && (
+        <Actions>
+          <Button kind="link" onClick={() => filters.set(Object.fromEntries(FILTERS.map((it) => [it, ""])))}>
+            {t("clearFilters")}
+          </Button>
+        </Actions>
+      )}
+      <List<Result>
+        label={t("results")}
+        queryKey={["controls", "list", query]}
+        contract="control-results"
+        exportAs="control-results"
+        empty={t(filtered ? "noMatches" : "noResults")}
+        load={async (cursor) => {
+          const params = { path: { type }, query: { ...query, cursor, limit: PAGE } };
+          const page = await ok(api.GET("/v1/records/{type}", { params }));
+          return { rows: page.records, next: page.next };
+        }}
+        columns={[
+          {
+            title: t("field.reference"),
+            text: (it) => field(it, "/reference") || it.id,
+            cell: (it) => (
+              <Link className={css.reference} href={pathOf(it)}>
+                {field(it, "/reference") || `${it.id.slice(0, 8)}…`}
+              </Link>
+            ),
+          },
+          { title: t("day"), text: (it) => field(it, "/controlled"), cell: day },
+          { title: c("administration"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
+          { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
+          { title: t("category"), text: categories },
+          {
+            title: t("field.lines"),
+            text: (it) => each(it, "/lines", "description").join("; "),
+            cell: (it) => <span className={css.clipped}>{each(it, "/lines", "description").join("; ")}</span>,
+          },
+          {
+            title: t("field.hs"),
+            text: (it) => each(it, "/lines", "hs").join(" "),
+            cell: (it) => {
+              const [first, ...others] = new Set(each(it, "/lines", "hs"));
+              return <code>{words.value("/lines/0/hs", first) + (others.length > 0 ? ` +${others.length}` : "")}</code>;
+            },
+          },
+          {
+            title: t("field.selection"),
+            text: (it) => words.value("/selection/reason", get(documentOf(it), "/selection/reason")),
+          },
+        ]}
+      />
+    </>
+  );
+}

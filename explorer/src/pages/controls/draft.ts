@@ -1,0 +1,60 @@
+/** The draft of a result is the document itself, so a correction retains every field. Drafts may have blank values. */
+import { isObject, type Json, type JsonObject, listAt, put, textAt } from "./json";
+
+/** The results that require at least one irregularity. */
+const IRREGULAR = ["A4", "A5", "B1", "B3"];
+/** The field that a new entry of a list is given. It alone does not count as input. */
+const PRESET: Record<string, string> = { identifiers: "scheme", lines: "line" };
+
+/** Returns a blank entry for the list with this name. */
+export function newEntry(name: string, others: Json[]): Json {
+  if (name === "identifiers") return { scheme: "container" };
+  if (name === "lines") return { line: Math.max(0, ...others.map((it) => Number(textAt(it, "/line")) || 0)) + 1 };
+  return name === "via" ? "" : {};
+}
+
+/** Adds a blank entry to the empty lists that an inspector usually fills in. */
+export function withRows(document: JsonObject): JsonObject {
+  const lists = [
+    "identifiers",
+    "lines",
+    ...(IRREGULAR.includes(textAt(document, "/result")) ? ["irregularities"] : []),
+  ];
+  const empty = lists.filter((name) => listAt(document, `/${name}`).length === 0);
+  return empty.reduce((before, name) => put(before, `/${name}`, [newEntry(name, [])]), document);
+}
+
+function prune(name: string, value: Json | undefined): Json | undefined {
+  if (typeof value === "string") {
+    const text = value.trim();
+    return name === "line" && /^\d+$/.test(text) ? Number(text) : text || undefined;
+  }
+  if (Array.isArray(value)) {
+    const isBlank = (entry: Json): boolean => isObject(entry) && Object.keys(entry).every((it) => it === PRESET[name]);
+    const entries = value.map((it) => prune("", it)).filter((it): it is Json => it !== undefined && !isBlank(it));
+    return entries.length > 0 ? entries : undefined;
+  }
+  if (!isObject(value)) return value;
+  const fields = Object.entries(value)
+    .map(([key, it]) => [key, prune(key, it)] as const)
+    .filter(([, it]) => it !== undefined);
+  return fields.length > 0 ? Object.fromEntries(fields) : undefined;
+}
+
+/** Returns the document without blank values, which the node refuses. A dismissal needs its empty list of controls. */
+export function tidy(draft: JsonObject): JsonObject {
+  const document = prune("", draft) as JsonObject;
+  return { ...document, controls: document.controls ?? [] };
+}
+
+/** The browser's offset from UTC at a time, such as "-03:00". */
+export function zoneAt(time: Date): string {
+  const minutes = -Math.round(time.getTimezoneOffset());
+  return (minutes < 0 ? "-" : "+") + new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
+}
+
+/** The present minute on the browser's clock, with its zone. */
+export function now(): string {
+  const time = new Date();
+  return `${new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)}:00${zoneAt(time)}`;
+}

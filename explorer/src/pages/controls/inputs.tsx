@@ -1,0 +1,182 @@
+/** Form controls that edit the draft at a pointer. The schema decides their kind and their choices. */
+import { createContext, type ReactElement, type ReactNode, useContext, useRef, useState } from "react";
+import { flushSync } from "react-dom";
+import type { Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { Button, Checks, Input, Select, TextArea } from "../../ui/fields";
+import css from "./controls.module.css";
+import { newEntry, zoneAt } from "./draft";
+import { isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
+import { messages } from "./messages";
+import { isRequired, ruleAt } from "./schema";
+import { useWords } from "./words";
+
+export type Fault = Schemas["FaultAnswer"];
+
+interface Editor {
+  document: JsonObject;
+  faults: Fault[];
+  change: (pointer: string, value: Json) => void;
+}
+
+export const EditorContext = createContext<Editor>({ document: {}, faults: [], change: () => undefined });
+export const useEditor = (): Editor => useContext(EditorContext);
+
+export function useFaultText(): (fault: Fault) => string {
+  const t = useText(messages);
+  return ({ code }) => t.code("fault", `fault.${code}` in messages ? code : "invalid");
+}
+
+/** Rewrites a code as the schema expects it, while the user types. */
+function normalize(kind: string, text: string): string {
+  if (["country", "place", "currency", "unit"].includes(kind)) return text.toUpperCase().replaceAll(" ", "");
+  return kind === "hs" || kind === "national_code" ? text.replace(/[\s.]/g, "") : text;
+}
+
+interface ItemProps {
+  at: string;
+  /** Whether the field applies. A field with a value or a fault is shown regardless. */
+  when?: boolean;
+  label?: string;
+  hint?: string;
+  wide?: boolean;
+  required?: boolean;
+  optional?: boolean;
+  readOnly?: boolean;
+  autoFocus?: boolean;
+}
+
+export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): ReactElement | null {
+  const [{ document, faults, change }, words, format, faultText] = [
+    useEditor(),
+    useWords(),
+    useFormat(),
+    useFaultText(),
+  ];
+  const t = useText(messages);
+  const [focused, setFocused] = useState(false);
+  const [value, { kind = "", examples }, options] = [textAt(document, at), ruleAt(at), words.options(at)];
+  // The fault of an object, such as a missing drug, appears at the object's required fields.
+  const fault = faults.find(({ pointer }) => pointer === at || (pointer === parentOf(at) && isRequired(at)));
+  if (!when && !value && !fault && !focused) return null;
+  const field = {
+    ...props,
+    label: props.label ?? words.label(at),
+    error: fault && faultText(fault),
+    // The node's hint for a missing field only repeats the title.
+    hint: (fault?.code !== "missing" && fault?.hint) || props.hint,
+    value,
+    onChange: (text: string) => change(at, normalize(kind, text)),
+  };
+  function control(): ReactElement {
+    if (options) return <Select {...field} options={options} />;
+    if (kind === "note") return <TextArea {...field} rows={2} />;
+    if (kind === "time") {
+      // The written zone stays unless the day changes.
+      const zone = (local: string): string =>
+        local.slice(0, 10) === value.slice(0, 10) ? value.slice(19) : zoneAt(new Date(local));
+      return (
+        <Input
+          {...field}
+          type="datetime-local"
+          max="9999-12-31T23:59"
+          hint={field.hint ?? `UTC${value.slice(19).replace("Z", "")}`}
+          value={value.slice(0, 16)}
+          onChange={(local) => change(at, local && `${local}:00${zone(local)}`)}
+        />
+      );
+    }
+    const country = kind === "country" && value.length === 2 ? format.country(value) : undefined;
+    const placeholder = kind === "reference" || !examples ? undefined : t("example", { value: examples[0] ?? "" });
+    return <Input {...field} hint={field.hint ?? country} placeholder={placeholder} readOnly={readOnly} />;
+  }
+  return (
+    <div className={wide ? css.wide : undefined} onFocus={() => setFocused(true)} onBlur={() => setFocused(false)}>
+      {control()}
+    </div>
+  );
+}
+
+export const Grid = ({ children }: { children: ReactNode }): ReactElement => <div className={css.grid}>{children}</div>;
+
+function Faults({ of }: { of: Fault[] }): ReactElement {
+  const faultText = useFaultText();
+  return (
+    <>
+      {of.map((it) => (
+        <p key={it.pointer} className={css.fault}>
+          <strong>{faultText(it)}</strong> <small lang="en">{it.hint}</small>
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** A list of codes, as check boxes. */
+export function Choices({ at }: { at: string }): ReactElement {
+  const [{ document, faults, change }, words] = [useEditor(), useWords()];
+  const own = faults.filter((it) => isWithin(it.pointer, at));
+  return (
+    <div data-invalid={own.length > 0}>
+      <Checks
+        label={words.label(at)}
+        options={words.options(`${at}/0`) ?? []}
+        value={listAt(document, at).map(String)}
+        onChange={(codes) => change(at, codes)}
+      />
+      <Faults of={own} />
+    </div>
+  );
+}
+
+/** A list whose entries can be added and removed. `children` returns the fields of one entry. */
+export function Entries({ at, children }: { at: string; children: (entry: string) => ReactNode }): ReactElement {
+  const [t, { document, faults, change }, words] = [useText(messages), useEditor(), useWords()];
+  const [frame, add] = [useRef<HTMLDivElement>(null), useRef<HTMLButtonElement>(null)];
+  const [entries, own] = [listAt(document, at), faults.filter((it) => it.pointer === at)];
+  function append(): void {
+    flushSync(() => change(at, [...entries, newEntry(nameOf(at), entries)]));
+    frame.current?.querySelector<HTMLElement>(":scope > fieldset:last-of-type :is(input, select)")?.focus();
+  }
+  function remove(index: number): void {
+    change(at, entries.toSpliced(index, 1));
+    add.current?.focus();
+  }
+  return (
+    <div ref={frame} className={css.entries} data-invalid={own.length > 0}>
+      {entries.map((_, index) => (
+        <fieldset key={index} aria-label={words.label(`${at}/${index}`)}>
+          <div>{children(`${at}/${index}`)}</div>
+          <Button kind="link" onClick={() => remove(index)}>
+            {t("remove")}
+          </Button>
+        </fieldset>
+      ))}
+      <Faults of={own} />
+      <Button ref={add} kind="link" onClick={append}>
+        {t.code("add", nameOf(at))}
+      </Button>
+    </div>
+  );
+}
+
+/** Fields that most results do without. They are rendered only once they are needed. */
+export function More({
+  title,
+  fields,
+  children,
+}: {
+  title: string;
+  fields: string[];
+  children: ReactNode;
+}): ReactElement {
+  const { faults } = useEditor();
+  const [open, setOpen] = useState(false);
+  if (!open && faults.some(({ pointer }) => fields.some((it) => isWithin(pointer, it)))) setOpen(true);
+  return (
+    <details className={css.more} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{title}</summary>
+      {open && <div>{children}</div>}
+    </details>
+  );
+}

@@ -1,0 +1,217 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { readTrust, verify } from "precinto";
+import type { Locator, Page } from "playwright-core";
+import { messages } from "../src/pages/controls/messages";
+import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
+import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
+
+const reference = `UY-T-${unique().toUpperCase()}`;
+const word = `pallet${unique()}`;
+const goods = `=${word} ${MARKUP}`;
+
+/** A container number of PRCU with the check digit of ISO 6346. */
+const serial = String(Date.now()).slice(-6);
+const checkDigit =
+  ([27, 29, 13, 32, ...[...serial].map(Number)].reduce((sum, it, at) => sum + it * 2 ** at, 0) % 11) % 10;
+const container = `PRCU${serial}${checkDigit}`;
+
+/** Presses Tab until the field with this label has the focus, then types. In a list, a letter chooses the next entry that starts with it. */
+async function key(page: Page, label: string, text: string): Promise<void> {
+  const focused = "document.activeElement.labels?.[0]?.textContent.trim() ?? ''";
+  for (let tabs = 0; !(await page.evaluate<string>(focused)).startsWith(label); tabs++) {
+    assert(tabs < 12, `the keyboard does not reach ${label}`);
+    await page.keyboard.press("Tab");
+  }
+  await (text.length > 16 ? page.keyboard.insertText(text) : page.keyboard.type(text));
+}
+
+async function downloaded(page: Page, control: Locator): Promise<Buffer> {
+  const [download] = await Promise.all([page.waitForEvent("download"), control.click()]);
+  return readFileSync(await download.path());
+}
+
+/** In a scrolled page, axe and screenshots misplace the sticky masthead. */
+async function inspectFromTop(page: Page, name: string): Promise<void> {
+  await page.evaluate("scrollTo(0, 0)");
+  await inspect(page, name);
+}
+
+/** All pointers of the schema below this one, with the first entry of each list. */
+const pointers = (at: string): string[] =>
+  (ruleAt(at).items ? [`${at}/0`] : fieldsOf(at)).flatMap((it) => [it, ...pointers(it)]);
+
+story("a control result is entered, found at a partner, corrected, proven and withdrawn", async ({ open, step }) => {
+  const uruguay = await open("uy-dna", "inspector", "/controls/new", { timezoneId: "America/Montevideo" });
+  const brazil = await open("br-rfb", "analyst", "/controls");
+  let path = "";
+
+  await step("every field and code of the schema has a translation", async () => {
+    const keys = pointers("").flatMap((it) => {
+      const [name, choices] = [/[a-z_]+(?=(\/0)?$)/.exec(it)?.[0], choicesAt(it)];
+      // Schemes are abbreviations, and their fields have a title for each list.
+      return name === "scheme" || name === "amount"
+        ? []
+        : [`field.${name}`, ...(choices?.values.map((code) => `${choices.prefix}.${code}`) ?? [])];
+    });
+    const categories = CODE_LISTS["irregularity-types"].map((it) => `category.${it.category}`);
+    assert.deepEqual(
+      [...keys, ...categories].filter((it) => !(it in messages)),
+      [],
+    );
+  });
+
+  await step("an inspector enters a result by keyboard, and sees the node's faults at their fields", async () => {
+    await uruguay.getByLabel("Reference").waitFor();
+    for (const [label, text] of [
+      ["Reference", reference],
+      ["Direction", "I"],
+      ["Mode of transport", "S"],
+      ["Place", "uymvd"],
+      ["Identifier", `PRCU${serial}${(checkDigit + 1) % 10}`],
+      ["HS code", "0803.90"],
+      ["Description", goods],
+      ["Origin", "ec"],
+      ["Reason for selection", "I"],
+      ["Physical control", " "],
+      ["Result", "B"],
+      ["Based on", "G"],
+      ["Type", "DD"],
+      ["Severity", "S"],
+      ["Quantity", "62.4"],
+      ["Unit", "kgm"],
+      ["Drug", "K"],
+      ["Remarks", MARKUP],
+    ])
+      await key(uruguay, label, text);
+    await uruguay.reload();
+    await uruguay.getByLabel("Reference").waitFor();
+    await uruguay.keyboard.press("Enter");
+    await see(uruguay.getByRole("alert"), "Irregularity 1 › Drug › Form: Required.");
+    await see(uruguay.getByRole("group", { name: "Identifier 1" }), "Wrong check digit.");
+    await inspectFromTop(uruguay, "controls-entry");
+    // The first invalid field has the focus.
+    await uruguay.keyboard.press("Control+a");
+    await key(uruguay, "Identifier", container);
+    await uruguay.keyboard.press("Enter");
+    await uruguay.getByLabel("Form", { exact: true }).and(uruguay.locator(":focus")).waitFor();
+    await key(uruguay, "Form", "P");
+    await uruguay.keyboard.press("Control+Enter");
+    await see(uruguay, "Uruguay found irregularities. Drugs.");
+    await see(uruguay.getByRole("region", { name: "Assessment" }), login("uy-dna", "inspector").name);
+    await see(uruguay.getByRole("region", { name: "Assessment" }), MARKUP);
+    path = new URL(uruguay.url()).pathname;
+  });
+
+  assert(path, "the other steps need the result");
+
+  await step("a partner finds it in the list and by its container, without the withheld fields", async () => {
+    await inspectFromTop(brazil, "controls-list");
+    const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
+    await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);
+    await brazil.getByLabel("Category").selectOption({ label: "Narcotics" });
+    await brazil.getByLabel("Container, MRN").fill(container.toLowerCase());
+    await brazil.getByLabel("Words").fill(word);
+    await brazil.keyboard.press("Enter");
+    await see(brazil.getByRole("row", { name: reference }), goods);
+    const exported = String(await downloaded(brazil, brazil.getByText("Export this row")));
+    assert(exported.includes(`"Irregularity","Narcotics","'${goods.replaceAll('"', '""')}","080390"`), exported);
+
+    await brazil.getByRole("searchbox").fill(container);
+    await brazil.keyboard.press("Enter");
+    await see(brazil, `Results for “${container}”`);
+    await brazil.getByRole("link", { name: reference }).click();
+    await see(brazil, "62.4 kg");
+    await see(brazil, goods);
+    await see(brazil.getByRole("region", { name: "Assessment" }), "Not shared");
+    await see(brazil, "Verified in this browser");
+    assert.equal(await brazil.locator("main img").count(), 0);
+    assert.equal(await brazil.getByRole("button", { name: "Prove chosen fields" }).count(), 0);
+    await inspectFromTop(brazil, "control-partner");
+  });
+
+  await step("a correction is a new version, and a new entry cannot replace the result", async () => {
+    await uruguay.getByRole("link", { name: "Correct", exact: true }).click();
+    await uruguay.getByLabel("Quantity (optional)").fill("1064.5");
+    await press(uruguay, "File the correction");
+    const version = uruguay.getByRole("row", { name: "Version 2" });
+    await see(version, "Irregularity 1 › Quantity: 62.4 1,064.5");
+    assert.equal(await version.getByRole("listitem").count(), 1);
+    await see(uruguay.getByRole("region", { name: "Holders and readers" }), "Brazil");
+    await inspectFromTop(uruguay, "control-own");
+
+    await uruguay.goto("/controls/new");
+    assert.equal(await uruguay.getByLabel("Place").inputValue(), "UYMVD");
+    await uruguay.getByLabel("Reference").fill(reference);
+    for (const label of ["Reason for selection", "Result", "Based on"])
+      await uruguay.getByLabel(label, { exact: true }).selectOption({ index: 1 });
+    await press(uruguay, "File the result");
+    await see(uruguay, "A result with this reference is already on record.");
+  });
+
+  const supervisor = await open("uy-dna", "supervisor", `${path}?version=1`);
+
+  await step("a proof discloses only the chosen fields", async () => {
+    await see(supervisor, "62.4 kg");
+    await press(supervisor, "Prove chosen fields");
+    await supervisor.getByRole("checkbox", { name: "Quantity" }).check();
+    await inspectFromTop(supervisor, "control-disclose");
+    const proof = await downloaded(supervisor, supervisor.getByRole("button", { name: "Download the proof" }));
+    const trust = readTrust(await (await supervisor.request.get("/v1/trust")).body());
+    assert.deepEqual(Object.fromEntries(verify(new Uint8Array(proof), trust).disclosed?.disclosure.fields ?? []), {
+      "/irregularities/0/quantity/amount": "62.4",
+      "/irregularities/0/quantity/unit": "KGM",
+      "/reference": reference,
+      "/result": "B1",
+    });
+  });
+
+  await step("a supervisor withdraws the result", async () => {
+    await supervisor.getByRole("link", { name: "Show the current version" }).click();
+    await press(supervisor, "Withdraw");
+    await supervisor.getByLabel("Reason", { exact: true }).selectOption({ label: "Duplicate" });
+    await press(supervisor.getByRole("dialog"), "Withdraw");
+    await see(supervisor, /Uruguay withdrew this result on .* Duplicate\./);
+    await see(supervisor, "Verified in this browser");
+  });
+
+  // No node of the sample network requires approvals, so this step supplies the node's responses.
+  await step("a supervisor reviews and approves a proposal", async () => {
+    const record = JSON.parse(
+      readFileSync("../schemas/records/control-result/examples/good/cocaine-in-reefer.json", "utf8"),
+    );
+    const ids = { id: "1".repeat(32), proposal: "2".repeat(64) };
+    const pending = [{ ...ids, record, proposed_by: "3".repeat(32), role: "inspector", proposed_ms: Date.now() }];
+    let approved;
+    await supervisor.route("**/control-result/pending*", (route) => route.fulfill({ json: { pending } }));
+    await supervisor.route("**/control-result/approve*", (route) => {
+      approved = route.request().postDataJSON();
+      pending.pop();
+      return route.fulfill({ json: { good: 1, refused: 0, results: [{ outcome: "filed" }] } });
+    });
+    await supervisor.getByRole("link", { name: "Controls" }).click();
+    await supervisor.getByRole("link", { name: "Awaiting approval" }).click();
+    await press(supervisor, "Review");
+    await see(supervisor.getByRole("dialog"), "In the cooling unit");
+    await inspectFromTop(supervisor, "controls-approvals");
+    await press(supervisor, "Approve");
+    await see(supervisor, "No proposal awaits approval.");
+    assert.deepEqual(approved, { proposals: [ids] });
+  });
+
+  await step("the charts keep random and targeted controls apart", async () => {
+    await brazil.goto("/controls/charts");
+    await see(brazil, /found in [\d.]+% of targeted controls and in [\d.]+% of random controls/);
+    await see(brazil, "Most frequent category of irregularity");
+    await inspectFromTop(brazil, "controls-charts");
+  });
+});
+
+/** Repeats a request until replication has made its condition true. */
+async function until(condition: () => Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + 60_000;
+  while (!(await condition())) {
+    assert(Date.now() < deadline, "the partner did not receive the result");
+    await new Promise((resolve) => setTimeout(resolve, 200));
+  }
+}
