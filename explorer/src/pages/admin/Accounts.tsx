@@ -1,0 +1,143 @@
+/** The accounts of this node. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, Loaded } from "../../ui/feedback";
+import { Button, Check, Input } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Status } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import css from "./admin.module.css";
+import { messages } from "./messages";
+import { NAME, reloadUsers, RolesField, useRoleNames, USERS } from "./parts";
+
+type User = Schemas["UserAnswer"];
+type Action = "roles" | "password" | "disable" | "enable";
+
+export function Accounts(): ReactElement {
+  const [t, c, roleNames, { account }] = [useText(messages), useText(common), useRoleNames(), useSession()];
+  const [open, setOpen] = useState<{ user: User; action: Action }>();
+  const query = useQuery(USERS);
+  // Administrators change their own password in the account's dialog, and do not lock themselves out here.
+  const actions = (user: User): Action[] =>
+    user.name === account.name ? ["roles"] : ["roles", "password", user.disabled ? "enable" : "disable"];
+  return (
+    <>
+      <Loaded query={query}>
+        {(rows) => (
+          <Table
+            label={t("accounts")}
+            rows={rows}
+            rowKey={(it) => it.name}
+            empty=""
+            columns={[
+              {
+                title: t("account"),
+                cell: (it) => (
+                  <>
+                    <b>{it.name}</b>{" "}
+                    <small>{it.name === account.name ? t("you") : !it.has_password && t("tokensOnly")}</small>
+                  </>
+                ),
+              },
+              { title: t("roles"), text: (it) => roleNames(it.roles) },
+              {
+                title: c("status"),
+                cell: (it) => (
+                  <Status tone={it.disabled ? "suspended" : "valid"}>{t(it.disabled ? "disabled" : "enabled")}</Status>
+                ),
+              },
+              {
+                title: c("actions"),
+                cell: (user) => (
+                  <div className={css.links}>
+                    {actions(user).map((action, at) => (
+                      <Button key={at} kind="link" onClick={() => setOpen({ user, action })}>
+                        {t(`do.${action}`)}
+                      </Button>
+                    ))}
+                  </div>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+      {open && <ChangeAccount {...open} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+/** A new password, typed twice and never stored in a draft. `read` throws if the two differ. */
+function useNewPassword(): { fields: ReactElement; read: () => string } {
+  const t = useText(messages);
+  const [chosen, setChosen] = useState("");
+  const [repeated, setRepeated] = useState("");
+  const secret = { type: "password", required: true, autoComplete: "new-password" };
+  return {
+    fields: (
+      <>
+        <Input
+          {...secret}
+          label={t("password")}
+          hint={t("passwordHint")}
+          minLength={12}
+          value={chosen}
+          onChange={setChosen}
+        />
+        <Input {...secret} label={t("repeatPassword")} value={repeated} onChange={setRepeated} />
+      </>
+    ),
+    read() {
+      if (chosen !== repeated) throw new Error(t("passwordsDiffer"));
+      return chosen;
+    },
+  };
+}
+
+export function CreateAccount({ onClose }: { onClose: () => void }): ReactElement {
+  const [t, password] = [useText(messages), useNewPassword()];
+  const draft = useDraft("account", { name: "", roles: [] as string[], application: false });
+  const { name, roles, application } = draft.value;
+  async function submit(): Promise<void> {
+    await ok(api.POST("/v1/users", { body: { name, roles, password: application ? undefined : password.read() } }));
+    await reloadUsers();
+    draft.clear();
+    announce(t("saved"));
+  }
+  return (
+    <FormDialog title={t("createAccount")} submit={t("createAccount")} onSubmit={submit} onClose={onClose}>
+      <Input label={t("accountName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
+      <RolesField {...draft.bind("roles")} />
+      <Check label={t("forApplication")} checked={application} onChange={(it) => draft.set({ application: it })} />
+      {!application && password.fields}
+    </FormDialog>
+  );
+}
+
+function ChangeAccount({ user, action, onClose }: { user: User; action: Action; onClose: () => void }): ReactElement {
+  const [t, password] = [useText(messages), useNewPassword()];
+  // No draft: a stale one would silently restore roles that were removed meanwhile.
+  const [roles, setRoles] = useState(user.roles);
+  async function submit(): Promise<void> {
+    const params = { path: { name: user.name } };
+    if (action === "roles") await ok(api.PUT("/v1/users/{name}/roles", { params, body: { roles } }));
+    else if (action === "password")
+      await ok(api.PUT("/v1/users/{name}/password", { params, body: { password: password.read() } }));
+    else await ok(api.POST(`/v1/users/{name}/${action}`, { params }));
+    await reloadUsers();
+    announce(t("saved"));
+  }
+  const label = t(`do.${action}`);
+  return (
+    <FormDialog title={`${label}: ${user.name}`} submit={label} onSubmit={submit} onClose={onClose}>
+      <p>{t(`effect.${action}`)}</p>
+      {action === "roles" && <RolesField value={roles} onChange={setRoles} />}
+      {action === "password" && password.fields}
+    </FormDialog>
+  );
+}

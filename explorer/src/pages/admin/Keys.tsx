@@ -1,0 +1,69 @@
+/** The member's signing keys and their expiry. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { DAY_MS, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Facts } from "../../ui/layout";
+import { Day, Hash, Status, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { useRoleNames } from "./parts";
+
+const NOTICE_DAYS = 30;
+
+/** The statuses of a key, in the order of the table. */
+const TONES = { expiring: "suspended", valid: "valid", future: "neutral", expired: "ended", revoked: "ended" } as const;
+
+function statusOf(key: Schemas["IdentityAnswer"]): keyof typeof TONES {
+  const [now, until] = [Date.now(), key.valid_until_ms ?? Infinity];
+  if (key.revoked) return "revoked";
+  if (until <= now) return "expired";
+  if (key.valid_from_ms > now) return "future";
+  return until <= now + NOTICE_DAYS * DAY_MS ? "expiring" : "valid";
+}
+
+export function Keys(): ReactElement {
+  const [t, c, roleNames] = [useText(messages), useText(common), useRoleNames()];
+  const query = useQuery({ queryKey: ["governance", "keys"], queryFn: () => ok(api.GET("/v1/identities")) });
+  return (
+    <Loaded query={query}>
+      {({ identities }) => {
+        const count = identities.filter((it) => statusOf(it) === "expiring").length;
+        return (
+          <>
+            <Verdict tone={count > 0 ? "suspended" : "valid"}>
+              {t("keysExpiring", { count, days: NOTICE_DAYS })}
+            </Verdict>
+            <Table
+              label={t("keys")}
+              rows={Object.keys(TONES).flatMap((status) => identities.filter((it) => statusOf(it) === status))}
+              empty=""
+              columns={[
+                { title: t("roles"), text: (it) => roleNames(it.roles) },
+                {
+                  title: c("status"),
+                  cell: (it) => <Status tone={TONES[statusOf(it)]}>{t(`key.${statusOf(it)}`)}</Status>,
+                },
+                { title: t("validFrom"), cell: (it) => it.valid_from_ms > 0 && <Day at={it.valid_from_ms} /> },
+                {
+                  title: t("validUntil"),
+                  cell: (it) => (it.valid_until_ms ? <Day at={it.valid_until_ms} /> : t("noExpiry")),
+                },
+                { title: t("key"), cell: (it) => <Hash value={it.id} /> },
+              ]}
+            />
+            <p>{t("keysHint")}</p>
+            <Facts
+              items={[
+                [t("nodeKey"), <code>precinto node replace</code>],
+                [t("otherKey"), <code>precinto identity rotate</code>],
+              ]}
+            />
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

@@ -1,0 +1,114 @@
+/** The API tokens of all accounts. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, Loaded } from "../../ui/feedback";
+import { Button, Input, Select } from "../../ui/fields";
+import { Dialog, Form, FormDialog } from "../../ui/forms";
+import { Day, Status } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { NAME, reloadUsers, RolesField, Secret, useRoleNames, USERS } from "./parts";
+
+type Token = Schemas["TokenAnswer"] & { user: Schemas["UserAnswer"] };
+
+export function Tokens(): ReactElement {
+  const [t, c, roleNames] = [useText(messages), useText(common), useRoleNames()];
+  const [revoking, setRevoking] = useState<Token>();
+  const query = useQuery(USERS);
+  function status({ expires_ms, user }: Token): ReactElement {
+    if (expires_ms && expires_ms <= Date.now()) return <Status tone="ended">{t("token.expired")}</Status>;
+    if (user.disabled) return <Status tone="suspended">{t("token.disabled")}</Status>;
+    return <Status tone="valid">{t("token.valid")}</Status>;
+  }
+  async function revoke({ user, name }: Token): Promise<void> {
+    await ok(api.DELETE("/v1/users/{name}/tokens/{token}", { params: { path: { name: user.name, token: name } } }));
+    await reloadUsers();
+    announce(t("saved"));
+  }
+  return (
+    <>
+      <Loaded query={query}>
+        {(users) => (
+          <Table<Token>
+            label={t("tokens")}
+            rows={users.flatMap((user) => user.tokens.map((token) => ({ ...token, user })))}
+            rowKey={(it) => `${it.user.name}/${it.name}`}
+            empty={t("noTokens")}
+            columns={[
+              { title: t("token"), cell: (it) => <b>{it.name}</b> },
+              { title: t("account"), text: (it) => it.user.name },
+              // A token's role applies only while its account has the role too.
+              { title: t("roles"), text: (it) => roleNames(it.roles.filter((role) => it.user.roles.includes(role))) },
+              { title: c("status"), cell: status },
+              { title: t("created"), cell: (it) => <Day at={it.created_ms} /> },
+              { title: t("validUntil"), cell: (it) => (it.expires_ms ? <Day at={it.expires_ms} /> : t("noExpiry")) },
+              {
+                title: c("actions"),
+                cell: (it) => (
+                  <Button kind="link" onClick={() => setRevoking(it)}>
+                    {t("revoke")}
+                  </Button>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+      {revoking && (
+        <FormDialog
+          title={`${t("revoke")}: ${revoking.name}`}
+          submit={t("revoke")}
+          danger
+          onSubmit={() => revoke(revoking)}
+          onClose={() => setRevoking(undefined)}
+        >
+          <p>{t("revokeEffect", { account: revoking.user.name })}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
+  const t = useText(messages);
+  const users = useQuery(USERS).data?.filter((it) => !it.disabled) ?? [];
+  const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
+  const [secret, setSecret] = useState<string>();
+  const { account, name, days } = draft.value;
+  const among = users.find((it) => it.name === account)?.roles;
+  const roles = draft.value.roles.filter((it) => among?.includes(it));
+  async function submit(): Promise<void> {
+    const body = { name, roles, days: days ? Number(days) : undefined };
+    setSecret((await ok(api.POST("/v1/users/{name}/tokens", { params: { path: { name: account } }, body }))).token);
+    draft.clear();
+    await reloadUsers();
+  }
+  if (secret) return <Secret title={t("tokenCreated")} use={t("tokenUse")} secret={secret} onClose={onClose} />;
+  return (
+    <Dialog title={t("createToken")} onClose={onClose}>
+      <Form submit={t("createToken")} onSubmit={submit} onCancel={onClose}>
+        <Input label={t("tokenName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
+        <Select
+          label={t("account")}
+          options={users.map((it) => [it.name, it.name])}
+          required
+          {...draft.bind("account")}
+        />
+        {among && <RolesField among={among} {...draft.bind("roles")} value={roles} />}
+        <Input
+          type="number"
+          label={t("days")}
+          hint={t("daysHint")}
+          optional
+          min={1}
+          max={3650}
+          {...draft.bind("days")}
+        />
+      </Form>
+    </Dialog>
+  );
+}

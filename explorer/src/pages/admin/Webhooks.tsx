@@ -1,0 +1,140 @@
+/** The webhooks to which this node posts events. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok, queries, type Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, Loaded } from "../../ui/feedback";
+import { Button, Input, Select } from "../../ui/fields";
+import { Dialog, Form, FormDialog } from "../../ui/forms";
+import { Facts } from "../../ui/layout";
+import { Status, Time } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import css from "./admin.module.css";
+import { messages } from "./messages";
+import { Secret } from "./parts";
+
+type Webhook = Schemas["WebhookAnswer"];
+
+/** The state of deliveries changes without a ledger event. */
+const POLL_MS = 2_000;
+
+const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
+
+export function Webhooks(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const [removing, setRemoving] = useState<Webhook>();
+  const query = useQuery({
+    queryKey: ["webhooks"],
+    queryFn: () => ok(api.GET("/v1/webhooks")),
+    refetchInterval: POLL_MS,
+  });
+  async function remove(id: string): Promise<void> {
+    await ok(api.DELETE("/v1/webhooks/{id}", { params: { path: { id } } }));
+    await reload();
+    announce(t("saved"));
+  }
+  return (
+    <>
+      <Loaded query={query}>
+        {({ webhooks }) => (
+          <Table
+            label={t("webhooks")}
+            rows={webhooks}
+            rowKey={(it) => it.id}
+            empty={t("noWebhooks")}
+            columns={[
+              { title: t("url"), cell: (it) => <b className={css.url}>{it.url}</b> },
+              { title: t("events"), text: (it) => t(it.received ? "events.received" : "events.ledger") },
+              { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
+              { title: c("status"), cell: (it) => <Deliveries of={it} /> },
+              { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
+              {
+                title: c("actions"),
+                cell: (it) => (
+                  <Button kind="link" onClick={() => setRemoving(it)}>
+                    {t("remove")}
+                  </Button>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Loaded>
+      {removing && (
+        <FormDialog
+          title={t("removeWebhook")}
+          submit={t("remove")}
+          danger
+          onSubmit={() => remove(removing.id)}
+          onClose={() => setRemoving(undefined)}
+        >
+          <Facts
+            items={[
+              [t("url"), removing.url],
+              [t("nextEvent"), <code>{removing.cursor}</code>],
+            ]}
+          />
+          <p>{t("removeEffect")}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+function Deliveries({ of: { failures, problem, delivered_ms } }: { of: Webhook }): ReactElement {
+  const t = useText(messages);
+  if (failures > 0) {
+    return (
+      <>
+        <Status tone="ended">{t("failing", { count: failures })}</Status>
+        <br />
+        <small lang="en" className={css.url}>
+          {problem}
+        </small>
+      </>
+    );
+  }
+  if (!delivered_ms) return <Status tone="neutral">{t("waiting")}</Status>;
+  return (
+    <>
+      <Status tone="valid">{t("delivered")}</Status> <Time at={delivered_ms} />
+    </>
+  );
+}
+
+export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
+  const t = useText(messages);
+  const draft = useDraft("webhook", { url: "", events: "ledger", topics: "", from: "" });
+  const [secret, setSecret] = useState<string>();
+  const { url, events, topics, from } = draft.value;
+  const received = events === "received";
+  async function submit(): Promise<void> {
+    const body = { url, received, topics: topics.split(/[\s,]+/).filter(Boolean), from: from || undefined };
+    setSecret((await ok(api.POST("/v1/webhooks", { body }))).secret);
+    draft.clear();
+    await reload();
+  }
+  if (secret) return <Secret title={t("webhookAdded")} use={t("webhookUse")} secret={secret} onClose={onClose} />;
+  return (
+    <Dialog title={t("addWebhook")} onClose={onClose}>
+      <Form submit={t("addWebhook")} onSubmit={submit} onCancel={onClose}>
+        <Input type="url" label={t("url")} hint={t("urlHint")} required maxLength={2048} {...draft.bind("url")} />
+        <Select
+          label={t("events")}
+          options={["ledger", "received"].map((it) => [it, t.code("events", it)])}
+          blank={false}
+          {...draft.bind("events")}
+        />
+        <Input
+          label={t("topics")}
+          hint={t("topicsHint", { example: received ? "control-results.received" : "aeo.suspended documents." })}
+          optional
+          {...draft.bind("topics")}
+        />
+        <Input label={t("from")} hint={t("fromHint")} optional pattern="\d+(-\d+)?" {...draft.bind("from")} />
+      </Form>
+    </Dialog>
+  );
+}

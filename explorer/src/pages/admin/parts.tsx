@@ -1,0 +1,65 @@
+/** Pieces that the pages of the administration share. */
+import type { ReactElement } from "react";
+import { api, ok, queries, type Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
+import { Button, Checks } from "../../ui/fields";
+import { Dialog } from "../../ui/forms";
+import { Actions } from "../../ui/layout";
+import { Hash } from "../../ui/marks";
+import { messages } from "./messages";
+
+export const USERS = {
+  queryKey: ["users"],
+  queryFn: async (): Promise<Schemas["UserAnswer"][]> => (await ok(api.GET("/v1/users"))).users,
+};
+
+/** Reloads the accounts, and what the shell knows about them. */
+export function reloadUsers(): Promise<void> {
+  return queries.invalidateQueries({
+    predicate: ({ queryKey }) => ["users", "pseudonyms", "session"].includes(String(queryKey[0])),
+  });
+}
+
+/** The name of an account or a token. It becomes part of a URL path, so it does not start with a dot. */
+export const NAME = { required: true, maxLength: 64, pattern: "[A-Za-z0-9_\\-][A-Za-z0-9._\\-]*" };
+
+export function useRoleNames(): (roles: string[]) => string {
+  const c = useText(common);
+  return (roles) => roles.map((role) => c.code("role", role)).join(", ");
+}
+
+const ROLES = ["officer", "inspector", "supervisor", "analyst", "annotator", "auditor", "admin"];
+
+export function RolesField({
+  among = ROLES,
+  ...field
+}: {
+  among?: string[];
+  value: string[];
+  onChange: (roles: string[]) => void;
+}): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return <Checks label={t("roles")} options={among.map((it) => [it, c.code("role", it)])} required {...field} />;
+}
+
+/** Shows a secret that the node returns only once. Only the button closes the dialog. */
+export function Secret(props: { title: string; use: string; secret: string; onClose: () => void }): ReactElement {
+  const t = useText(messages);
+  return (
+    <Dialog title={props.title}>
+      <p>
+        {t("secretOnce")} {props.use}
+      </p>
+      <Note>
+        <Hash value={props.secret} whole />
+      </Note>
+      <Actions>
+        <Button kind="primary" onClick={props.onClose}>
+          {t("secretStored")}
+        </Button>
+      </Actions>
+    </Dialog>
+  );
+}

@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
+
+const name = `test.${unique()}`;
+const { url } = login("pe-sunat", "admin");
+
+story("an administrator manages an account, its token and a webhook", async ({ open, step }) => {
+  const page = await open("pe-sunat", "admin", "/admin");
+  const [dialog, row] = [page.getByRole("dialog"), page.getByRole("row", { name })];
+  async function confirm(action: string): Promise<void> {
+    await press(dialog, action);
+    await dialog.waitFor({ state: "detached" });
+  }
+  async function typePassword(password: string, repeated = password): Promise<void> {
+    await page.getByLabel("New password").fill(password);
+    await page.getByLabel("Repeat the password").fill(repeated);
+  }
+  async function takeSecret(): Promise<string> {
+    await see(dialog, "It is shown only once");
+    const secret = await dialog.locator("code").innerText();
+    await confirm("I have stored the secret");
+    assert(!(await page.content()).includes(secret));
+    return secret;
+  }
+  let token = "";
+  const tryToken = (): Promise<Response> =>
+    fetch(`${url}/v1/session`, { headers: { Authorization: `Bearer ${token}` } });
+
+  await step("an account is created, and gets another role and a new password", async () => {
+    await press(page, "Create an account");
+    await page.getByLabel("Account name").fill(name);
+    await page.getByLabel("Officer").check();
+    await typePassword("harbour lantern gravel", "something else");
+    await press(dialog, "Create an account");
+    await see(dialog, "The two passwords differ");
+    await inspect(page, "admin-create");
+    await typePassword("harbour lantern gravel");
+    await confirm("Create an account");
+    await press(row, "Change roles");
+    await page.getByLabel("Auditor").check();
+    await confirm("Change roles");
+    await see(row, "Auditor");
+    const password = "meadow copper whistle";
+    await press(row, "Reset password");
+    await typePassword(password);
+    await confirm("Reset password");
+    const headers = { "Content-Type": "application/json" };
+    assert(
+      (await fetch(`${url}/v1/session`, { method: "POST", headers, body: JSON.stringify({ name, password }) })).ok,
+    );
+    await page.evaluate("scrollTo(0, 0)");
+    await inspect(page, "admin-accounts");
+  });
+
+  await step("a token is shown once, and has only the chosen roles", async () => {
+    await page.getByRole("link", { name: "API tokens" }).click();
+    await press(page, "Create a token");
+    await page.getByLabel("Token name").fill("risk-engine");
+    await dialog.getByLabel("Account").selectOption(name);
+    await page.getByLabel("Auditor").check();
+    await press(dialog, "Create a token");
+    await see(dialog, "Token created");
+    await inspect(page, "admin-secret");
+    token = await takeSecret();
+    assert.deepEqual((await (await tryToken()).json()).roles, ["auditor"]);
+    await inspect(page, "admin-tokens");
+  });
+
+  await step("a token stops working while its account is disabled, and when it is revoked", async () => {
+    await page.getByRole("link", { name: "Accounts" }).click();
+    for (const [action, status] of [
+      ["Disable", 401],
+      ["Enable", 200],
+    ] as const) {
+      await press(row, action);
+      await confirm(action);
+      assert.equal((await tryToken()).status, status);
+    }
+    await page.getByRole("link", { name: "API tokens" }).click();
+    await press(row, "Revoke");
+    await confirm("Revoke");
+    assert.equal((await tryToken()).status, 401);
+  });
+
+  await step("a webhook shows its failures and deliveries, and is removed", async () => {
+    let [status, signed, signature] = [503, "", ""];
+    const receiver = createServer(async (request, response) => {
+      const [{ headers }, body] = [request, await text(request).catch(() => undefined)];
+      if (body === undefined) return;
+      signed = `${headers["webhook-id"]}.${headers["webhook-timestamp"]}.${body}`;
+      signature = String(headers["webhook-signature"]);
+      response.writeHead(status).end();
+    }).listen(0, "127.0.0.1");
+    await once(receiver, "listening");
+    try {
+      await page.getByRole("link", { name: "Webhooks" }).click();
+      await press(page, "Add a webhook");
+      await page
+        .getByLabel("Receiver’s URL")
+        .fill(`http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${name}`);
+      await page.getByLabel("First event").fill("0");
+      await page.getByLabel("Topics").fill(MARKUP);
+      await press(dialog, "Add a webhook");
+      await see(dialog.getByRole("alert"), /A field is not valid.*<img/);
+      await page.getByLabel("Topics").fill("aeo.suspended");
+      await press(dialog, "Add a webhook");
+      const key = Buffer.from((await takeSecret()).replace("whsec_", ""), "base64");
+      await see(row, /failed attempt/);
+      status = 204;
+      await see(row, "Delivered");
+      assert.equal(signature, `v1,${createHmac("sha256", key).update(signed).digest("base64")}`);
+      await inspect(page, "admin-webhooks");
+      await press(row, "Remove");
+      await confirm("Remove");
+      await row.waitFor({ state: "detached" });
+    } finally {
+      // A webhook must not outlive its receiver, even if the step fails.
+      const { webhooks } = await (await page.request.get("/v1/webhooks")).json();
+      for (const it of webhooks)
+        if (it.url.endsWith(name)) await page.request.delete(`/v1/webhooks/${it.id}`, { headers: { Origin: url } });
+      receiver.close().closeAllConnections();
+    }
+  });
+
+  await step("the keys show their expiry", async () => {
+    await page.getByRole("link", { name: "Keys" }).click();
+    await see(page, "within 30 days.");
+    await see(page.getByRole("row", { name: "Administrator" }), "No expiry");
+    await inspect(page, "admin-keys");
+  });
+});
