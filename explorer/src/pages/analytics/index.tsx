@@ -1,1 +1,44 @@
-export { NotFound as default } from "../../ui/layout";
+import { lazy, type ReactElement } from "react";
+import { Route, Switch } from "wouter";
+import { useText } from "../../text";
+import { NotFound, Page, Tabs } from "../../ui/layout";
+import { messages } from "./messages";
+import { Models } from "./Models";
+import { Scoring } from "./Scoring";
+
+// Only this page loads the plotting library.
+const ModelCard = lazy(() => import("./ModelCard"));
+
+export default function Analytics(): ReactElement {
+  return (
+    <Switch>
+      <Route path="/analytics">
+        <Overview>
+          <Models />
+        </Overview>
+      </Route>
+      <Route path="/analytics/score">
+        <Overview>
+          <Scoring />
+        </Overview>
+      </Route>
+      <Route path="/analytics/models/:id">{({ id }) => <ModelCard id={id} />}</Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Overview({ children }: { children: ReactElement }): ReactElement {
+  const t = useText(messages);
+  return (
+    <Page title={t("title")}>
+      <Tabs
+        tabs={[
+          ["/analytics", t("models")],
+          ["/analytics/score", t("scoring")],
+        ]}
+      />
+      {children}
+    </Page>
+  );
+}

@@ -1,0 +1,100 @@
+/** A declaration with one line (schemas/declaration/1.json), with the fields that risk models use. */
+import type { ReactElement } from "react";
+import { useText } from "../../text";
+import { Input, Select } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { useDraft } from "../../ui/state";
+import { codes } from "../controls/text/codes";
+import css from "./analytics.module.css";
+import { messages } from "./messages";
+
+export interface SourceProps {
+  /** Scores the declarations that `read` returns. */
+  onSubmit: (read: () => Promise<unknown[]>) => Promise<void>;
+}
+
+const SCHEMES =
+  "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
+    " ",
+  );
+const MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
+const ROLES = ["importer", "exporter", "declarant"] as const;
+const REFERENCE = "[A-Za-z0-9.\\/_:\\-]{1,64}";
+
+const EMPTY = {
+  ...{ reference: "", mode: "", office: "", hs: "", origin: "", departure: "", mass: "", value: "", currency: "USD" },
+  ...{ importerScheme: "", importer: "", exporterScheme: "", exporter: "", declarantScheme: "", declarant: "" },
+};
+
+function declarationOf(form: typeof EMPTY): unknown {
+  const country = (code: string): string | undefined => code.toUpperCase() || undefined;
+  const decimal = (amount: string): string | undefined => (amount ? String(Number(amount)) : undefined);
+  return {
+    // The schema requires these three fields, but no feature depends on them.
+    accepted: new Date().toISOString().replace(/\.\d+/, ""),
+    direction: "import",
+    hs_edition: "2022",
+    reference: form.reference,
+    office: form.office || undefined,
+    transport_mode: form.mode,
+    route: { departure: country(form.departure) },
+    operators: ROLES.filter((role) => form[role]).map((role) => ({
+      role,
+      scheme: form[`${role}Scheme`],
+      value: form[role],
+    })),
+    lines: [
+      {
+        line: 1,
+        hs: form.hs.replace(/\D/g, ""),
+        origin: country(form.origin),
+        net_mass: decimal(form.mass),
+        value: form.value ? { amount: decimal(form.value), currency: form.currency.toUpperCase() } : undefined,
+      },
+    ],
+  };
+}
+
+export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
+  const [t, modes] = [useText(messages), useText(codes)];
+  const { value, bind } = useDraft("declaration", EMPTY);
+  const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
+  const amount = { optional: true, type: "number", min: 0, step: "any" };
+  return (
+    <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => [declarationOf(value)])}>
+      <div className={css.fields}>
+        <Input label={t("reference")} required pattern={REFERENCE} {...bind("reference")} />
+        <Select
+          label={t("feature.rate_transport")}
+          options={MODES.map((it) => [it, modes.code("transport-modes", it)])}
+          required
+          {...bind("mode")}
+        />
+        <Input label={t("feature.rate_office")} optional pattern={REFERENCE} {...bind("office")} />
+        <Input label={t("hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
+        <Input label={t("feature.rate_origin")} {...country} {...bind("origin")} />
+        <Input label={t("feature.rate_departure")} {...country} {...bind("departure")} />
+        <Input label={t("mass")} {...amount} {...bind("mass")} />
+        <Input label={t("feature.log_value")} {...amount} {...bind("value")} />
+        <Input
+          label={t("currency")}
+          required={value.value !== ""}
+          pattern="[A-Za-z]{3}"
+          maxLength={3}
+          {...bind("currency")}
+        />
+      </div>
+      {ROLES.map((role) => (
+        <div key={role} className={css.fields}>
+          <Input label={t("identifier", { role: t(`feature.rate_${role}`) })} optional maxLength={64} {...bind(role)} />
+          <Select
+            label={t("scheme", { role: t(`feature.rate_${role}`) })}
+            options={SCHEMES.map((it) => [it, it.toUpperCase().replace("-", " ")])}
+            required={value[role] !== ""}
+            {...bind(`${role}Scheme`)}
+          />
+        </div>
+      ))}
+    </Form>
+  );
+}

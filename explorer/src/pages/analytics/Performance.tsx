@@ -1,0 +1,195 @@
+/** The plots and figures of a model's card. */
+import * as Plot from "@observablehq/plot";
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Chart } from "../../ui/Chart";
+import { Select } from "../../ui/fields";
+import { Row, Section, Stack } from "../../ui/layout";
+import { useFilters } from "../../ui/state";
+import { type Column, Table } from "../../ui/tables";
+import { atBudget, BUDGET, type Card, type Estimate, type Evaluation, recallOf, useFigures } from "./card";
+import { messages } from "./messages";
+
+export function Performance({ of }: { of: Evaluation }): ReactElement {
+  const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
+  const filters = useFilters("budget");
+  const budgets = of.methods[0]?.metrics.budgets.map((it) => it.percent) ?? [];
+  const budget = budgets.find((it) => String(it) === filters.value.budget) ?? BUDGET;
+  const interval = (it: Estimate | undefined, show: (value: string) => string): ReactElement | undefined =>
+    it && (
+      <>
+        {show(it.value)}{" "}
+        <small>
+          ({show(it.low)}–{show(it.high)})
+        </small>
+      </>
+    );
+  return (
+    <Section title={t("performance")}>
+      <Stack>
+        <p>{t("tested", { cases: of.cases, basis: of.basis, from: format.day(of.from), findings: of.findings })}</p>
+        <Row>
+          <Select
+            label={t("budget")}
+            options={budgets.map((it) => [String(it), percent(it / 100)])}
+            blank={false}
+            {...filters.bind("budget")}
+            value={String(budget)}
+          />
+        </Row>
+        <GainCurves of={of} budget={budget} />
+        <Table
+          label={t("method")}
+          rows={of.methods.map((it) => ({ ...it, ...atBudget(it.metrics, budget) }))}
+          empty=""
+          columns={[
+            { title: t("method"), text: (it) => t.code("method", it.method) },
+            { title: t("recall"), numeric: true, cell: (it) => interval(it.recall, percent) },
+            { title: t("precision"), numeric: true, cell: (it) => interval(it.precision, percent) },
+            { title: "AUC", numeric: true, cell: (it) => interval(it.metrics.auc, decimal) },
+          ]}
+        />
+        <small>{t("metricsHint")}</small>
+      </Stack>
+    </Section>
+  );
+}
+
+/** The methods in the chart. Each has its own dashes, so that colour is not the only difference. */
+const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasharray?: string }> = {
+  pooled: { stroke: "var(--action)", strokeWidth: 3 },
+  local: { stroke: "var(--suspended)", strokeWidth: 2, strokeDasharray: "8 4" },
+  "hs-origin": { stroke: "var(--valid)", strokeWidth: 2, strokeDasharray: "3 4" },
+  random: { stroke: "var(--secondary)", strokeWidth: 1 },
+};
+
+function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactElement {
+  const [t, { percent }] = [useText(messages), useFigures()];
+  const curves = of.methods.filter((it) => it.method in STROKES);
+  const [pooled, local] = ["pooled", "local"].map((method) => recallOf(of, method, budget));
+  const gain = atBudget(of.gain, budget)?.recall;
+  const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
+  const steps = curves[0]?.curve.map((_, at, all) => ({ at, share: (at + 1) / all.length })) ?? [];
+  // The curves cross and all end in one point, so their labels stand in the corner that they leave free.
+  const marks = curves.flatMap(({ method, curve }, row) => {
+    const y = 0.32 - 0.08 * row;
+    const points = [0, ...curve].map((recall, at) => [at / curve.length, Number(recall)]);
+    const sample = [0.62, 0.68].map((x) => [x, y]);
+    return [
+      Plot.line(points, STROKES[method]),
+      Plot.line(sample, STROKES[method]),
+      Plot.text([[0.7, y]], { text: () => t.code("method", method), textAnchor: "start" }),
+    ];
+  });
+  const axis = { domain: [0, 1], ticks: 5, tickFormat: percent, labelArrow: "none" } as const;
+  return (
+    <Chart
+      title={t(local ? "gain" : "gainAlone", values)}
+      note={gain && Number(gain.low) <= 0 && Number(gain.high) >= 0 ? t("chance") : undefined}
+      options={{
+        height: 340,
+        marginLeft: 48,
+        marginTop: 32,
+        marginBottom: 44,
+        x: { ...axis, label: t("inspected"), labelAnchor: "center" },
+        y: { ...axis, label: t("found"), grid: true },
+        marks: [Plot.ruleX([budget / 100], { stroke: "var(--brass)", strokeWidth: 2 }), ...marks],
+      }}
+      table={
+        <Table
+          label={t("found")}
+          rows={steps}
+          empty=""
+          columns={[
+            { title: t("budget"), text: (it) => percent(it.share) },
+            ...curves.map(({ method, curve }): Column<{ at: number }> => ({
+              title: t.code("method", method),
+              numeric: true,
+              text: ({ at }) => percent(curve[at]),
+            })),
+          ]}
+        />
+      }
+    />
+  );
+}
+
+/** The chart shows this many factors; its table shows all. */
+const CHARTED_FACTORS = 8;
+
+export function Importance({ of }: { of: Card["importance"] }): ReactElement | undefined {
+  const [t, { percent }] = [useText(messages), useFigures()];
+  const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
+  const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);
+  const place = { x: "share", y: "name" };
+  return (
+    rows[0] && (
+      <Section title={t("factors")}>
+        <Chart
+          title={t("mostImportant", { name: rows[0].name })}
+          note={t("importanceHint")}
+          options={{
+            height: 28 * charted.length + 8,
+            marginLeft: 16 + 6 * Math.max(...charted.map((it) => it.name.length)),
+            marginRight: 48,
+            marginTop: 4,
+            marginBottom: 4,
+            x: { axis: null },
+            y: { domain: charted.map((it) => it.name), label: null, tickSize: 0, padding: 0.4 },
+            marks: [
+              Plot.barX(charted, { ...place, fill: "var(--action)" }),
+              Plot.text(charted, {
+                ...place,
+                text: (it: { share: number }) => percent(it.share),
+                textAnchor: "start",
+                dx: 6,
+              }),
+            ],
+          }}
+          table={
+            <Table
+              label={t("importance")}
+              rows={rows}
+              empty=""
+              columns={[
+                { title: t("factor"), text: (it) => it.name },
+                { title: t("importance"), numeric: true, text: (it) => percent(it.share) },
+              ]}
+            />
+          }
+        />
+      </Section>
+    )
+  );
+}
+
+export function Segments({ of }: { of: Evaluation["segments"] }): ReactElement | false {
+  const [t, c, format, { percent, decimal }] = [useText(messages), useText(common), useFormat(), useFigures()];
+  const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
+  return (
+    of.length > 0 && (
+      <Section title={t("segments")}>
+        <small>{t("segmentsHint")}</small>
+        <details>
+          <summary>{c("asTable")}</summary>
+          <Table
+            label={t("segment")}
+            rows={of}
+            empty=""
+            columns={[
+              {
+                title: t("segment"),
+                text: (it) => (it.origin ? format.country(it.origin) : t.code("segment", it.kind)),
+              },
+              { title: t("cases"), numeric: true, text: (it) => format.number(it.cases) },
+              { title: t("irregular"), numeric: true, text: (it) => part(it.findings, it.cases) },
+              { title: t("selected"), numeric: true, text: (it) => part(it.selected, it.cases) },
+              { title: "AUC", numeric: true, text: (it) => decimal(it.auc) },
+            ]}
+          />
+        </details>
+      </Section>
+    )
+  );
+}

@@ -1,0 +1,141 @@
+import type { Messages } from "../../text";
+
+/** The code lists of models and declarations. */
+export const terms = {
+  "status.candidate": ["Candidate", "Candidato", "Candidato", "Candidat"],
+  "status.active": ["Active", "Activo", "Ativo", "Actif"],
+  "status.retired": ["Retired", "Fuera de uso", "Fora de uso", "Hors service"],
+  "status.withdrawn": ["Withdrawn", "Retirado", "Retirado", "Retiré"],
+
+  "method.pooled": ["This model", "Este modelo", "Este modelo", "Ce modèle"],
+  "method.local": ["Own data only", "Solo datos propios", "Apenas dados próprios", "Données propres seules"],
+  "method.hs-origin": ["HS code and origin", "Código SA y origen", "Código SH e origem", "Code SH et origine"],
+  "method.lookup": [
+    "Lookup (leak check)",
+    "Búsqueda (prueba de fuga)",
+    "Consulta (teste de vazamento)",
+    "Recherche (test de fuite)",
+  ],
+  "method.random": ["Random choice", "Selección aleatoria", "Seleção aleatória", "Choix aléatoire"],
+  "segment.unbiased": [
+    "Random and campaign controls",
+    "Controles aleatorios y de campaña",
+    "Controles aleatórios e de campanha",
+    "Contrôles aléatoires et de campagne",
+  ],
+  "segment.unseen": [
+    "Cases without an earlier duplicate",
+    "Casos sin duplicado anterior",
+    "Casos sem duplicata anterior",
+    "Cas sans doublon antérieur",
+  ],
+
+  "warning.leak": [
+    "The labels leak: the data has duplicates or is synthetic, so these figures overstate the performance at a border.",
+    "Hay fuga de etiquetas: los datos tienen duplicados o son sintéticos, por lo que estas cifras exageran el rendimiento en frontera.",
+    "Há vazamento de rótulos: os dados têm duplicatas ou são sintéticos, por isso estes números superestimam o desempenho na fronteira.",
+    "Il y a une fuite des étiquettes : les données ont des doublons ou sont synthétiques ; ces chiffres surestiment donc la performance à la frontière.",
+  ],
+  "warning.few-findings": [
+    "The training data has too few findings for a reliable model.",
+    "Los datos de entrenamiento tienen muy pocos hallazgos para un modelo fiable.",
+    "Os dados de treinamento têm constatações de menos para um modelo confiável.",
+    "Les données d’entraînement comptent trop peu de constatations pour un modèle fiable.",
+  ],
+  "warning.few-test-findings": [
+    "The test period has few findings, so the figures are uncertain.",
+    "El periodo de prueba tiene pocos hallazgos, por lo que las cifras son inciertas.",
+    "O período de teste tem poucas constatações, por isso os números são incertos.",
+    "La période de test compte peu de constatations ; les chiffres sont donc incertains.",
+  ],
+  "warning.no-partners": [
+    "No partner’s results were usable for training.",
+    "No se pudo usar ningún resultado de los socios en el entrenamiento.",
+    "Nenhum resultado dos parceiros pôde ser usado no treinamento.",
+    "Aucun résultat des partenaires n’était utilisable pour l’entraînement.",
+  ],
+  "warning.incomplete": [
+    "Some results had not arrived when the model was trained.",
+    "Algunos resultados no habían llegado al entrenar el modelo.",
+    "Alguns resultados não tinham chegado quando o modelo foi treinado.",
+    "Certains résultats n’étaient pas arrivés lors de l’entraînement.",
+  ],
+  "warning.no-evaluation": [
+    "The model was not evaluated, so its performance is unknown.",
+    "El modelo no se evaluó, por lo que se desconoce su rendimiento.",
+    "O modelo não foi avaliado, por isso seu desempenho é desconhecido.",
+    "Le modèle n’a pas été évalué ; sa performance est donc inconnue.",
+  ],
+  "warning.stale-table": [
+    "Records changed between the export of the training data and the import of the model.",
+    "Hubo cambios en los expedientes entre la exportación de los datos y la importación del modelo.",
+    "Houve alterações nas fichas entre a exportação dos dados e a importação do modelo.",
+    "Des fiches ont changé entre l’export des données et l’import du modèle.",
+  ],
+
+  "feature.rate_importer": ["Importer", "Importador", "Importador", "Importateur"],
+  "feature.rate_exporter": ["Exporter", "Exportador", "Exportador", "Exportateur"],
+  "feature.rate_declarant": ["Declarant", "Declarante", "Declarante", "Déclarant"],
+  "feature.rate_hs6": ["HS subheading", "Subpartida SA", "Subposição SH", "Sous-position SH"],
+  "feature.rate_hs4": ["HS heading", "Partida SA", "Posição SH", "Position SH"],
+  "feature.rate_hs2": ["HS chapter", "Capítulo SA", "Capítulo SH", "Chapitre SH"],
+  "feature.rate_origin": ["Country of origin", "País de origen", "País de origem", "Pays d’origine"],
+  "feature.rate_departure": [
+    "Country of departure",
+    "País de procedencia",
+    "País de procedência",
+    "Pays de provenance",
+  ],
+  "feature.rate_office": ["Customs office", "Aduana", "Unidade aduaneira", "Bureau de douane"],
+  "feature.rate_transport": ["Mode of transport", "Modo de transporte", "Modo de transporte", "Mode de transport"],
+  "feature.rate_hs6_origin": [
+    "Subheading and origin",
+    "Subpartida y origen",
+    "Subposição e origem",
+    "Sous-position et origine",
+  ],
+  "feature.rate_exporter_hs6": [
+    "Exporter and subheading",
+    "Exportador y subpartida",
+    "Exportador e subposição",
+    "Exportateur et sous-position",
+  ],
+  "feature.rate_importer_hs4": [
+    "Importer and heading",
+    "Importador y partida",
+    "Importador e posição",
+    "Importateur et position",
+  ],
+  "feature.rate_own_hs6_origin": [
+    "Subheading and origin (own controls)",
+    "Subpartida y origen (controles propios)",
+    "Subposição e origem (controles próprios)",
+    "Sous-position et origine (nos contrôles)",
+  ],
+  "feature.rate_own_exporter_hs6": [
+    "Exporter and subheading (own controls)",
+    "Exportador y subpartida (controles propios)",
+    "Exportador e subposição (controles próprios)",
+    "Exportateur et sous-position (nos contrôles)",
+  ],
+  "feature.log_mass": ["Net mass", "Masa neta", "Massa líquida", "Masse nette"],
+  "feature.log_value": ["Customs value", "Valor en aduana", "Valor aduaneiro", "Valeur en douane"],
+  "feature.log_value_per_kg": [
+    "Value per kilogram",
+    "Valor por kilogramo",
+    "Valor por quilograma",
+    "Valeur au kilogramme",
+  ],
+  "feature.mass_vs_median": [
+    "Relative net mass",
+    "Masa neta relativa",
+    "Massa líquida relativa",
+    "Masse nette relative",
+  ],
+  "feature.value_per_kg_vs_median": [
+    "Relative value per kilogram",
+    "Valor relativo por kilogramo",
+    "Valor relativo por quilograma",
+    "Valeur relative au kilogramme",
+  ],
+} satisfies Messages;
