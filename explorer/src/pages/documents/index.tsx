@@ -1,1 +1,76 @@
-export { NotFound as default } from "../../ui/layout";
+import { type ReactElement, useState } from "react";
+import { Route, Switch, useLocation } from "wouter";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Button, Input } from "../../ui/fields";
+import { NotFound, Page, Section } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { Issue } from "./Changes";
+import { Document } from "./Document";
+import css from "./documents.module.css";
+import { FileDigest } from "./FileDigest";
+import { Issued } from "./Issued";
+import { messages } from "./messages";
+import { isDigest, useOpenFile } from "./parts";
+
+export default function Documents(): ReactElement {
+  return (
+    <Switch>
+      <Route path="/documents" component={Overview} />
+      <Route path="/documents/:digest">
+        {({ digest }) => (isDigest(digest) ? <Document digest={digest.toLowerCase()} /> : <NotFound />)}
+      </Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Overview(): ReactElement {
+  const [t, { can }, openFile] = [useText(messages), useSession(), useOpenFile()];
+  const [issuing, setIssuing] = useState(false);
+  const issue = (
+    <Button kind="primary" onClick={() => setIssuing(true)}>
+      {t("issue")}
+    </Button>
+  );
+  return (
+    <Page title={t("title")} actions={can("officer") && issue}>
+      <Section title={t("check")}>
+        <div className={css.check}>
+          <FileDigest label={t("file")} onChange={openFile} />
+          <ByDigest />
+        </div>
+      </Section>
+      <Section title={t("issued")}>
+        <Issued />
+      </Section>
+      {issuing && <Issue onClose={() => setIssuing(false)} />}
+    </Page>
+  );
+}
+
+function ByDigest(): ReactElement {
+  const [t, [, navigate]] = [useText(messages), useLocation()];
+  const draft = useDraft("check-document", { digest: "" });
+  const [tried, setTried] = useState(false);
+  const digest = draft.value.digest.replace(/\s/g, "");
+  return (
+    <form
+      className={css.inline}
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!isDigest(digest)) return setTried(true);
+        draft.clear();
+        navigate(`/documents/${digest.toLowerCase()}`);
+      }}
+    >
+      <Input
+        label={t("byDigest")}
+        error={tried && !isDigest(digest) ? t("digestRule") : undefined}
+        spellCheck={false}
+        {...draft.bind("digest")}
+      />
+      <Button type="submit">{t("checkDigest")}</Button>
+    </form>
+  );
+}

@@ -1,0 +1,80 @@
+/** The issuer's forms: issue a document, and revoke one. */
+import type { ReactElement } from "react";
+import { api, committed, ok, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { isoDay, useText } from "../../text";
+import { announce, Note } from "../../ui/feedback";
+import { Input, Select } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Row } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { FileDigest, type Hashed } from "./FileDigest";
+import { messages } from "./messages";
+import { useOpenFile, useOptions } from "./parts";
+
+export function Issue({ onClose }: { onClose: () => void }): ReactElement {
+  const [t, options, openFile] = [useText(messages), useOptions(), useOpenFile()];
+  const draft = useDraft("document", { file: null as Hashed | null, kind: "", from: isoDay(), until: "", items: "" });
+  const { file, kind, from, until, items } = draft.value;
+  const carnet = kind === "ata-carnet";
+  async function submit(): Promise<void> {
+    if (!file) throw new Error(t("chooseFile"));
+    const body = {
+      document: file.digest,
+      kind,
+      valid_from: from,
+      valid_until: until || undefined,
+      items: carnet ? items.match(/\d+/g)?.map(Number) : undefined,
+    };
+    committed(await ok(api.POST("/v1/documents", { params: WAIT, body })));
+    draft.clear();
+    announce(t("done"));
+    openFile(file);
+  }
+  return (
+    <FormDialog title={t("issue")} submit={t("issue")} onSubmit={submit} onClose={onClose}>
+      <FileDigest label={t("file")} {...draft.bind("file")} />
+      <Select label={t("kind")} options={options("kind")} required {...draft.bind("kind")} />
+      {kind === "bill-of-lading" && <Note tone="suspended">{t("noHolder")}</Note>}
+      {carnet && (
+        <Input
+          label={t("pieces")}
+          hint={t("piecesHint")}
+          required
+          pattern="\s*[1-9]\d*([,\s]+[1-9]\d*)*\s*"
+          {...draft.bind("items")}
+        />
+      )}
+      <Row>
+        <Input type="date" label={t("validFrom")} required {...draft.bind("from")} />
+        <Input
+          type="date"
+          label={t("validUntil")}
+          optional={!carnet}
+          required={carnet}
+          min={from}
+          {...draft.bind("until")}
+        />
+      </Row>
+      <p>{t("issueEffect")}</p>
+    </FormDialog>
+  );
+}
+
+export function Revoke({ digest, onClose }: { digest: string; onClose: () => void }): ReactElement {
+  const [t, options] = [useText(messages), useOptions()];
+  const draft = useDraft(`revoke-document:${digest}`, { reason: "" });
+  async function submit(): Promise<void> {
+    const params = { ...WAIT, path: { document: digest } };
+    committed(await ok(api.POST("/v1/documents/{document}/revoke", { params, body: draft.value })));
+    draft.clear();
+    announce(t("done"));
+    await refresh("documents");
+  }
+  return (
+    <FormDialog title={t("revokeTitle")} submit={t("revoke")} danger onSubmit={submit} onClose={onClose}>
+      <p>{t("revokeEffect")}</p>
+      <Select label={t("reason")} options={options("reason")} required {...draft.bind("reason")} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,162 @@
+/** One document: was this file issued, by whom, and is it valid? */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ApiError, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Button, LinkButton } from "../../ui/fields";
+import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Day, Hash, Member, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { Revoke } from "./Changes";
+import { messages } from "./messages";
+import { openedFile, toneOf } from "./parts";
+import { ProofFiles } from "./ProofFiles";
+
+type View = Schemas["DocumentView"];
+
+/** Returns null if no member issued the file, which is an answer and not an error. */
+async function load(document: string): Promise<View | null> {
+  try {
+    return (await ok(api.GET("/v1/documents/{document}", { params: { path: { document } } }))) as View;
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "unknown-document") return null;
+    throw error;
+  }
+}
+
+export function Document({ digest }: { digest: string }): ReactElement {
+  const t = useText(messages);
+  const query = useQuery({ queryKey: ["documents", digest], queryFn: () => load(digest), gcTime: 0 });
+  const file = openedFile(digest);
+  return (
+    <Page
+      title={query.data ? t.code("kind", query.data.kind) : t("document")}
+      lead={file?.name}
+      actions={<LinkButton href="/documents">{t("checkAnother")}</LinkButton>}
+    >
+      <Loaded query={query}>
+        {(found) => (
+          <Columns margin={<Provenance digest={digest} found={found} />}>
+            {found ? (
+              <>
+                <Answer found={found} checked={Boolean(file)} />
+                <Details found={found} />
+                {found.goods && <Goods goods={found.goods} />}
+              </>
+            ) : (
+              <Stack>
+                <Verdict tone="ended">{t("unknown")}</Verdict>
+                <p>{t("unknownHint")}</p>
+                <Facts items={[[t("digest"), <Hash value={digest} whole />]]} />
+              </Stack>
+            )}
+          </Columns>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+/** The statuses that follow from the dates alone: the issuer has not ended such a document. */
+const REVOCABLE = ["valid", "not-yet-valid", "expired"];
+
+/** `checked`: whether this browser computed the digest from a file. */
+function Answer({ found, checked }: { found: View; checked: boolean }): ReactElement {
+  const [t, format, members, { member, can }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const [revoking, setRevoking] = useState(false);
+  const values = {
+    issuer: members.name(found.issuer),
+    issued: format.day(found.issued_ms),
+    from: format.day(found.valid_from),
+    until: found.valid_until ? format.day(found.valid_until) : "",
+  };
+  return (
+    <Stack>
+      <Verdict tone={toneOf(found.standing)} then={checked && found.standing === "valid" && t("unchanged")}>
+        {t(`verdict.${found.standing}` as "verdict.valid", values)}
+      </Verdict>
+      {can("officer") && found.issuer === member && REVOCABLE.includes(found.standing) && (
+        <Actions>
+          <Button onClick={() => setRevoking(true)}>{t("revoke")}</Button>
+        </Actions>
+      )}
+      {revoking && <Revoke digest={found.document} onClose={() => setRevoking(false)} />}
+    </Stack>
+  );
+}
+
+function Details({ found }: { found: View }): ReactElement {
+  const t = useText(messages);
+  const { title, reason, replaces, replaced_by } = found;
+  return (
+    <Section title={t("details")}>
+      <Facts
+        items={[
+          [t("reason"), reason && t.code("reason", reason)],
+          [t("replacedBy"), replaced_by && <Hash value={replaced_by} href={`/documents/${replaced_by}`} />],
+          [t("validFrom"), <Day at={found.valid_from} />],
+          [t("validUntil"), found.valid_until ? <Day at={found.valid_until} /> : t("noEnd")],
+          [t("holder"), title?.holder && <Hash value={title.holder} whole />],
+          [t(title?.holder ? "heldSince" : "surrenderedAt"), title && <Time at={title.since_ms} />],
+          [t("transfers"), title?.number],
+          [t("replaces"), replaces && <Hash value={replaces} href={`/documents/${replaces}`} />],
+          [t("digest"), <Hash value={found.document} whole />],
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** The pieces of each item of an ATA carnet, by place. */
+function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
+  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  return (
+    <Section title={t("goods")}>
+      <Table
+        label={t("pieces")}
+        rows={[...(goods[0]?.pieces.keys() ?? [])]}
+        empty=""
+        columns={[
+          { title: t("item"), text: (item) => item + 1 },
+          ...goods.map(({ place, pieces }) => ({
+            title: place ? members.name(place) : t("inTransit"),
+            numeric: true,
+            text: (item: number) => format.number(pieces[item] ?? 0),
+          })),
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
+  const [t, c, { members }] = [useText(messages), useText(common), useSession()];
+  const params = { path: { document: digest }, query: { proof: "bundle" } } as const;
+  return (
+    <>
+      {found && (
+        <Facts
+          items={[
+            [
+              t("issuer"),
+              <>
+                <Member id={found.issuer} />
+                <br />
+                {members.find((it) => it.id === found.issuer)?.name}
+              </>,
+            ],
+            [c("recorded"), <Time at={found.issued_ms} />],
+            [c("transaction"), <TransactionId id={found.transaction} />],
+          ]}
+        />
+      )}
+      <ProofFiles
+        name={`document-${digest.slice(0, 8)}`}
+        load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
+      />
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+/** The list of issued documents. */
+import { type ReactElement, useState } from "react";
+import { Link } from "wouter";
+import { api, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Button, DayInput, Input, Select } from "../../ui/fields";
+import { Row, Stack } from "../../ui/layout";
+import { Day, Hash, Member, Time, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { List } from "../../ui/tables";
+import css from "./documents.module.css";
+import { messages } from "./messages";
+import { Standing, useOptions } from "./parts";
+
+export function Issued(): ReactElement {
+  const [t, c, members, options] = [useText(messages), useText(common), useMembers(), useOptions()];
+  const { member, can } = useSession();
+  const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
+  // Only a search by text can cover all issuers.
+  const { text, issuer = text ? undefined : member } = filters.value;
+  const query = { ...filters.value, issuer };
+  return (
+    <Stack>
+      {can("officer", "supervisor", "analyst", "auditor") && <Words {...filters.bind("text")} />}
+      <Row>
+        <Select
+          label={t("issuer")}
+          blank={text ? c("all") : false}
+          options={members.options}
+          {...filters.bind("issuer")}
+          value={issuer ?? ""}
+        />
+        <Select label={t("kind")} blank={c("all")} options={options("kind")} {...filters.bind("kind")} />
+        <Select label={c("status")} blank={c("all")} options={options("standing")} {...filters.bind("standing")} />
+        <DayInput label={t("issuedFrom")} {...filters.bind("from")} />
+        <DayInput label={t("issuedUntil")} {...filters.bind("until")} />
+      </Row>
+      {text && <small>{t("wordsNote")}</small>}
+      <List<Schemas["DocumentView"]>
+        label={t("document")}
+        queryKey={["issued-documents", query]}
+        contract="documents"
+        exportAs="documents"
+        empty={t("none")}
+        load={async (cursor) => {
+          const page = await ok(api.GET("/v1/documents", { params: { query: { ...query, cursor } } }));
+          return { rows: page.documents, next: page.next };
+        }}
+        columns={[
+          {
+            title: t("document"),
+            text: (it) => t.code("kind", it.kind),
+            cell: (it) => <Link href={`/documents/${it.document}`}>{t.code("kind", it.kind)}</Link>,
+          },
+          {
+            title: c("status"),
+            text: (it) => t.code("standing", it.standing),
+            cell: (it) => <Standing standing={it.standing} />,
+          },
+          { title: t("issuer"), text: (it) => it.issuer, cell: (it) => <Member id={it.issuer} /> },
+          {
+            title: c("recorded"),
+            text: (it) => new Date(it.issued_ms).toISOString(),
+            cell: (it) => <Time at={it.issued_ms} />,
+          },
+          {
+            title: t("validUntil"),
+            text: (it) => it.valid_until,
+            cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+          },
+          { title: t("digest"), text: (it) => it.document, cell: (it) => <Hash value={it.document} /> },
+        ]}
+      />
+    </Stack>
+  );
+}
+
+/** Searches on request only, because a search reads private records. */
+function Words({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
+  const t = useText(messages);
+  const [typed, setTyped] = useState<string>();
+  return (
+    <form
+      className={css.words}
+      onSubmit={(event) => {
+        event.preventDefault();
+        onChange((typed ?? value).trim());
+        setTyped(undefined);
+      }}
+    >
+      <Input label={t("words")} value={typed ?? value} onChange={setTyped} maxLength={200} />
+      <Button type="submit">{t("find")}</Button>
+    </form>
+  );
+}

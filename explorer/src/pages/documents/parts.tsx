@@ -1,0 +1,39 @@
+/** Pieces of a document that the list and the document's page show. */
+import type { ReactElement } from "react";
+import { useLocation } from "wouter";
+import { useText } from "../../text";
+import type { Options } from "../../ui/fields";
+import { Status, type Tone } from "../../ui/marks";
+import type { Hashed } from "./FileDigest";
+import { messages } from "./messages";
+
+export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
+
+export const toneOf = (standing: string): Tone =>
+  standing === "valid" ? "valid" : standing === "not-yet-valid" ? "neutral" : "ended";
+
+export function Standing({ standing }: { standing: string }): ReactElement {
+  return <Status tone={toneOf(standing)}>{useText(messages).code("standing", standing)}</Status>;
+}
+
+/** Opens the page of a file. The file's name stays in the browser's history, out of the address and the node's logs. */
+export function useOpenFile(): (file: Hashed) => void {
+  const [, navigate] = useLocation();
+  return (file) => navigate(`/documents/${file.digest}`, { state: { file } });
+}
+
+/** The file with which the user opened the page of this digest, if any. */
+export function openedFile(digest: string): Hashed | undefined {
+  const file = (history.state as { file?: Hashed } | null)?.file;
+  return file?.digest === digest ? file : undefined;
+}
+
+/** Returns the values of a code list with their words. */
+export function useOptions(): (list: "kind" | "standing" | "reason") => Options {
+  const t = useText(messages);
+  return (list) =>
+    Object.keys(messages)
+      .filter((key) => key.startsWith(`${list}.`))
+      .map((key) => key.slice(list.length + 1))
+      .map((value) => [value, t.code(list, value)]);
+}

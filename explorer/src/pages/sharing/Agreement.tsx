@@ -1,0 +1,147 @@
+/** One agreement: whether it is in force, its terms, its parties, and the supervisor's next steps. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ApiError, committed, ok, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { announce, Empty, Loaded, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
+import { messages } from "./messages";
+import { AgreementLink, Terms } from "./parts";
+import {
+  type Agreement as Found,
+  AGREEMENTS,
+  INITIALS_MS,
+  type Party,
+  partyOf,
+  partyState,
+  stateOf,
+  type Step,
+  stepsOf,
+  TONES,
+} from "./status";
+
+export function Agreement({ id }: { id: string }): ReactElement {
+  const t = useText(messages);
+  // The status depends on the agreements that replace this one, so the page reads them all.
+  const query = useQuery(AGREEMENTS);
+  return (
+    <Page title={t("agreementTitle", { id })}>
+      <Loaded query={query}>
+        {(all) => {
+          const agreement = all.find((it) => it.id === id);
+          if (!agreement) return <Empty>{t("unknown")}</Empty>;
+          return (
+            <Columns margin={<Parties agreement={agreement} all={all} />}>
+              <Stack>
+                <Answer agreement={agreement} all={all} />
+                <Steps agreement={agreement} />
+              </Stack>
+              <Section title={t("terms")}>
+                <p>{t("termsLead")}</p>
+                <Terms terms={agreement.terms} />
+              </Section>
+            </Columns>
+          );
+        }}
+      </Loaded>
+    </Page>
+  );
+}
+
+type Props = { agreement: Found; all: Found[] };
+
+function Answer({ agreement, all }: Props): ReactElement {
+  const [t, format, { name }, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const { state, parties } = stateOf(agreement, all, member);
+  const { valid_from, valid_until } = agreement.terms;
+  const own = partyOf(agreement, member);
+  const isNamed = (it: Party): boolean =>
+    state === "unsigned" ? !it.signed_ms : state === "in-force" || partyState(it) === state;
+  const values = {
+    list: format.list(parties.filter(isNamed).map((it) => name(it.member))),
+    day: format.day(state === "expired" && valid_until ? valid_until : valid_from),
+  };
+  return (
+    <>
+      <Verdict tone={TONES[state]} then={!own && t("notParty")}>
+        {t(`verdict.${state}`, values)}
+      </Verdict>
+      {state === "unsigned" && own?.initialled_ms && partyState(own) === "initialled" && (
+        <Note tone="suspended">{t("secondPerson", { time: format.time(own.initialled_ms + INITIALS_MS) })}</Note>
+      )}
+    </>
+  );
+}
+
+function Parties({ agreement, all }: Props): ReactElement {
+  const t = useText(messages);
+  const successors = all.filter((it) => it.terms.replaces === agreement.id);
+  return (
+    <>
+      <Section title={t("parties")}>
+        <Stack>
+          {agreement.parties.map((it) => {
+            const state = partyState(it);
+            const since = it.left_ms ?? it.suspended_ms ?? it.signed_ms ?? it.initialled_ms;
+            return (
+              <div key={it.member}>
+                <Member id={it.member} />
+                <p>
+                  <Status tone={TONES[state]}>{t(`party.${state}`)}</Status>{" "}
+                  {since && state !== "unsigned" && <Time at={since} />}
+                </p>
+              </div>
+            );
+          })}
+        </Stack>
+      </Section>
+      {successors.length > 0 && (
+        <Facts items={successors.map((it) => [t("successor"), <AgreementLink id={it.id} />])} />
+      )}
+    </>
+  );
+}
+
+function Steps({ agreement }: { agreement: Found }): ReactElement | null {
+  const [t, { member, can }] = [useText(messages), useSession()];
+  const [open, setOpen] = useState<Step>();
+  const steps = stepsOf(agreement, member);
+  const signs = (step: Step): boolean => step === "sign" || step === "initial";
+  async function submit(step: Step): Promise<void> {
+    const path = { id: agreement.id, change: signs(step) ? "sign" : step };
+    try {
+      committed(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { ...WAIT, path } })));
+    } catch (error) {
+      // The API does not say who initialled, so the page cannot hide the button from that person.
+      throw error instanceof ApiError && error.code === "same-person" ? new Error(t("samePerson")) : error;
+    }
+    announce(t("done"));
+    await refresh("agreements");
+  }
+  if (!can("supervisor") || (steps.length === 0 && !open)) return null;
+  return (
+    <Actions>
+      {steps.map((step) => (
+        <Button key={step} kind={signs(step) ? "primary" : undefined} onClick={() => setOpen(step)}>
+          {t(`do.${step}`)}
+        </Button>
+      ))}
+      {open && (
+        <FormDialog
+          title={t("agreementTitle", { id: agreement.id })}
+          submit={t(`do.${open}`)}
+          danger={open === "leave"}
+          onSubmit={() => submit(open)}
+          onClose={() => setOpen(undefined)}
+        >
+          <p>{t(`effect.${open}`)}</p>
+        </FormDialog>
+      )}
+    </Actions>
+  );
+}

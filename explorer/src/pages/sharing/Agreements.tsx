@@ -1,0 +1,60 @@
+/** The list of all agreements of the network. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { Member, Status, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { AgreementLink, Period } from "./parts";
+import css from "./sharing.module.css";
+import { AGREEMENTS, partyOf, stateOf, STATES, TONES } from "./status";
+
+export function Agreements(): ReactElement {
+  const [t, c, members, { member }] = [useText(messages), useText(common), useMembers(), useSession()];
+  const query = useQuery(AGREEMENTS);
+  const filters = useFilters("party", "status");
+  const { party, status } = filters.value;
+  const states = STATES.map((it) => [it, t(`state.${it}`)] as const);
+  return (
+    <>
+      <Row>
+        <Select label={t("party")} blank={c("all")} options={members.options} {...filters.bind("party")} />
+        <Select label={c("status")} blank={c("all")} options={states} {...filters.bind("status")} />
+      </Row>
+      <Loaded query={query}>
+        {(all) => (
+          <Table
+            label={t("agreements")}
+            rows={all
+              .map((it) => ({ ...it, state: stateOf(it, all, member).state }))
+              .filter((it) => (!party || partyOf(it, party)) && (!status || it.state === status))}
+            rowKey={(it) => it.id}
+            empty={t(all.length > 0 ? "noMatch" : "noAgreements")}
+            columns={[
+              { title: t("agreement"), cell: (it) => <AgreementLink id={it.id} /> },
+              { title: c("status"), cell: (it) => <Status tone={TONES[it.state]}>{t(`state.${it.state}`)}</Status> },
+              {
+                title: t("parties"),
+                cell: (it) => (
+                  <div className={css.parties}>
+                    {it.parties.map((party) => (
+                      <Member key={party.member} id={party.member} />
+                    ))}
+                  </div>
+                ),
+              },
+              { title: t("records"), text: (it) => it.terms.shares.map(({ type }) => t.code("type", type)).join(", ") },
+              { title: t("period"), cell: (it) => <Period terms={it.terms} /> },
+            ]}
+          />
+        )}
+      </Loaded>
+    </>
+  );
+}

@@ -1,0 +1,106 @@
+/** Deliveries to and from each partner, and the partners' access reports. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { Actions, Section, Stack } from "../../ui/layout";
+import { Member, Status, Time, Verdict } from "../../ui/marks";
+import { type Column, Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { AgreementLink } from "./parts";
+
+type Partner = Schemas["Partner"];
+type Line = Schemas["Deliveries"] & { member: string; agreement: string };
+type Count = "given" | "owed" | "held" | "lacking" | "refused";
+
+export function Deliveries(): ReactElement {
+  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  // Counting is costly for the node, so the page counts again only on request.
+  const query = useQuery({ queryKey: ["exchange"], queryFn: () => ok(api.GET("/v1/exchange")), gcTime: 0 });
+  return (
+    <Loaded query={query}>
+      {({ partners, counted_ms }) => (
+        <>
+          <Counts partners={partners} />
+          <Actions>
+            <small>{t("countedAt", { time: format.time(counted_ms ?? query.dataUpdatedAt) })}</small>
+            <Button kind="link" onClick={() => query.refetch({ cancelRefetch: false })}>
+              {query.isFetching ? c("loading") : t("countAgain")}
+            </Button>
+          </Actions>
+          <Reports partners={partners} />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Counts({ partners }: { partners: Partner[] }): ReactElement {
+  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const lines = partners.flatMap(({ member, agreements }) =>
+    Object.entries(agreements).map(([agreement, counts]): Line => ({ ...counts, member, agreement })),
+  );
+  const total = (key: Count): number => lines.reduce((sum, it) => sum + it[key], 0);
+  const sentence = (key: "owed" | "lacking" | "refused"): string =>
+    total(key) > 0 ? t(`total.${key}`, { count: total(key) }) : "";
+  const outstanding = `${sentence("owed")} ${sentence("lacking")}`.trim();
+  const column = (key: Exclude<Count, "refused">): Column<Line> => ({
+    title: t(`count.${key}`),
+    numeric: true,
+    text: (it) => format.number(it[key]),
+  });
+  const oldest = (it: Line): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
+  return (
+    <Stack>
+      {lines.length > 0 && <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>}
+      {total("refused") > 0 && <Note tone="ended">{sentence("refused")}</Note>}
+      <Table
+        label={t("deliveries")}
+        rows={lines}
+        empty={t("noDeliveries")}
+        columns={[
+          { title: t("partner"), cell: (it) => <Member id={it.member} /> },
+          { title: t("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
+          {
+            title: c("status"),
+            cell: (it) =>
+              oldest(it) < Infinity ? (
+                <Status tone="suspended">{t("outstandingSince", { time: format.time(oldest(it)) })}</Status>
+              ) : (
+                <Status tone="valid">{t("complete")}</Status>
+              ),
+          },
+          ...(["given", "owed", "held", "lacking"] as const).map(column),
+        ]}
+      />
+    </Stack>
+  );
+}
+
+function Reports({ partners }: { partners: Partner[] }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const status = ({ untold, told_ms }: Partner): ReactElement =>
+    untold > 0 ? (
+      <Status tone="suspended">{t("reportsMissing", { count: untold })}</Status>
+    ) : (
+      <Status tone={told_ms ? "valid" : "neutral"}>{t(told_ms ? "reportsComplete" : "noReport")}</Status>
+    );
+  return (
+    <Section title={t("reports")}>
+      <p>{t("reportsLead")}</p>
+      <Table
+        label={t("reportsByPartner")}
+        rows={partners}
+        empty={t("noPartners")}
+        columns={[
+          { title: t("partner"), cell: (it) => <Member id={it.member} /> },
+          { title: c("status"), cell: status },
+          { title: t("reportedUntil"), cell: (it) => (it.told_ms ? <Time at={it.told_ms} /> : "—") },
+        ]}
+      />
+    </Section>
+  );
+}

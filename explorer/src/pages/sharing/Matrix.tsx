@@ -1,0 +1,110 @@
+/** The records that each member shares with each other member now. */
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { Member, Status, useMembers, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { agreementPath } from "./parts";
+import css from "./sharing.module.css";
+import { type Agreement, AGREEMENTS, pairsOf, partyOf } from "./status";
+
+type Grant = Schemas["GrantAnswer"];
+type Pair = { members: string[]; grants: Grant[] };
+
+/** Agreements are mutual, so one request covers both directions. A pair without an agreement needs none. */
+function load(members: string[], agreements: Agreement[]): Promise<Pair[]> {
+  const pairs = pairsOf(members).filter((pair) => agreements.some((it) => pair.every((id) => partyOf(it, id))));
+  return Promise.all(
+    pairs.map(async ([owner, receiver]) => ({
+      members: [owner, receiver],
+      ...(await ok(api.GET("/v1/grants", { params: { query: { owner, receiver } } }))),
+    })),
+  );
+}
+
+export function Matrix(): ReactElement {
+  const query = useQuery(AGREEMENTS);
+  return <Loaded query={query}>{(agreements) => <Grants agreements={agreements} />}</Loaded>;
+}
+
+function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
+  const [t, format, { member }, { name, options }] = [useText(messages), useFormat(), useSession(), useMembers()];
+  const ids = options.map(([id]) => id);
+  // Access reports are events of the same contract. With the agreements in the key, only a real change refetches.
+  const query = useQuery({
+    queryKey: ["grants", agreements],
+    queryFn: () => load(ids, agreements),
+    placeholderData: keepPreviousData,
+  });
+  const between = (one: string, other: string): Grant[] =>
+    query.data?.find(({ members }) => members.includes(one) && members.includes(other))?.grants ?? [];
+  const partners = ids.filter((id) => id !== member && between(member, id).some((it) => it.agreement));
+  return (
+    <Loaded query={query}>
+      {() => (
+        <>
+          <Verdict tone={partners.length > 0 ? "valid" : "neutral"}>
+            {partners.length > 0 ? t("sharesWith", { list: format.list(partners.map(name)) }) : t("sharesNothing")}
+          </Verdict>
+          <div className={css.matrix}>
+            <Table
+              label={t("matrix")}
+              rows={ids}
+              empty=""
+              columns={[
+                { title: t("owner"), cell: (owner) => <Member id={owner} /> },
+                ...ids.map((receiver) => ({
+                  title: t("receiver", { member: name(receiver) }),
+                  cell: (owner: string) =>
+                    owner === receiver ? <span data-self>—</span> : <Cell grants={between(owner, receiver)} />,
+                })),
+              ]}
+            />
+          </div>
+          <p>
+            <small>{t("matrixNote")}</small>
+          </p>
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+/** Reasons that are temporary, and so worth showing. */
+const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
+  "agreement-suspended": "suspended",
+  "not-signed": "unsigned",
+  "not-yet-valid": "not-yet-valid",
+};
+
+function Cell({ grants }: { grants: Grant[] }): ReactElement {
+  const t = useText(messages);
+  const shown = grants.filter((it) => it.agreement || it.reason in WAITING);
+  if (shown.length === 0) return <small>{t("nothing")}</small>;
+  return (
+    <ul>
+      {shown.map(({ type, reason, agreement, share }) => {
+        const [label, waiting] = [t.code("type", type), WAITING[reason]];
+        const limits = [share?.chapters, share?.categories, share?.aeo_types, share?.aeo_roles];
+        const notes = [
+          waiting && t(`state.${waiting}`),
+          limits.some((it) => it?.length) && t("someRecords"),
+          share?.withheld?.length && t("withheldCount", { count: share.withheld.length }),
+        ];
+        return (
+          <li key={type}>
+            <Status tone={agreement ? "valid" : waiting === "suspended" ? "suspended" : "neutral"}>
+              {agreement ? <Link href={agreementPath(agreement)}>{label}</Link> : label}
+            </Status>
+            <small>{notes.filter(Boolean).join(" · ")}</small>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

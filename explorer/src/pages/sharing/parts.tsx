@@ -1,0 +1,58 @@
+/** Pieces of an agreement that several pages show. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { Facts } from "../../ui/layout";
+import { Hash } from "../../ui/marks";
+import { terms as aeoTerms } from "../operators/terms";
+import { messages } from "./messages";
+import type { Agreement } from "./status";
+
+export const agreementPath = (id: string): string => `/sharing/agreements/${encodeURIComponent(id)}`;
+
+export const AgreementLink = ({ id }: { id: string }): ReactElement => <Link href={agreementPath(id)}>{id}</Link>;
+
+export function Period({ terms }: Pick<Agreement, "terms">): string {
+  const [t, format] = [useText(messages), useFormat()];
+  const from = format.day(terms.valid_from);
+  return terms.valid_until ? `${from} – ${format.day(terms.valid_until)}` : t("openEnded", { day: from });
+}
+
+export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
+  const t = useText(messages);
+  return (
+    <Facts
+      items={[
+        ...terms.shares.map((it): [string, ReactElement] => [t.code("type", it.type), <Share share={it} />]),
+        [t("purposes"), terms.purposes.map((it) => <p key={it}>{t.code("purpose", it)}</p>)],
+        [t("period"), <Period terms={terms} />],
+        [t("retention"), terms.keep_days ? t("keepDays", { count: terms.keep_days }) : t("keepOpen")],
+        [t("onward"), t.code("onward", terms.onward ?? "none")],
+        [t("signing"), t(terms.two_persons ? "twoPersons" : "onePerson")],
+        [t("replaces"), terms.replaces && <AgreementLink id={terms.replaces} />],
+        [t("legalText"), terms.text && <Hash value={terms.text} />],
+      ]}
+    />
+  );
+}
+
+/** The records and fields of one type that an agreement covers. */
+function Share({ share }: { share: Schemas["ShareForm"] }): ReactElement {
+  const [t, aeo, format] = [useText(messages), useText(aeoTerms), useFormat()];
+  const limits = (
+    [
+      ["only.chapters", share.chapters?.map((it) => String(it).padStart(2, "0"))],
+      ["only.categories", share.categories?.map((it) => t.code("category", it))],
+      ["only.types", share.aeo_types?.map((it) => aeo.code("type", it))],
+      ["only.roles", share.aeo_roles?.map((it) => aeo.code("role", it))],
+    ] as const
+  ).flatMap(([key, values]) => (values?.length ? [t(key, { list: values.join(", ") })] : []));
+  const withheld = share.withheld?.map((it) => t.code("field", it)) ?? [];
+  return (
+    <>
+      <p>{limits.join(" ") || t("allRecords")}</p>
+      <p>{withheld.length > 0 ? t("withheldList", { list: format.list(withheld) }) : t("allFields")}</p>
+    </>
+  );
+}

@@ -1,0 +1,101 @@
+/** The file of a table's version: its download, checked against the ledger's digest, and its first lines. */
+import { sha256 } from "@noble/hashes/sha2";
+import { bytesToHex } from "@noble/hashes/utils";
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ApiError, ok, type Schemas } from "../../api/client";
+import { type Text, useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, ErrorNote, Loaded } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { download } from "../../ui/files";
+import { messages } from "./messages";
+import css from "./tables.module.css";
+
+export type TableId = { owner: string; name: string };
+export type Version = Schemas["TableVersionView"];
+type Props = { table: TableId; version: Version };
+type Chunk = Uint8Array<ArrayBuffer>;
+
+/** A shorter chunk is the last one. */
+const CHUNK_BYTES = 262_144;
+/** 256 MiB, the limit of `precinto table publish`. */
+const MAX_CHUNKS = 1024;
+const PREVIEW = { bytes: 16_384, lines: 12 };
+
+async function readChunk({ table, version }: Props, chunk: number, t: Text<typeof messages>): Promise<Chunk> {
+  const params = { path: { ...table, sha256: version.digest, chunk } };
+  try {
+    const request = api.GET("/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", { params, parseAs: "arrayBuffer" });
+    // The client returns no data for an empty body.
+    return new Uint8Array((await ok(request)) ?? new ArrayBuffer(0));
+  } catch (error) {
+    const absent = error instanceof ApiError && ["file-not-here", "unknown-file"].includes(error.code);
+    throw absent ? new Error(t("notHere")) : error;
+  }
+}
+
+async function save(props: Props, t: Text<typeof messages>): Promise<void> {
+  const [state, chunks] = [sha256.create(), [] as Chunk[]];
+  do {
+    if (chunks.length > MAX_CHUNKS) throw new Error(t("tooLarge"));
+    const chunk = await readChunk(props, chunks.length, t);
+    state.update(chunk);
+    chunks.push(chunk);
+  } while (chunks.at(-1)?.length === CHUNK_BYTES);
+  if (bytesToHex(state.digest()) !== props.version.digest) throw new Error(t("mismatch"));
+  // A table is CSV or JSON, and the ledger does not say which.
+  const extension = /^\s*[[{]/.test(new TextDecoder().decode(chunks[0])) ? "json" : "csv";
+  download(`${props.table.name}-${props.version.label}.${extension}`, new Blob(chunks));
+  announce(t("matches"));
+}
+
+export function Download({ primary, ...props }: Props & { primary?: boolean }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const { mutate, isPending, error } = useMutation({ mutationFn: () => save(props, t) });
+  return (
+    <div className={css.download}>
+      <Button
+        kind={primary ? "primary" : "link"}
+        aria-label={primary ? undefined : t("downloadVersion", { label: props.version.label })}
+        aria-disabled={isPending}
+        onClick={() => isPending || mutate()}
+      >
+        {isPending ? c("working") : t(primary ? "downloadCurrent" : "download")}
+      </Button>
+      {error && <ErrorNote error={error} />}
+    </div>
+  );
+}
+
+/** Shows the lines as they are, without parsing. Loads on request only: the node may have to ask the file's owner. */
+export function Preview(props: Props): ReactElement {
+  const t = useText(messages);
+  const [open, setOpen] = useState(false);
+  const query = useQuery({
+    queryKey: ["table-preview", props.table, props.version.digest],
+    enabled: open,
+    staleTime: Infinity,
+    async queryFn() {
+      const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
+      return new TextDecoder().decode(start, { stream: true }).split(/\r?\n/, PREVIEW.lines).join("\n");
+    },
+  });
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{t("preview")}</summary>
+      {open && (
+        <Loaded query={query}>
+          {(lines) => (
+            <>
+              <pre className={css.lines} role="group" aria-label={t("file")} tabIndex={0}>
+                {lines}
+              </pre>
+              <small>{t("previewNote")}</small>
+            </>
+          )}
+        </Loaded>
+      )}
+    </details>
+  );
+}

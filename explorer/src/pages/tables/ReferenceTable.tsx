@@ -1,0 +1,132 @@
+/** One table: which version is in force on a day? */
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ApiError, ok } from "../../api/client";
+import { isoDay, useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Button, DayInput } from "../../ui/fields";
+import { Columns, Facts, Page, Row, Section, Stack } from "../../ui/layout";
+import { Day, Hash, Member, Status, Time, Verdict } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { List } from "../../ui/tables";
+import { ProofFiles } from "../documents/ProofFiles";
+import { Download, Preview, type TableId, type Version } from "./File";
+import { messages } from "./messages";
+
+export function Owner({ id }: { id: string }): ReactElement {
+  const t = useText(messages);
+  return id === "common" ? <>{t("common")}</> : <Member id={id} />;
+}
+
+async function load(path: TableId, day: string): Promise<{ day: string; version?: Version }> {
+  try {
+    const version = await ok(api.GET("/v1/tables/{owner}/{name}", { params: { path, query: { day } } }));
+    return { day, version: version as Version };
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "unknown-table") return { day };
+    throw error;
+  }
+}
+
+export function ReferenceTable(table: TableId): ReactElement {
+  const [t, format, filters] = [useText(messages), useFormat(), useFilters("on")];
+  const chosen = filters.value.on ?? isoDay();
+  const query = useQuery({
+    queryKey: ["reference-tables", table, chosen],
+    queryFn: () => load(table, chosen),
+    placeholderData: keepPreviousData,
+  });
+  return (
+    <Page title={t("tableTitle", { name: table.name })}>
+      <Loaded query={query}>
+        {({ day, version }) => (
+          <Columns margin={<Provenance table={table} version={version} />}>
+            <Stack>
+              <Verdict tone={version ? "valid" : "neutral"}>
+                {t(!version ? "noneInForce" : day === isoDay() ? "inForceToday" : "inForce", {
+                  day: format.day(day),
+                  label: version?.label ?? "",
+                })}
+              </Verdict>
+              <Row>
+                <DayInput label={t("onDay")} {...filters.bind("on")} />
+                {filters.value.on && <Button onClick={() => filters.set({ on: "" })}>{t("backToToday")}</Button>}
+              </Row>
+              {version && (
+                <Stack key={version.number}>
+                  <Facts
+                    items={[
+                      [t("effective"), <Day at={version.effective} />],
+                      [t("rows"), version.rows > 0 && format.number(version.rows)],
+                      [t("source"), version.source],
+                    ]}
+                  />
+                  <Download table={table} version={version} primary />
+                  <Preview table={table} version={version} />
+                </Stack>
+              )}
+            </Stack>
+            <Versions table={table} inForce={version?.number} />
+          </Columns>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Versions({ table, inForce }: { table: TableId; inForce?: number }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const status = ({ number, withdrawn }: Version): ReactElement =>
+    typeof withdrawn === "string" ? (
+      <>
+        <Status tone="ended">{t("withdrawn")}</Status> {withdrawn}
+      </>
+    ) : (
+      <Status tone={number === inForce ? "valid" : "neutral"}>
+        {t(number === inForce ? "current" : "notCurrent")}
+      </Status>
+    );
+  return (
+    <Section title={t("versions")}>
+      <List<Version>
+        label={t("version")}
+        queryKey={["reference-tables", "versions", table]}
+        rowKey={(it) => String(it.number)}
+        empty={t("noVersions")}
+        load={async (cursor) => {
+          const params = { path: table, query: { cursor } };
+          const page = await ok(api.GET("/v1/tables/{owner}/{name}/versions", { params }));
+          return { rows: page.versions, next: page.next };
+        }}
+        columns={[
+          { title: t("version"), text: (it) => it.label },
+          { title: c("status"), cell: status },
+          { title: t("effective"), cell: (it) => <Day at={it.effective} /> },
+          { title: c("recorded"), cell: (it) => <Time at={it.published_ms} /> },
+          { title: t("file"), cell: (it) => <Download table={table} version={it} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Provenance({ table, version }: { table: TableId; version?: Version }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const params = { path: table, query: { proof: "bundle" } } as const;
+  return (
+    <>
+      <Facts
+        items={[
+          [t("owner"), <Owner id={table.owner} />],
+          [c("recorded"), version && <Time at={version.published_ms} />],
+          [t("digest"), version && <Hash value={version.digest} />],
+        ]}
+      />
+      <ProofFiles
+        name={`table-${table.owner}-${table.name}`}
+        load={() => ok(api.GET("/v1/tables/{owner}/{name}", { params, parseAs: "arrayBuffer" }))}
+      />
+    </>
+  );
+}
