@@ -1,1 +1,28 @@
-export { NotFound as default } from "../../ui/layout";
+/** The first page after login: what awaits this account, what expires soon, and what has changed. */
+import type { ReactElement } from "react";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { Page, Section } from "../../ui/layout";
+import { AuthorizationList } from "../operators/Authorizations";
+import { Awaiting } from "./Awaiting";
+import { Latest } from "./Latest";
+import { messages } from "./messages";
+import { SOON_DAYS } from "./queries";
+
+export default function Today(): ReactElement {
+  const [t, format, { member, members, can }] = [useText(messages), useFormat(), useSession()];
+  return (
+    <Page title={t("title")} lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}>
+      <Awaiting />
+      {can("officer", "supervisor") && (
+        <Section title={t("expiring", { days: SOON_DAYS })}>
+          <AuthorizationList
+            filters={{ member, standing: "valid", ends_within_days: SOON_DAYS }}
+            empty={t("noneExpiring")}
+          />
+        </Section>
+      )}
+      <Latest />
+    </Page>
+  );
+}

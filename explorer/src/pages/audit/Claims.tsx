@@ -1,0 +1,168 @@
+/** The verified claims of a proof, in words. They may be of another network, so nothing links to this node's pages. */
+import type { Authorization, Authorizations, Proven, ProvenTransaction, RecordVersion, Trust } from "precinto";
+import type { ReactElement, ReactNode } from "react";
+import { DAY_MS, useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Facts, Section } from "../../ui/layout";
+import { Day, Hash, Member, Status, Time, useMembers } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages as ledgerMessages } from "../ledger/messages";
+import { usePredicate } from "../ledger/parts";
+import { messages as operatorMessages } from "../operators/messages";
+import { identifierText, Standing } from "../operators/parts";
+import css from "./audit.module.css";
+import { documentsIn, keyOf, type ProvenDocument, versionsIn } from "./listings";
+import { messages } from "./messages";
+
+export function Claim(props: { claim: Proven["claims"][number]; timeMs: bigint; trust: Trust }): ReactNode {
+  const { claim, timeMs, trust } = props;
+  const [t, l] = [useText(messages), useText(ledgerMessages)];
+  if (claim.kind === "transaction") return <Transaction of={claim} />;
+  if (claim.authorizations) {
+    const { found } = claim.authorizations;
+    if (found.length === 0) return <NoAuthorization of={claim.authorizations} />;
+    return found.map((it, at) => <Granted key={at} of={it} timeMs={timeMs} />);
+  }
+  const [versions, documents] = [versionsIn(claim, trust), documentsIn(claim, trust)];
+  if (versions.length > 0) return <Versions of={versions} />;
+  if (documents.length > 0) return documents.map((it) => <Document key={it.digest} of={it} />);
+  const { contract, parts } = keyOf(claim.prefix, trust);
+  return (
+    <Section title={contract ? l.code("contract", contract) : t("otherEntries")}>
+      <p>
+        {t("entries", { count: claim.records.length })} {claim.records.length > 0 && t("noWords")}
+      </p>
+      <code className={css.value}>{parts.join(" / ")}</code>
+    </Section>
+  );
+}
+
+function Transaction({ of }: { of: ProvenTransaction }): ReactElement {
+  const [l, c, format] = [useText(ledgerMessages), useText(common), useFormat()];
+  const status = of.rejected === null ? "committed" : "rejected";
+  const roles = of.onBehalf ? [of.onBehalf.role] : of.roles;
+  return (
+    <Section title={`${useMembers().name(of.member)} ${usePredicate()(of)}`}>
+      <Facts
+        items={[
+          [
+            l("outcome"),
+            <>
+              <Status tone={of.rejected === null ? "valid" : "ended"}>{l(`status.${status}`)}</Status>{" "}
+              {of.rejected && <code>[{of.rejected}]</code>}
+            </>,
+          ],
+          [c("recorded"), <Time at={Number(of.timeMs)} />],
+          [l("by"), format.list(roles.map((it) => c.code("role", it)))],
+          [l("block"), format.number(Number(of.height))],
+          [c("transaction"), <Hash value={of.transaction} />],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function NoAuthorization({ of: { operator, member, number } }: { of: Authorizations }): ReactElement {
+  const [t, o] = [useText(messages), useText(operatorMessages)];
+  return (
+    <Section title={t("noAuthorization")}>
+      <Facts
+        items={[
+          [t("tag"), operator && <Hash value={operator} />],
+          [o("issuer"), member ? <Member id={member} /> : t("anyMember")],
+          [o("number"), number],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Granted({ of, timeMs }: { of: Authorization; timeMs: bigint }): ReactNode {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const present = of.standing(timeMs, timeMs);
+  if (!present) return null;
+  const { identifier, types, roles, validUntil } = present.terms;
+  return (
+    <Section title={`${o("terms")} ${of.number}`}>
+      <Facts
+        items={[
+          [c("status"), <Standing standing={present.standing} />],
+          [o("issuer"), <Member id={of.member} />],
+          identifier
+            ? [o("identifier"), identifierText({ scheme: identifier[0], value: identifier[1] })]
+            : [t("tag"), <Hash value={of.operator} />],
+          [o("types"), types.map((it) => o.code("type", it)).join(", ")],
+          [o("roles"), roles.map((it) => o.code("role", it)).join(", ")],
+          [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
+          [o("validUntil"), validUntil === null ? o("noEnd") : <Day at={validUntil * DAY_MS} />],
+        ]}
+      />
+      <Table
+        label={o("history")}
+        rows={of.history.toReversed()}
+        empty=""
+        columns={[
+          { title: o("change"), text: (it) => o.code("action", it.action) },
+          { title: o("effective"), cell: (it) => <Day at={Number(it.effectiveMs)} /> },
+          {
+            title: o("reason"),
+            text: (it) => [it.reason && o.code("class", it.reason), it.reference].filter(Boolean).join(", "),
+          },
+          { title: c("recorded"), cell: (it) => <Time at={Number(it.recordedMs)} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Versions({ of }: { of: RecordVersion[] }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const facts = (version: RecordVersion): string =>
+    Object.entries(version.facts)
+      .filter(([, value]) => String(value))
+      .map(([name, value]) => `${name}: ${[value].flat().join(", ")}`)
+      .join("; ");
+  return (
+    <Section title={t("versions")}>
+      <Table
+        label={t("version")}
+        rows={of}
+        empty=""
+        columns={[
+          { title: t("record"), cell: (it) => <Hash value={it.id} /> },
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          {
+            title: t("version"),
+            cell: (it) => (
+              <>
+                {it.number} {it.withdrawn && <Status tone="ended">{t("withdrawn")}</Status>}
+              </>
+            ),
+          },
+          { title: c("recorded"), cell: (it) => <Time at={Number(it.recordedMs)} /> },
+          of.some(facts) && { title: t("publicFacts"), text: facts },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Document({ of }: { of: ProvenDocument }): ReactElement {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  return (
+    <Section title={t("document")}>
+      <Facts
+        items={[
+          [
+            c("status"),
+            <Status tone={of.status === "valid" ? "neutral" : "ended"}>{t(`document.${of.status}`)}</Status>,
+          ],
+          [c("administration"), <Member id={of.issuer} />],
+          [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
+          [o("validUntil"), of.validUntil === null ? o("noEnd") : <Day at={of.validUntil * DAY_MS} />],
+          [t("digest"), <Hash value={of.digest} whole />],
+        ]}
+      />
+    </Section>
+  );
+}

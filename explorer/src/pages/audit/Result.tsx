@@ -1,0 +1,136 @@
+/** What a file proves, by whom, as of when, and what it does not; or why it is refused. */
+import type { Proven, RecordType, RecordVersion, Refused, Scalar, Trust } from "precinto";
+import type { ReactElement, ReactNode } from "react";
+import { messages as proofMessages } from "../../proof/messages";
+import { Ring } from "../../proof/Ring";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
+import { Facts, Section, Stack } from "../../ui/layout";
+import { Hash, Member, Time, useMembers, Verdict } from "../../ui/marks";
+import { terms } from "../ledger/terms";
+import css from "./audit.module.css";
+import { type Checked, MAX_MEGABYTES } from "./check";
+import { Claim } from "./Claims";
+import { type Exported, listedVersions } from "./exported";
+import { Differences, Fields } from "./Fields";
+import { messages } from "./messages";
+
+export function Result({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
+  const t = useText(messages);
+  const file = <small className={css.value}>{name}</small>;
+  if (checked.kind === "verified" && !checked.exported?.altered.length)
+    return <Genuine {...checked} trust={trust} file={file} />;
+  return (
+    <Stack>
+      {file}
+      {checked.kind === "verified" && checked.exported && (
+        <>
+          <Verdict tone="ended" then={t("alteredFields", { count: checked.exported.altered.length })}>
+            {t("altered")}
+          </Verdict>
+          <p>{t("advice")}</p>
+          <Differences of={checked.exported.altered} />
+        </>
+      )}
+      {checked.kind === "refused" && <Refusal error={checked.error} />}
+      {(checked.kind === "large" || checked.kind === "unsupported") && (
+        <>
+          <Verdict tone="suspended">{t("unchecked")}</Verdict>
+          <p>{t(`unchecked.${checked.kind}`, { size: MAX_MEGABYTES })}</p>
+        </>
+      )}
+    </Stack>
+  );
+}
+
+function Refusal({ error: { reason, message } }: { error: Refused }): ReactElement {
+  const [t, p] = [useText(messages), useText(proofMessages)];
+  return (
+    <>
+      <Verdict tone="ended" then={t("provesNothing")}>
+        {t("refused")}
+      </Verdict>
+      <Note tone="ended">
+        <p>{reason === "other-network" ? t("otherNetwork") : `${p(`refused.${reason}`)} ${t("advice")}`}</p>
+        <p lang="en" className={css.value}>
+          <small>{message}</small>
+        </p>
+      </Note>
+    </>
+  );
+}
+
+function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; file: ReactNode }): ReactElement {
+  const { proven, exported, trust } = props;
+  const { claims, disclosed } = proven;
+  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const signers = proven.signedBy.map((it) => it.member);
+  const all = [...new Set([...trust.signers.signers.map((it) => it.member), ...signers])];
+  const time = format.time(Number(proven.timeMs));
+  const content =
+    exported ??
+    (disclosed && {
+      type: disclosed.disclosure.recordType,
+      version: disclosed.version,
+      fields: disclosed.disclosure.fields,
+    });
+  return (
+    <>
+      <div className={css.signed} data-tone="valid">
+        <Ring arcs={all.map((it) => signers.includes(it))} size={56} />
+        <div>
+          {props.file}
+          <Verdict tone="valid">{t("genuine")}</Verdict>
+          <p>{t("signedBy", { members: format.list(signers.map(members.name)), time })}</p>
+        </div>
+      </div>
+      {content && (
+        <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
+      )}
+      {claims.length === 0 && <p>{t("onlyLedger")}</p>}
+      {claims.map((claim, at) => (
+        <Claim key={at} claim={claim} timeMs={proven.timeMs} trust={trust} />
+      ))}
+      <Section title={t("limits")}>
+        <ul>
+          <li>{t("limit.later", { time })}</li>
+          <li>{t("limit.true")}</li>
+          {claims.some((it) => it.kind === "listing" && it.authorizations) && <li>{t("limit.tag")}</li>}
+        </ul>
+      </Section>
+    </>
+  );
+}
+
+interface ContentProps {
+  type: RecordType;
+  version: RecordVersion;
+  fields: Map<string, Scalar>;
+  /** Whether these are all the fields of the record. */
+  whole: boolean;
+  /** All versions that the proof lists for this type of record. */
+  listed: RecordVersion[];
+}
+
+function Content({ type, version, fields, whole, listed }: ContentProps): ReactElement {
+  const [t, c, words] = [useText(messages), useText(common), useText(terms)];
+  const newest = listed.findLast((it) => it.member === version.member && it.id === version.id) ?? version;
+  const corrected = String(newest.commitment) !== String(version.commitment);
+  return (
+    <Section title={words.code("record", type)}>
+      {(newest.withdrawn || corrected) && (
+        <Note tone="ended">{t(newest.withdrawn ? "withdrawnRecord" : "superseded")}</Note>
+      )}
+      <p>{t(whole ? "wholeRecord" : "someFields", { version: version.number })}</p>
+      <Facts
+        items={[
+          [c("administration"), <Member id={version.member} />],
+          [c("recorded"), <Time at={Number(version.recordedMs)} />],
+          [t("record"), <Hash value={version.id} />],
+        ]}
+      />
+      <Fields of={fields} />
+    </Section>
+  );
+}

@@ -1,0 +1,147 @@
+/** The node's audit trail: reads of records, or logins and changes of accounts. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, type ReactNode, useState } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { DAY_MS, isoDay, useText } from "../../text";
+import { common } from "../../text/common";
+import { DayInput, Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { Hash, Status, Time, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { List } from "../../ui/tables";
+import { messages as ledgerMessages } from "../ledger/messages";
+import { startOf } from "../ledger/parts";
+import { acts } from "./acts";
+import css from "./audit.module.css";
+import { messages } from "./messages";
+
+type Entry = Schemas["Entry"];
+
+/** The first pattern that matches an entry's method and path template names the action. */
+const ACTS = Object.entries({
+  login: /^POST .*\/session/,
+  logout: /^DELETE .*\/session$/,
+  password: /\/password$/,
+  roles: /\/roles$/,
+  disable: /\/disable$/,
+  enable: /\/enable$/,
+  newToken: /\/tokens$/,
+  endToken: /\/tokens\//,
+  newAccount: /\/users$/,
+  eligibility: /\/(benefit|eligibility)$/,
+  proposals: /\/pending$/,
+  decline: /\/decline$/,
+  authorizations: /\/aeo\/authorizations$/,
+  authorization: /\/aeo\//,
+  search: /\/search$/,
+  file: /\/records\/.*\/files\//,
+  holders: /\/holders$/,
+  export: /\/opening$/,
+  summary: /\/summary$/,
+  record: /\/records\/.*\{id\}/,
+  records: /\/records\//,
+  score: /\/score$/,
+  results: /\/results$/,
+  documents: /\/documents/,
+  transactions: /\/transactions/,
+  events: /\/events$/,
+  report: /\/exchange\/reading/,
+  evidence: /\/evidence/,
+  trail: /\/audit\//,
+  ledger: /\/(ledger|tlog|query)\b/,
+});
+
+export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
+  const [t, l, c, title] = [useText(acts), useText(ledgerMessages), useText(common), useText(messages)(kind)];
+  const filters = useFilters("account", "from", "until");
+  const [head, setHead] = useState<{ seq: number; hash: string }>();
+  const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
+  // The API lists the oldest entry first, so the list starts today unless the auditor chooses a day.
+  const { account, until, from = until && until < isoDay() ? until : isoDay() } = filters.value;
+  const lastDay = startOf(until);
+  const query = { account, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
+  function action({ route }: Entry): string {
+    const name = ACTS.find(([, pattern]) => pattern.test(route))?.[0];
+    return name ? t.code("act", name) : route;
+  }
+  return (
+    <>
+      <p>{t(`lead.${kind}`)}</p>
+      <Row>
+        <Select
+          label={t("account")}
+          blank={c("all")}
+          options={accounts?.accounts.map(({ name }) => [name, name] as const) ?? []}
+          {...filters.bind("account")}
+        />
+        <DayInput label={l("from")} {...filters.bind("from")} value={from} />
+        <DayInput label={l("until")} {...filters.bind("until")} />
+      </Row>
+      <List<Entry>
+        label={title}
+        queryKey={["trail", kind, query]}
+        exportAs={`audit-${kind}`}
+        empty={t("empty")}
+        load={async (after) => {
+          const page = await ok(api.GET(`/v1/audit/${kind}`, { params: { query: { ...query, after } } }));
+          setHead({ seq: page.head_seq, hash: page.head_hash });
+          return { rows: page.entries, next: page.next };
+        }}
+        columns={[
+          {
+            title: t("time"),
+            text: (it) => new Date(it.time_ms).toISOString(),
+            cell: (it) => <Time at={it.time_ms} />,
+          },
+          { title: t("account"), text: (it) => it.account || t("unknownAccount") },
+          { title: t(`what.${kind}`), text: action, cell: (it) => <span title={it.route}>{action(it)}</span> },
+          { title: t("details"), text: (it) => JSON.stringify(it.asked), cell: (it) => <Details asked={it.asked} /> },
+          kind === "reads" && { title: t("results"), numeric: true, text: (it) => it.results },
+          { title: t("seq"), numeric: true, text: (it) => it.seq },
+        ]}
+      />
+      {head && (
+        <small>
+          {t("head", { seq: head.seq })} <Hash value={head.hash} />
+        </small>
+      )}
+    </>
+  );
+}
+
+const MAX_LISTED = 3;
+
+/** The parameters that say what a request concerned. The CSV export has all of them. */
+function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
+  const [t, l, c, members] = [useText(acts), useText(ledgerMessages), useText(common), useMembers()];
+  function word(name: string, value: string): ReactNode {
+    if (name === "member") return members.name(value);
+    if (name === "type") return l.code("record", value);
+    if (name === "roles") return c.code("role", value);
+    return /^[0-9a-f]{32,}$/.test(value) ? <Hash value={value} /> : value;
+  }
+  const shown = Object.entries(asked)
+    .map(([name, value]) => ({ name, values: [value ?? []].flat().map(String).filter(Boolean) }))
+    .filter(({ name, values }) => `asked.${name}` in acts && values.length > 0);
+  return (
+    <>
+      {"refused" in asked && (
+        <span className={css.detail} title={String(asked.refused)}>
+          <Status tone="ended">{t("refused")}</Status>
+        </span>
+      )}
+      {shown.map(({ name, values }) => (
+        <span key={name} className={css.detail}>
+          <small>{t.code("asked", name)}</small>{" "}
+          {values.slice(0, MAX_LISTED).map((value, at) => (
+            <span key={at}>
+              {at > 0 && ", "}
+              {word(name, value)}
+            </span>
+          ))}
+          {values.length > MAX_LISTED && ` +${values.length - MAX_LISTED}`}
+        </span>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,162 @@
+/** Takes a proof, an exported record or scanned text, and optionally a trust file. */
+import { useQuery } from "@tanstack/react-query";
+import { readTrust, Refused, toHex, type Trust } from "precinto";
+import { type ReactElement, useEffect, useId, useRef, useState } from "react";
+import { messages as proofMessages } from "../../proof/messages";
+import { useTrust } from "../../proof/trust";
+import { useFormat, useText } from "../../text";
+import { Loaded, Note } from "../../ui/feedback";
+import { Button, TextArea } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { Columns, Facts, Stack } from "../../ui/layout";
+import { Hash, useMembers } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import css from "./audit.module.css";
+import { check } from "./check";
+import { messages } from "./messages";
+import { Result } from "./Result";
+
+/** Of a larger trust file only the beginning is read, and refused. */
+const MAX_TRUST_BYTES = 1_000_000;
+
+/** A file has no value that a query key could compare, so each choice gets a number. */
+interface Choice {
+  file: File;
+  serial: number;
+}
+let choices = 0;
+const choice = (file: File): Choice => ({ file, serial: ++choices });
+
+async function readChosenTrust(file: File): Promise<Trust | Refused> {
+  try {
+    return readTrust(new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer()));
+  } catch (error) {
+    if (error instanceof Refused) return error;
+    throw error;
+  }
+}
+
+/** Everything in a trust file that decides what a proof means. */
+const essence = ({ channel, signers, members, contracts }: Trust): string =>
+  [
+    toHex(channel),
+    members,
+    signers.attestMembers,
+    signers.signers.map((it) => [it.node, it.member, toHex(it.key)]),
+    [...contracts].sort(),
+  ].join("|");
+
+export function Verify(): ReactElement {
+  const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
+  const [proof, setProof] = useState<Choice>();
+  const [trustFile, setTrustFile] = useState<Choice>();
+  const draft = useDraft("scanned", { text: "" });
+  const pinned = useTrust();
+  const chosen = useQuery({
+    queryKey: ["chosen-trust", trustFile?.serial],
+    queryFn: () => (trustFile ? readChosenTrust(trustFile.file) : null),
+    gcTime: 0,
+  });
+  const read = trustFile ? chosen.data : pinned.data?.trust;
+  const trust = read instanceof Refused || !read ? undefined : read;
+  const foreign = trust && (!pinned.data || essence(trust) !== essence(pinned.data.trust));
+  const signers = [...new Set(trust?.signers.signers.map((it) => it.member))];
+  const margin = (
+    <>
+      <Facts
+        items={[
+          [t("trust"), trustFile?.file.name ?? t("pinned")],
+          [t("signers"), format.list(signers.map(members.name))],
+          [p("fingerprint"), trust && <Hash value={toHex(trust.channel)} whole />],
+        ]}
+      />
+      {trustFile && (
+        <Button kind="link" onClick={() => setTrustFile(undefined)}>
+          {t("usePinned")}
+        </Button>
+      )}
+      <Drop label={t("otherTrust")} hint={t("otherTrustHint")} onFile={(file) => setTrustFile(choice(file))} />
+      <a href="/verify.html" download>
+        {p("downloadVerifier")}
+      </a>
+    </>
+  );
+  return (
+    <Columns margin={margin}>
+      <Stack>
+        <Drop label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(choice(file))} />
+        <details className={css.paste}>
+          <summary>{t("paste")}</summary>
+          <Form
+            submit={t("verifyText")}
+            onSubmit={async () => setProof(choice(new File([draft.value.text], t("scanned"))))}
+          >
+            <TextArea label={t("scanned")} hint={t("scannedHint")} rows={3} required {...draft.bind("text")} />
+          </Form>
+        </details>
+        <Loaded<unknown> query={trustFile ? chosen : pinned}>{() => null}</Loaded>
+        {read instanceof Refused && (
+          <Note tone="ended">
+            <p role="alert">{p("refused.trust")}</p>
+            <p lang="en">
+              <small>{read.message}</small>
+            </p>
+          </Note>
+        )}
+        {foreign && <Note tone="suspended">{t("foreign")}</Note>}
+      </Stack>
+      {proof && trust && <Check key={`${proof.serial}-${trustFile?.serial}`} file={proof.file} trust={trust} />}
+    </Columns>
+  );
+}
+
+/** Verifies one file against one trust file, and takes the focus so that the result is seen and read out. */
+function Check({ file, trust }: { file: File; trust: Trust }): ReactElement {
+  const query = useQuery({ queryKey: ["check", useId()], queryFn: () => check(file, trust), gcTime: 0 });
+  const frame = useRef<HTMLDivElement>(null);
+  useEffect(() => frame.current?.focus(), []);
+  return (
+    <div ref={frame} className={css.result} tabIndex={-1}>
+      <Loaded query={query}>{(checked) => <Result name={file.name} checked={checked} trust={trust} />}</Loaded>
+    </div>
+  );
+}
+
+/** A place to drop a file, with a button for choosing one. */
+function Drop({ label, hint, onFile }: { label: string; hint: string; onFile: (file: File) => void }): ReactElement {
+  const [t, id, input] = [useText(messages), useId(), useRef<HTMLInputElement>(null)];
+  const [over, setOver] = useState(false);
+  const take = (files: FileList | null): void => void (files?.[0] && onFile(files[0]));
+  return (
+    <div
+      className={css.drop}
+      role="group"
+      aria-labelledby={id}
+      data-over={over || undefined}
+      onDragOver={(event) => {
+        event.preventDefault();
+        setOver(true);
+      }}
+      onDragLeave={() => setOver(false)}
+      onDrop={(event) => {
+        event.preventDefault();
+        setOver(false);
+        take(event.dataTransfer.files);
+      }}
+    >
+      <strong id={id}>{label}</strong>
+      <small>{hint}</small>
+      <Button onClick={() => input.current?.click()}>{t("chooseFile")}</Button>
+      <input
+        ref={input}
+        type="file"
+        hidden
+        onChange={({ target }) => {
+          take(target.files);
+          // Otherwise choosing the same file again, after it was edited, would do nothing.
+          target.value = "";
+        }}
+      />
+    </div>
+  );
+}

@@ -1,0 +1,106 @@
+/** The list of blocks, and one block. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Empty, Loaded } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { Columns, Facts, Page } from "../../ui/layout";
+import { Hash, Time } from "../../ui/marks";
+import { List, type Rows } from "../../ui/tables";
+import { messages } from "./messages";
+import { BlockLink, type Listed } from "./parts";
+import { useColumns } from "./Transactions";
+
+type Summary = Schemas["BlockAnswer"];
+
+const PAGE = 50;
+
+/** The API lists blocks in ascending order. The cursor is the height below which the next page lies. */
+async function loadBlocks(cursor: string | undefined): Promise<Rows<Summary>> {
+  const below = cursor ? Number(cursor) : Infinity;
+  const from = cursor ? Math.max(1, below - PAGE) : undefined;
+  const { blocks } = await ok(api.GET("/v1/blocks", { params: { query: { from, limit: PAGE } } }));
+  const rows = blocks.filter((it) => it.height < below).reverse();
+  const oldest = rows.at(-1)?.height ?? 1;
+  return { rows, next: oldest > 1 ? String(oldest) : undefined };
+}
+
+const counts = ({ committed, rejected }: Summary): Record<string, number> => ({
+  count: committed + rejected,
+  rejected,
+});
+
+export function Blocks(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return (
+    <List<Summary>
+      label={t("blocks")}
+      queryKey={["blocks"]}
+      contract="ledger"
+      empty={t("noBlocks")}
+      load={loadBlocks}
+      columns={[
+        { title: t("block"), cell: (it) => <BlockLink height={it.height} /> },
+        { title: t("content"), text: (it) => t("blockContent", counts(it)) },
+        { title: c("recorded"), cell: (it) => <Time at={it.time_ms} /> },
+        { title: t("hash"), cell: (it) => <Hash value={it.content} /> },
+      ]}
+    />
+  );
+}
+
+export function Block({ height }: { height: number }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const query = useQuery({
+    queryKey: ["block", height],
+    queryFn: () => ok(api.GET("/v1/blocks/{height}", { params: { path: { height } } })),
+  });
+  return (
+    <Page
+      title={t("blockTitle", { height })}
+      lead={query.data && `${t("blockContent", counts(query.data))} · ${format.time(query.data.time_ms)}`}
+      actions={height > 1 && <LinkButton href={`/ledger/blocks/${height - 1}`}>{t("previous")}</LinkButton>}
+    >
+      <Loaded query={query}>
+        {(block) => (
+          <Columns
+            margin={
+              <Facts
+                items={[
+                  [t("hash"), <Hash value={block.content} />],
+                  [t("previousHash"), <Hash value={block.previous} />],
+                  [t("stateRoot"), <Hash value={block.state_root} />],
+                  [t("leaderKey"), <Hash value={block.leader} />],
+                  [t("term"), block.term],
+                  [t("protocol"), block.protocol_version],
+                ]}
+              />
+            }
+          >
+            {block.committed + block.rejected === 0 ? <Empty>{t("emptyBlock")}</Empty> : <Content of={block} />}
+          </Columns>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+/** A block's own items lack their author and call, so this lists the transactions at the block's time. */
+function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
+  const t = useText(messages);
+  return (
+    <List<Listed>
+      label={t("transactions")}
+      queryKey={["block", height, "transactions"]}
+      empty={t("noTransactions")}
+      columns={useColumns()}
+      load={async (cursor) => {
+        const query = { from_ms: time_ms, until_ms: time_ms, cursor };
+        const page = await ok(api.GET("/v1/transactions", { params: { query } }));
+        return { rows: page.transactions.filter((it) => it.height === height), next: page.next };
+      }}
+    />
+  );
+}

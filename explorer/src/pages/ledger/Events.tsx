@@ -1,0 +1,90 @@
+/** A transaction's events, with links to what they concern. */
+import { hexToBytes } from "@noble/hashes/utils";
+import { Refused, toHex } from "precinto";
+import type { ReactElement, ReactNode } from "react";
+import { Link } from "wouter";
+import { Reader } from "../../../../sdk/typescript/src/cbor";
+import type { Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Section } from "../../ui/layout";
+import { Hash } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { identifierText, OperatorLink } from "../operators/parts";
+import { terms } from "../operators/terms";
+import { messages } from "./messages";
+
+type Event = Schemas["EventData"];
+
+export function Events({ events }: { events: Event[] }): ReactElement {
+  const t = useText(messages);
+  return (
+    <Section title={t("events")}>
+      <Table
+        label={t("event")}
+        rows={events}
+        empty={t("noEvents")}
+        columns={[
+          { title: t("event"), text: (it) => t.code("event", it.topic.slice(it.topic.indexOf(".") + 1)) },
+          { title: t("concerns"), cell: (it) => <Subject of={it} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Subject({ of }: { of: Event }): ReactNode {
+  const [t, aeo, { can, member: own }] = [useText(messages), useText(terms), useSession()];
+  const authorization = of.transition?.authorization ?? of.pending;
+  if (authorization) {
+    const change = of.transition ?? of.pending;
+    const why = [change?.class && aeo.code("class", change.class), change?.reference].filter(Boolean).join(", ");
+    return (
+      <>
+        <OperatorLink of={authorization} /> {why && `(${why})`}
+      </>
+    );
+  }
+  if (of.mra) return <Link href="/operators/arrangements">{of.mra.id}</Link>;
+  if (of.alias) return of.alias.identifier ? identifierText(of.alias.identifier) : <Hash value={of.alias.alias} />;
+  if (of.record) {
+    const { type, member, id, version } = of.record;
+    const text = t("recordVersion", { type: t.code("record", type), version });
+    const href = { "control-result": `/controls/${member}/${id}`, model: member === own && `/analytics/models/${id}` }[
+      type
+    ];
+    const readable = can("inspector", "officer", "supervisor", "analyst", "auditor");
+    return (
+      <>
+        {href && readable ? <Link href={href}>{text}</Link> : text} <Hash value={id} />
+      </>
+    );
+  }
+  return fromPayload(of) ?? t.code("contract", of.contract);
+}
+
+/** Reads the subject from the first fields of a payload that the API does not decode (docs/FORMATS.md). */
+function fromPayload({ contract, topic, payload }: Event): ReactNode {
+  const reader = new Reader(hexToBytes(payload), "the event", "malformed");
+  const enter = (): number => reader.array(1, 32);
+  try {
+    enter();
+    if (contract === "agreements" && topic !== "agreements.destroyed") {
+      const id = reader.text();
+      return <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link>;
+    }
+    if (contract === "reference-tables") {
+      const [owner, name] = [reader.text() || "common", reader.text()];
+      return <Link href={`/tables/${encodeURIComponent(owner)}/${encodeURIComponent(name)}`}>{name}</Link>;
+    }
+    if (contract === "documents") {
+      reader.skip();
+      enter();
+      const digest = toHex(reader.bytes(32));
+      return <Hash value={digest} href={`/documents/${digest}`} />;
+    }
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error;
+  }
+  return undefined;
+}

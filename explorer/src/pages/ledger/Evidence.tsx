@@ -1,0 +1,58 @@
+/** The evidence of misconduct that this node holds. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Member, Time, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { BlockLink, Download } from "./parts";
+
+const file = (number: number): Promise<unknown> =>
+  ok(api.GET("/v1/evidence/{number}", { params: { path: { number } }, parseAs: "arrayBuffer" }));
+
+export function Evidence(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const query = useQuery({ queryKey: ["governance", "evidence"], queryFn: () => ok(api.GET("/v1/evidence")) });
+  return (
+    <Loaded query={query}>
+      {({ evidence }) => {
+        const count = new Set(evidence.map((it) => it.node)).size;
+        return (
+          <>
+            <Verdict tone={count > 0 ? "ended" : "valid"}>
+              {count > 0 ? t("someEvidence", { count }) : t("noEvidence")}
+            </Verdict>
+            <p>{t("evidenceHint")}</p>
+            {count > 0 && (
+              <Table
+                label={t("evidence")}
+                rows={evidence.toReversed()}
+                rowKey={(it) => String(it.number)}
+                empty=""
+                columns={[
+                  { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+                  { title: t("node"), text: (it) => it.node },
+                  { title: t("misconduct"), text: (it) => t.code("misconduct", it.misconduct ?? "unproven") },
+                  { title: t("detected"), cell: (it) => <Time at={it.noticed_ms} /> },
+                  {
+                    title: t("block"),
+                    cell: (it) => it.notarized_height && <BlockLink height={it.notarized_height} />,
+                  },
+                  {
+                    title: c("actions"),
+                    cell: ({ number }) => (
+                      <Download label={t("download")} name={`evidence-${number}.precinto`} load={() => file(number)} />
+                    ),
+                  },
+                ]}
+              />
+            )}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

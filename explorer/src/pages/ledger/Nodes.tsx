@@ -1,0 +1,129 @@
+/** The channel's nodes and their health, as this node sees them. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded, Note } from "../../ui/feedback";
+import { Facts } from "../../ui/layout";
+import { Member, Status, Time, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages } from "./messages";
+import { BlockLink } from "./parts";
+
+type Node = Schemas["NodeAnswer"];
+
+interface Network {
+  nodes: Node[];
+  status: Schemas["StatusAnswer"];
+  checkpoints: Schemas["CheckpointAnswer"][];
+  readiness: Schemas["Readiness"] | undefined;
+}
+
+const POLL_MS = 5_000;
+const TONES = { connected: "valid", offline: "suspended", convicted: "ended", retired: "neutral" } as const;
+
+async function load(): Promise<Network> {
+  const [{ nodes }, status, { checkpoints }] = await Promise.all([
+    ok(api.GET("/v1/nodes")),
+    ok(api.GET("/v1/status")),
+    ok(api.GET("/v1/checkpoints")),
+  ]);
+  // A node that is not ready sends the same body with status 503.
+  const { data, error } = await api.GET("/readyz");
+  return { nodes, status, checkpoints, readiness: data ?? error };
+}
+
+export function Nodes(): ReactElement {
+  const t = useText(messages);
+  const query = useQuery({ queryKey: ["nodes"], queryFn: load, refetchInterval: POLL_MS });
+  return (
+    <Loaded query={query}>
+      {(network) => (
+        <>
+          <Answer {...network} />
+          <NodeTable {...network} />
+          <Facts
+            items={[
+              [t("network"), network.status.network],
+              [
+                t("newestBlock"),
+                <>
+                  <BlockLink height={network.status.height} /> · <Time at={network.status.time_ms} />
+                </>,
+              ],
+              [t("software"), network.nodes.find((it) => it.this)?.version],
+              [t("protocol"), network.status.protocol_version],
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Answer({ nodes, status, readiness }: Network): ReactElement {
+  const t = useText(messages);
+  const active = nodes.filter((it) => !it.retired_ms);
+  const count = active.filter((it) => !it.this && !it.connected).length;
+  const problems = Object.entries({
+    leader: !status.leader,
+    halted: status.halted,
+    disputed: status.disputed,
+    disk: readiness?.disk_full,
+    clock: readiness?.clock_off,
+  }).filter(([, present]) => present);
+  return (
+    <>
+      <Verdict
+        tone={count === 0 && readiness?.ready ? "valid" : "suspended"}
+        then={t(readiness?.ready ? "writable" : "notReady")}
+      >
+        {t(count === 0 ? "allConnected" : "someOffline", { count, total: active.length })}
+      </Verdict>
+      {problems.map(([problem, detail]) => (
+        <Note key={problem} tone="ended">
+          {t.code("problem", problem)} {typeof detail === "string" && <small lang="en">{detail}</small>}
+        </Note>
+      ))}
+    </>
+  );
+}
+
+function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  function health(node: Node): keyof typeof TONES {
+    if (node.retired_ms) return "retired";
+    if (status.convicted.includes(node.id)) return "convicted";
+    return node.this || node.connected ? "connected" : "offline";
+  }
+  return (
+    <Table
+      label={t("nodes")}
+      rows={nodes}
+      empty=""
+      columns={[
+        { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+        { title: t("node"), text: (it) => (it.this ? t("thisNode", { id: it.id }) : it.id) },
+        {
+          title: c("status"),
+          cell: (it) => (
+            <>
+              <Status tone={TONES[health(it)]}>{t(`health.${health(it)}`)}</Status>{" "}
+              {it.lag ? <small>{t("lag", { lag: it.lag })}</small> : null} <small lang="en">{it.refused}</small>
+            </>
+          ),
+        },
+        { title: t("nodeRole"), text: (it) => t.code("node", it.leader ? "leader" : it.role) },
+        {
+          title: t("lastSigned"),
+          cell(node) {
+            const signed = checkpoints.find((it) => it.node === node.id);
+            return signed && <Time at={signed.time_s * 1000} />;
+          },
+        },
+        { title: t("address"), cell: (it) => <code>{it.addresses.join(", ")}</code> },
+      ]}
+    />
+  );
+}

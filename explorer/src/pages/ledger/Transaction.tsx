@@ -1,0 +1,143 @@
+/** One transaction: what it does, its outcome, and the proof of both. */
+import { useQuery } from "@tanstack/react-query";
+import type { Proven } from "precinto";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { usePerson } from "../../api/session";
+import { Seal } from "../../proof/Seal";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded, Note } from "../../ui/feedback";
+import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Hash, Member, useMembers, Verdict } from "../../ui/marks";
+import { Events } from "./Events";
+import { messages } from "./messages";
+import { BlockLink, Download, usePredicate } from "./parts";
+
+type Shown = Schemas["ShownTransaction"];
+
+const PENDING_MS = 2_000;
+
+export function Transaction({ id }: { id: string }): ReactElement {
+  const [c, members, predicate] = [useText(common), useMembers(), usePredicate()];
+  const query = useQuery({
+    queryKey: ["transaction", id],
+    queryFn: () =>
+      ok(api.GET("/v1/transactions/{id}", { params: { path: { id }, query: { events: true } } })) as Promise<Shown>,
+    refetchInterval: ({ state }) => state.data?.status === "pending" && PENDING_MS,
+  });
+  const { member, call } = query.data ?? {};
+  return (
+    <Page title={member && call ? `${members.name(member)} ${predicate(call)}` : c("transaction")}>
+      <Loaded query={query}>
+        {(shown) =>
+          shown.height ? (
+            <Columns margin={<Provenance of={shown} height={shown.height} />}>
+              <Answer of={shown} />
+              {shown.status === "committed" && shown.events && <Events events={shown.events} />}
+              <Details of={shown} />
+            </Columns>
+          ) : (
+            <>
+              <Answer of={shown} />
+              <Hash value={id} whole />
+            </>
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
+
+function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const tone = status === "committed" ? "valid" : ["rejected", "expired"].includes(status) ? "ended" : "neutral";
+  return (
+    <Stack>
+      <Verdict tone={tone}>
+        {t(`verdict.${status}` as "verdict.committed", { time: format.time(time_ms ?? 0) })}
+      </Verdict>
+      {code && (
+        <Note tone="ended">
+          <small>{t("rejection")}</small>
+          <p lang="en">
+            {message} <code>[{code}]</code>
+          </p>
+        </Note>
+      )}
+    </Stack>
+  );
+}
+
+function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  return (
+    <Section title={t("details")}>
+      <Facts
+        items={[
+          [t("id"), <Hash value={id} />],
+          [
+            t("contract"),
+            call && `${t.code("contract", call.contract)} · ${t("version", { version: call.contract_version })}`,
+          ],
+          [t("method"), call && <code>{call.method}</code>],
+          [t("key"), author && <Hash value={author} />],
+          [t("endorsers"), call?.endorsers[0] && call.endorsers.map((it) => <Hash key={it} value={it} />)],
+          [t("fuel"), fuel && format.number(fuel)],
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** Whether the proof has this transaction with the author, call and outcome that the page shows. */
+function supports({ claims }: Proven, shown: Shown): boolean {
+  const { call } = shown;
+  return claims.some(
+    (it) =>
+      it.kind === "transaction" &&
+      it.transaction === shown.id &&
+      it.member === shown.member &&
+      (it.rejected === null ? "committed" : "rejected") === shown.status &&
+      it.rejected === (shown.code ?? null) &&
+      Number(it.height) === shown.height &&
+      Number(it.timeMs) === shown.time_ms &&
+      (!call ||
+        (it.contract === call.contract &&
+          it.method === call.method &&
+          it.onBehalf?.pseudonym === call.on_behalf?.pseudonym &&
+          it.onBehalf?.role === call.on_behalf?.role)),
+  );
+}
+
+function Provenance({ of, height }: { of: Shown; height: number }): ReactElement {
+  const [t, c, person] = [useText(messages), useText(common), usePerson()];
+  const [path, actor] = [{ id: of.id }, of.call?.on_behalf];
+  return (
+    <>
+      <Seal
+        queryKey={[of.id]}
+        name={`transaction-${of.id.slice(0, 8)}`}
+        limits={t("proofLimits")}
+        load={() =>
+          ok(api.GET("/v1/transactions/{id}", { params: { path, query: { proof: "bundle" } }, parseAs: "arrayBuffer" }))
+        }
+        supports={(proven) => supports(proven, of)}
+      />
+      <Facts
+        items={[
+          [c("administration"), of.member && <Member id={of.member} />],
+          [t("by"), actor && [person(actor.pseudonym), c.code("role", actor.role)].filter(Boolean).join(", ")],
+          [t("block"), <BlockLink height={height} />],
+        ]}
+      />
+      {of.status === "committed" && (
+        <Download
+          label={t("receipt")}
+          name={`transaction-${of.id.slice(0, 8)}.cose`}
+          load={() => ok(api.GET("/v1/transactions/{id}/receipts", { params: { path }, parseAs: "arrayBuffer" }))}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,72 @@
+/** The list of transactions, newest first. */
+import type { ReactElement } from "react";
+import { api, ok } from "../../api/client";
+import { DAY_MS, useText } from "../../text";
+import { common } from "../../text/common";
+import { DayInput, Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { Hash, Time, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, List } from "../../ui/tables";
+import { useContracts } from "./Contracts";
+import { messages } from "./messages";
+import { BlockLink, type Listed, Outcome, Sentence, startOf, usePredicate } from "./parts";
+
+/** The columns that the ledger's list and a block's list share. */
+export function useColumns(): Column<Listed>[] {
+  const [t, c, members, predicate] = [useText(messages), useText(common), useMembers(), usePredicate()];
+  return [
+    {
+      title: c("transaction"),
+      text: (it) => `${members.name(it.member)} ${predicate(it)}`,
+      cell: (it) => <Sentence of={it} />,
+    },
+    { title: t("outcome"), text: (it) => t.code("status", it.status), cell: (it) => <Outcome status={it.status} /> },
+    { title: t("id"), text: (it) => it.id, cell: (it) => <Hash value={it.id} /> },
+  ];
+}
+
+export function Transactions(): ReactElement {
+  const [t, c, members, columns] = [useText(messages), useText(common), useMembers(), useColumns()];
+  const filters = useFilters("member", "contract", "status", "from", "until");
+  const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
+  const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
+  const { from, until, ...others } = filters.value;
+  const lastDay = startOf(until);
+  const query = {
+    ...others,
+    from_ms: startOf(from),
+    until_ms: lastDay === undefined ? undefined : lastDay + DAY_MS - 1,
+  };
+  return (
+    <>
+      <Row>
+        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select label={t("subject")} blank={c("all")} options={contracts} {...filters.bind("contract")} />
+        <Select label={t("outcome")} blank={c("all")} options={statuses} {...filters.bind("status")} />
+        <DayInput label={t("from")} {...filters.bind("from")} />
+        <DayInput label={t("until")} {...filters.bind("until")} />
+      </Row>
+      <List<Listed>
+        label={t("transactions")}
+        queryKey={["transactions", query]}
+        contract="ledger"
+        exportAs="transactions"
+        empty={t("noTransactions")}
+        load={async (cursor) => {
+          const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor } } }));
+          return { rows: page.transactions, next: page.next };
+        }}
+        columns={[
+          ...columns,
+          {
+            title: c("recorded"),
+            text: (it) => new Date(it.time_ms).toISOString(),
+            cell: (it) => <Time at={it.time_ms} />,
+          },
+          { title: t("block"), numeric: true, text: (it) => it.height, cell: (it) => <BlockLink height={it.height} /> },
+        ]}
+      />
+    </>
+  );
+}

@@ -1,0 +1,122 @@
+/** What awaits this account's decision. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { usePerson, useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { ErrorNote, Loading } from "../../ui/feedback";
+import { Button, LinkButton } from "../../ui/fields";
+import { Section } from "../../ui/layout";
+import { useMembers, Verdict } from "../../ui/marks";
+import { terms } from "../ledger/terms";
+import { Approvals } from "../operators/Approvals";
+import { ARRANGEMENTS, nextStep } from "../operators/Arrangements";
+import { messages } from "./messages";
+import {
+  AEO_PROPOSALS,
+  AGREEMENTS,
+  candidateModels,
+  EXPIRING_KEYS,
+  hasEnded,
+  RECORD_PROPOSALS,
+  type RecordProposal,
+} from "./queries";
+import { Review } from "./Review";
+import css from "./today.module.css";
+
+/** A sentence, and the page or the proposal to review. */
+interface Matter {
+  id: string;
+  text: string;
+  target: string | RecordProposal;
+}
+
+export function Awaiting(): ReactElement {
+  const [t, c, words, format] = [useText(messages), useText(common), useText(terms), useFormat()];
+  const [{ account, member, can }, members, person] = [useSession(), useMembers(), usePerson()];
+  const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
+  const enabled = can("supervisor");
+  const aeo = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });
+  const arrangements = useQuery({ ...ARRANGEMENTS, enabled });
+  const agreements = useQuery({ ...AGREEMENTS, enabled });
+  const records = useQuery({ ...RECORD_PROPOSALS, enabled });
+  const models = useQuery({ queryKey: ["candidates"], queryFn: () => candidateModels(member), enabled, gcTime: 0 });
+  const keys = useQuery({ ...EXPIRING_KEYS, enabled: can("admin") });
+
+  const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
+  const matters: Matter[] = [
+    // The operators' pages share this query, so it may have data although it is not enabled here.
+    ...((enabled && arrangements.data) || [])
+      .filter((it) => nextStep(it, member) === "accept" && !hasEnded(it))
+      .map(({ id, parties }) => ({
+        id: `arrangement-${id}`,
+        text: t("arrangement", { id, partners: partners(parties) }),
+        target: "/operators/arrangements",
+      })),
+    ...(agreements.data ?? []).flatMap(({ id, parties, terms }) => {
+      const own = parties.find((it) => it.member === member);
+      const staying = parties.filter((it) => it !== own && !it.left_ms).map((it) => it.member);
+      if (!own || own.signed_ms || own.left_ms || staying.length === 0 || hasEnded(terms)) return [];
+      const text = t(own.initialled_ms ? "initialled" : "agreement", { id, partners: partners(staying) });
+      return { id: `agreement-${id}`, text, target: `/sharing/agreements/${encodeURIComponent(id)}` };
+    }),
+    ...(records.data ?? [])
+      .filter((it) => it.proposed_by !== account.pseudonym)
+      .map((it) => ({
+        id: `proposal-${it.type}-${it.id}`,
+        text: t(it.withdrawal ? "withdrawal" : "filing", {
+          type: words.code("record", it.type),
+          person: person(it.proposed_by) ?? c.code("role", it.role),
+        }),
+        target: it.type === "control-result" ? "/controls/approvals" : it,
+      })),
+    ...(models.data ?? []).map(({ id, recorded_ms }) => ({
+      id: `model-${id}`,
+      text: t("model", { time: format.time(recorded_ms) }),
+      target: `/analytics/models/${id}`,
+    })),
+    ...(keys.data ?? []).map(({ id, roles, until }) => ({
+      id: `key-${id}`,
+      text: t("key", {
+        id: id.slice(0, 8),
+        roles: format.list(roles.map((it) => c.code("role", it))),
+        day: format.day(until),
+      }),
+      target: "/admin/keys",
+    })),
+  ];
+  const approvable = aeo.data?.filter((it) => enabled && !it.expired && it.proposed_by.pseudonym !== account.pseudonym);
+  const count = matters.length + (approvable?.length ?? 0);
+  const sources = [aeo, arrangements, agreements, records, models, keys];
+  const error = sources.find((it) => it.error)?.error;
+  if (sources.some((it) => it.isLoading)) return <Loading />;
+  return (
+    <>
+      {error ? (
+        <ErrorNote error={error} retry={() => sources.forEach((it) => it.error && void it.refetch())} />
+      ) : (
+        <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
+      )}
+      {matters.length > 0 && (
+        <ul className={css.matters}>
+          {matters.map(({ id, text, target }) => (
+            <li key={id}>
+              {text}
+              {typeof target === "string" ? (
+                <LinkButton href={target}>{t("review")}</LinkButton>
+              ) : (
+                <Button onClick={() => setOpen({ title: text, proposal: target })}>{t("review")}</Button>
+              )}
+            </li>
+          ))}
+        </ul>
+      )}
+      {Boolean(aeo.data?.length) && (
+        <Section title={t("approvals")}>
+          <Approvals />
+        </Section>
+      )}
+      {open && <Review {...open} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,63 @@
+/** The latest changes on the ledger, in words. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Section } from "../../ui/layout";
+import { Time } from "../../ui/marks";
+import { List, type Rows } from "../../ui/tables";
+import { type Listed, Sentence } from "../ledger/parts";
+import { messages } from "./messages";
+
+type Change = Listed & { similar: number };
+
+const ROWS = 8;
+const MAX_PAGES = 3;
+/** Nodes make these calls automatically. */
+const ROUTINE = ["agreements/reading", "agreements/destroyed"];
+
+/** One row for each member and kind of change, so that an import does not hide everything else. */
+async function load(): Promise<Rows<Change>> {
+  const changes = new Map<string, Change>();
+  let cursor: string | undefined;
+  for (let pages = 0; pages < MAX_PAGES && changes.size < ROWS; pages++) {
+    const query = { status: "committed", limit: 100, cursor };
+    const page = await ok(api.GET("/v1/transactions", { params: { query } }));
+    for (const it of page.transactions) {
+      const call = `${it.contract}/${it.method}`;
+      const newer = changes.get(`${it.member}/${call}`);
+      if (newer) newer.similar += 1;
+      else if (!ROUTINE.includes(call)) changes.set(`${it.member}/${call}`, { ...it, similar: 0 });
+    }
+    if (!page.next) break;
+    cursor = page.next;
+  }
+  return { rows: [...changes.values()].slice(0, ROWS) };
+}
+
+export function Latest(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  return (
+    <Section title={t("latest")} actions={<Link href="/ledger">{t("allChanges")}</Link>}>
+      <List<Change>
+        label={c("transaction")}
+        queryKey={["latest"]}
+        contract="ledger"
+        empty={t("noChanges")}
+        load={load}
+        columns={[
+          {
+            title: c("transaction"),
+            cell: (it) => (
+              <>
+                <Sentence of={it} /> {it.similar > 0 && <small>{t("similar", { count: it.similar })}</small>}
+              </>
+            ),
+          },
+          { title: c("recorded"), numeric: true, cell: (it) => <Time at={it.time_ms} /> },
+        ]}
+      />
+    </Section>
+  );
+}

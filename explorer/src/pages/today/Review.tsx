@@ -1,0 +1,64 @@
+/** Four-eyes approval of a proposal to file or withdraw a record. */
+import { useMutation } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, filed, ok, queries, WAIT } from "../../api/client";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, ErrorNote } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { Dialog } from "../../ui/forms";
+import { Actions, Facts } from "../../ui/layout";
+import { Hash, Time } from "../../ui/marks";
+import { Fields } from "../audit/Fields";
+import { readFields } from "../audit/library";
+import { messages as auditMessages } from "../audit/messages";
+import { messages as operatorMessages } from "../operators/messages";
+import { messages } from "./messages";
+import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
+
+export function Review(props: { title: string; proposal: RecordProposal; onClose: () => void }): ReactElement {
+  const { type, id, proposal, withdrawal, proposed_ms, record } = props.proposal;
+  const [t, o, a, c] = [useText(messages), useText(operatorMessages), useText(auditMessages), useText(common)];
+  const { mutate, isPending, error } = useMutation({
+    async mutationFn(approve: boolean) {
+      const [path, body] = [{ type }, { id, proposal }];
+      if (approve) {
+        const request = api.POST("/v1/records/{type}/approve", {
+          params: { ...WAIT, path },
+          body: { proposals: [body] },
+        });
+        filed((await ok(request)).results[0]);
+      } else await ok(api.POST("/v1/records/{type}/decline", { params: { path }, body }));
+      announce(o("done"));
+      await queries.invalidateQueries({ queryKey: RECORD_PROPOSALS.queryKey });
+      props.onClose();
+    },
+  });
+  return (
+    <Dialog title={props.title} onClose={props.onClose}>
+      <Facts
+        items={[
+          [o("reason"), withdrawal && t.code("withdrawal", withdrawal)],
+          [t("proposedAt"), <Time at={proposed_ms} />],
+          [a("record"), <Hash value={id} />],
+        ]}
+      />
+      {record && <Fields of={readFields(JSON.stringify(record))} />}
+      <p>{t("declineHint")}</p>
+      {error && <ErrorNote error={error} />}
+      <Actions>
+        <Button
+          kind={withdrawal ? "danger" : "primary"}
+          aria-disabled={isPending}
+          onClick={() => isPending || mutate(true)}
+        >
+          {o("approve")}
+        </Button>
+        <Button aria-disabled={isPending} onClick={() => isPending || mutate(false)}>
+          {o("decline")}
+        </Button>
+        <Button onClick={props.onClose}>{c("cancel")}</Button>
+      </Actions>
+    </Dialog>
+  );
+}

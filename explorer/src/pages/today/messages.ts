@@ -1,0 +1,102 @@
+import type { Messages } from "../../text";
+
+export const messages = {
+  title: ["Today", "Hoy", "Hoje", "Aujourd’hui"],
+  awaits: [
+    "{count, plural, =0 {Nothing awaits your decision.} one {# matter awaits your decision.} other {# matters await your decision.}}",
+    "{count, plural, =0 {Nada espera su decisión.} one {# asunto espera su decisión.} other {# asuntos esperan su decisión.}}",
+    "{count, plural, =0 {Nada aguarda sua decisão.} one {# assunto aguarda sua decisão.} other {# assuntos aguardam sua decisão.}}",
+    "{count, plural, =0 {Rien n’attend votre décision.} one {# dossier attend votre décision.} other {# dossiers attendent votre décision.}}",
+  ],
+  approvals: [
+    "Revocations and annulments awaiting a second person",
+    "Revocaciones y anulaciones pendientes de una segunda persona",
+    "Revogações e anulações aguardando uma segunda pessoa",
+    "Révocations et annulations en attente d’une seconde personne",
+  ],
+  arrangement: [
+    "Mutual recognition arrangement “{id}” with {partners} awaits your acceptance.",
+    "El acuerdo de reconocimiento mutuo «{id}» con {partners} espera su aceptación.",
+    "O acordo de reconhecimento mútuo “{id}” com {partners} aguarda sua aceitação.",
+    "L’arrangement de reconnaissance mutuelle « {id} » ({partners}) attend votre acceptation.",
+  ],
+  agreement: [
+    "Sharing agreement “{id}” with {partners} awaits your signature.",
+    "El acuerdo de intercambio «{id}» con {partners} espera su firma.",
+    "O acordo de compartilhamento “{id}” com {partners} aguarda sua assinatura.",
+    "L’accord de partage « {id} » ({partners}) attend votre signature.",
+  ],
+  initialled: [
+    "Sharing agreement “{id}” with {partners} awaits a second supervisor’s signature.",
+    "El acuerdo de intercambio «{id}» con {partners} espera la firma de un segundo supervisor.",
+    "O acordo de compartilhamento “{id}” com {partners} aguarda a assinatura de um segundo supervisor.",
+    "L’accord de partage « {id} » ({partners}) attend la signature d’un second superviseur.",
+  ],
+  model: [
+    "The risk model registered on {time} is a candidate for activation.",
+    "El modelo de riesgo registrado el {time} es candidato a la activación.",
+    "O modelo de risco registrado em {time} é candidato à ativação.",
+    "Le modèle de risque enregistré le {time} est candidat à l’activation.",
+  ],
+  key: [
+    "The signing key {id} ({roles}) expires on {day}. Rotate it before then.",
+    "La clave de firma {id} ({roles}) vence el {day}. Renuévela antes.",
+    "A chave de assinatura {id} ({roles}) expira em {day}. Renove-a antes.",
+    "La clé de signature {id} ({roles}) expire le {day}. Renouvelez-la avant.",
+  ],
+  filing: [
+    "{person} proposes to file a record ({type}).",
+    "{person} propone añadir un registro ({type}).",
+    "{person} propõe incluir um registro ({type}).",
+    "{person} propose d’ajouter un enregistrement ({type}).",
+  ],
+  withdrawal: [
+    "{person} proposes to withdraw a record ({type}).",
+    "{person} propone retirar un registro ({type}).",
+    "{person} propõe retirar um registro ({type}).",
+    "{person} propose de retirer un enregistrement ({type}).",
+  ],
+  "withdrawal.mistake": ["Filed by mistake", "Registrado por error", "Registrado por engano", "Enregistré par erreur"],
+  "withdrawal.duplicate": ["Duplicate", "Duplicado", "Duplicado", "Doublon"],
+  "withdrawal.overturned": ["Decision overturned", "Decisión revocada", "Decisão reformada", "Décision infirmée"],
+  "withdrawal.rights": [
+    "Rights of a person or company",
+    "Derechos de una persona o empresa",
+    "Direitos de uma pessoa ou empresa",
+    "Droits d’une personne ou d’une entreprise",
+  ],
+  declineHint: [
+    "Declining discards the proposal.",
+    "Al rechazarla, la propuesta se descarta.",
+    "Ao recusar, a proposta é descartada.",
+    "Un refus supprime la proposition.",
+  ],
+  proposedAt: ["Proposed at", "Propuesto el", "Proposto em", "Proposé le"],
+  review: ["Review", "Revisar", "Analisar", "Examiner"],
+  expiring: [
+    "Our authorizations that expire within {days} days",
+    "Nuestras autorizaciones que vencen en {days} días",
+    "Nossas autorizações que expiram em {days} dias",
+    "Nos autorisations qui expirent sous {days} jours",
+  ],
+  noneExpiring: [
+    "No valid authorization expires in this period.",
+    "Ninguna autorización vigente vence en este período.",
+    "Nenhuma autorização válida expira neste período.",
+    "Aucune autorisation valide n’expire dans cette période.",
+  ],
+  latest: ["Latest changes", "Últimos cambios", "Últimas alterações", "Dernières modifications"],
+  noChanges: [
+    "There are no recent changes.",
+    "No hay cambios recientes.",
+    "Não há alterações recentes.",
+    "Il n’y a aucune modification récente.",
+  ],
+  similar: [
+    "and {count, plural, one {# similar change} other {# similar changes}}",
+    "y {count, plural, one {# cambio similar} other {# cambios similares}}",
+    "e {count, plural, one {# alteração semelhante} other {# alterações semelhantes}}",
+    "et {count, plural, one {# modification semblable} other {# modifications semblables}}",
+  ],
+  allChanges: ["All transactions", "Todas las transacciones", "Todas as transações", "Toutes les transactions"],
+} satisfies Messages;

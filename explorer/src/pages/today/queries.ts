@@ -1,0 +1,62 @@
+/** What may await a decision. A key that starts with a contract's name keeps the result current. */
+import { api, ok, type Schemas } from "../../api/client";
+import { DAY_MS, isoDay } from "../../text";
+import { allPages } from "../../ui/tables";
+
+export const SOON_DAYS = 30;
+
+/** Without names, which are private records. */
+export const AEO_PROPOSALS = {
+  queryKey: ["aeo", "today"],
+  queryFn: (): Promise<Schemas["PendingAnswer"][]> =>
+    allPages(async (cursor) => {
+      const page = await ok(api.GET("/v1/aeo/pending", { params: { query: { cursor } } }));
+      return { rows: page.pending, next: page.next };
+    }),
+};
+
+export const AGREEMENTS = {
+  queryKey: ["agreements", "today"],
+  queryFn: async (): Promise<Schemas["AgreementAnswer"][]> => (await ok(api.GET("/v1/agreements"))).agreements,
+};
+
+export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
+  Boolean(valid_until && valid_until < isoDay());
+
+export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
+  const models = await allPages(async (cursor) => {
+    const params = { path: { type: "model" }, query: { member, outline: true, cursor } };
+    const page = await ok(api.GET("/v1/records/{type}", { params }));
+    return { rows: page.records, next: page.next };
+  });
+  return models.filter(
+    ({ withdrawn, public: { facts } }) => !withdrawn && "status" in facts && facts.status === "candidate",
+  );
+}
+
+export type RecordProposal = Schemas["WaitingProposal"] & { type: string };
+
+const PROPOSED_TYPES = ["control-result", "aeo", "document", "reference-data", "reference-table"];
+
+/** Reads one page for each type, because proposals include their documents. Others follow as these are decided. */
+export const RECORD_PROPOSALS = {
+  queryKey: ["record-proposals", "today"],
+  gcTime: 0,
+  async queryFn(): Promise<RecordProposal[]> {
+    const pages = PROPOSED_TYPES.map(async (type) => {
+      const { pending } = await ok(api.GET("/v1/records/{type}/pending", { params: { path: { type } } }));
+      return pending.map((it) => ({ ...it, type }));
+    });
+    return (await Promise.all(pages)).flat();
+  },
+};
+
+export const EXPIRING_KEYS = {
+  queryKey: ["governance", "today"],
+  async queryFn(): Promise<{ id: string; roles: string[]; until: number }[]> {
+    const { identities } = await ok(api.GET("/v1/identities"));
+    return identities
+      .map(({ id, roles, revoked, valid_until_ms }) => ({ id, roles, until: revoked ? 0 : (valid_until_ms ?? 0) }))
+      .filter(({ until }) => until > Date.now() && until < Date.now() + SOON_DAYS * DAY_MS);
+  },
+};

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { toQrText } from "../../sdk/typescript/src/qr";
+import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+
+story("proofs and records are verified in the browser, and an auditor reads the trails", async ({ open, step }) => {
+  const { url, name } = login("pe-sunat", "officer");
+  const since = Date.now();
+  const page = await open("pe-sunat", "officer", "/audit");
+  const number = `PE-A-${unique().toUpperCase()}`;
+  const duns = String(Date.now()).slice(-9);
+  async function post(path: string, data: object) {
+    const response = await page.request.post(`${path}?wait=attested`, { data, headers: { Origin: url } });
+    assert(response.ok(), await response.text());
+    return response.json();
+  }
+  const terms = { types: ["AEOS"], roles: ["importer"], valid_from: "2026-01-01" };
+  await post("/v1/aeo/authorizations", { scheme: "duns", identifier: duns, number, ...terms });
+  const record = {
+    number,
+    names: [{ kind: "legal", name: MARKUP }],
+    addresses: [{ kind: "registered", city: "Callao", country: "PE" }],
+    identifiers: [{ scheme: "duns", value: duns }],
+  };
+  const { id } = (await post("/v1/records/aeo", { records: [record] })).results[0];
+  const bundle = async (path: string): Promise<Buffer> => (await page.request.get(path)).body();
+  const proof = await bundle(`/v1/aeo/numbers/pe-sunat/${number}?proof=bundle`);
+
+  const choose = (name: string, content: Buffer | string, at = 0): Promise<void> =>
+    page
+      .locator("input[type=file]")
+      .nth(at)
+      .setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
+  /** `content` is an expression that the page evaluates. */
+  async function drop(content: string): Promise<void> {
+    const dataTransfer = await page.evaluateHandle(
+      `{ const it = new DataTransfer(); it.items.add(new File([${content}], "dropped")); it }`,
+    );
+    await page.getByRole("group", { name: "Proof file" }).dispatchEvent("drop", { dataTransfer });
+  }
+  async function verify(content: Buffer | string, ...texts: (string | RegExp)[]): Promise<void> {
+    const name = `file-${unique()}`;
+    await choose(name, content);
+    for (const text of [name, ...texts]) await see(page, text);
+  }
+
+  await step("a proof says what is proven, and a changed one is refused", async () => {
+    assert.equal(await page.getByRole("link", { name: "Read trail" }).count(), 0);
+    await verify(proof, "signed the ledger’s content as of", `Authorization ${number}`, "does not prove");
+    await inspect(page, "audit-proof");
+    const changed = Buffer.from(proof);
+    changed[100] ^= 1;
+    await verify(changed, "This file proves nothing.", "altered or cut");
+    await drop("new Uint8Array(20_000_001)");
+    await see(page, "larger than 20 MB");
+  });
+
+  await step("scanned text and a dropped file are verified too", async () => {
+    await page.getByText("Paste the text of a QR code").click();
+    await page.getByLabel("Scanned text").fill(toQrText(proof));
+    await press(page, "Verify the text");
+    await see(page, `Authorization ${number}`);
+    await page.getByText("Paste the text of a QR code").click();
+    const fields = await bundle(`/v1/records/aeo/${id}?proof=bundle&fields=/addresses`);
+    await drop(`Uint8Array.of(${[...fields]})`);
+    for (const text of ["The other fields stay hidden.", "Callao"]) await see(page, text);
+  });
+
+  await step("proofs of a document and of a transaction are put in words", async () => {
+    const digest = randomBytes(32).toString("hex");
+    const issued = await post("/v1/documents", { document: digest, kind: "other", valid_from: "2026-01-01" });
+    await verify(await bundle(`/v1/documents/${digest}?proof=bundle`), "Issued and not revoked", digest);
+    await verify(await bundle(`/v1/transactions/${issued.id}?proof=bundle`), "Peru issues a document", "Committed");
+  });
+
+  await step("an exported record is compared field by field", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "precinto-export-"));
+    await cli("--at", "pe-sunat", "record", "export", "aeo", id, "--to", join(directory, "record.json"));
+    const text = readFileSync(join(directory, "record.json"), "utf8");
+    rmSync(directory, { recursive: true });
+    await verify(text, "complete and unchanged", MARKUP);
+    await inspect(page, "audit-record");
+    await verify(text.replace("Callao", "Lima"), "differs from the notarized record in 1 field.", "Lima", "Callao");
+    await inspect(page, "audit-altered");
+    // JSON.parse keeps the last of two equal names, but a person reads the first.
+    await verify(text.replace('"city"', '"city": "Lima", "city"'), "Refused.", "repeated");
+    await verify(text.replace("{", '{"record": {},'), "Refused.", "repeated");
+    const file = JSON.parse(text);
+    await verify(JSON.stringify({ ...file, member: "uy-dna" }), "does not show this version");
+    await verify(JSON.stringify({ ...file, secret: "0".repeat(64) }), "fields are left out, or the secret");
+  });
+
+  await step("another trust file is pointed out, and decides the result", async () => {
+    const trust = await (await page.request.get("/v1/trust")).json();
+    await verify(proof, "This file is genuine.");
+    await choose("other.json", JSON.stringify({ ...trust, channel: "0".repeat(64) }), 1);
+    for (const text of ["The chosen trust file differs", "belongs to a different network"]) await see(page, text);
+    await press(page, "Use the stored trust file");
+    await see(page, "This file is genuine.");
+  });
+
+  await step("an auditor sees the officer's read and login", async () => {
+    const auditor = await open("pe-sunat", "auditor", "/audit");
+    // Other stories fill today's trail, whose oldest entries come first.
+    await auditor.route(/\/v1\/audit\//, (route) =>
+      route.continue({
+        url: route
+          .request()
+          .url()
+          .replace(/from_ms=\d+/, `from_ms=${since}`),
+      }),
+    );
+    await auditor.getByRole("link", { name: "Read trail" }).click();
+    await auditor.getByLabel("Account", { exact: true }).selectOption(name);
+    await see(auditor.getByRole("row", { name }), number);
+    await inspect(auditor, "audit-reads");
+    await auditor.getByRole("link", { name: "Account trail" }).click();
+    await see(auditor.getByRole("row", { name }), "Login");
+    await inspect(auditor, "audit-accounts");
+    await page.goto("/audit/reads");
+    await see(page, "Your account does not have the role");
+  });
+});
