@@ -53,7 +53,6 @@ story("an administrator manages an account, its token and a webhook", async ({ o
     assert(
       (await fetch(`${url}/v1/session`, { method: "POST", headers, body: JSON.stringify({ name, password }) })).ok,
     );
-    await page.evaluate("scrollTo(0, 0)");
     await inspect(page, "admin-accounts");
   });
 

@@ -62,7 +62,6 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
       .getByRole("img", { name: /the score$/ })
       .first()
       .waitFor();
-    await page.evaluate("scrollTo(0, 0)");
     await inspect(page, "analytics-score");
   });
 
@@ -91,7 +90,6 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
     await see(page, `${known.length} declarations were scored. 1 is not valid.`);
     await see(page, "<img src=x onerror=alert(1)>");
     assert.equal(await page.locator("main img").count(), 0);
-    await page.evaluate("scrollTo(0, 0)");
     await inspect(page, "analytics-file");
   });
 

@@ -31,16 +31,6 @@ async function downloaded(page: Page, control: Locator): Promise<Buffer> {
   return readFileSync(await download.path());
 }
 
-/** In a scrolled page, axe and screenshots misplace the sticky masthead. */
-async function inspectFromTop(page: Page, name: string): Promise<void> {
-  await page.evaluate("scrollTo(0, 0)");
-  await inspect(page, name);
-}
-
-/** All pointers of the schema below this one, with the first entry of each list. */
-const pointers = (at: string): string[] =>
-  (ruleAt(at).items ? [`${at}/0`] : fieldsOf(at)).flatMap((it) => [it, ...pointers(it)]);
-
 story("a control result is entered, found at a partner, corrected, proven and withdrawn", async ({ open, step }) => {
   const uruguay = await open("uy-dna", "inspector", "/controls/new", { timezoneId: "America/Montevideo" });
   const brazil = await open("br-rfb", "analyst", "/controls");
@@ -89,7 +79,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await uruguay.keyboard.press("Enter");
     await see(uruguay.getByRole("alert"), "Irregularity 1 › Drug › Form: Required.");
     await see(uruguay.getByRole("group", { name: "Identifier 1" }), "Wrong check digit.");
-    await inspectFromTop(uruguay, "controls-entry");
+    await inspect(uruguay, "controls-entry");
     // The first invalid field has the focus.
     await uruguay.keyboard.press("Control+a");
     await key(uruguay, "Identifier", container);
@@ -106,7 +96,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
   assert(path, "the other steps need the result");
 
   await step("a partner finds it in the list and by its container, without the withheld fields", async () => {
-    await inspectFromTop(brazil, "controls-list");
+    await inspect(brazil, "controls-list");
     const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
     await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);
     await brazil.getByLabel("Category").selectOption({ label: "Narcotics" });
@@ -127,7 +117,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(brazil, "Verified in this browser");
     assert.equal(await brazil.locator("main img").count(), 0);
     assert.equal(await brazil.getByRole("button", { name: "Prove chosen fields" }).count(), 0);
-    await inspectFromTop(brazil, "control-partner");
+    await inspect(brazil, "control-partner");
   });
 
   await step("a correction is a new version, and a new entry cannot replace the result", async () => {
@@ -138,7 +128,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(version, "Irregularity 1 › Quantity: 62.4 1,064.5");
     assert.equal(await version.getByRole("listitem").count(), 1);
     await see(uruguay.getByRole("region", { name: "Holders and readers" }), "Brazil");
-    await inspectFromTop(uruguay, "control-own");
+    await inspect(uruguay, "control-own");
 
     await uruguay.goto("/controls/new");
     assert.equal(await uruguay.getByLabel("Place").inputValue(), "UYMVD");
@@ -155,7 +145,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(supervisor, "62.4 kg");
     await press(supervisor, "Prove chosen fields");
     await supervisor.getByRole("checkbox", { name: "Quantity" }).check();
-    await inspectFromTop(supervisor, "control-disclose");
+    await inspect(supervisor, "control-disclose");
     const proof = await downloaded(supervisor, supervisor.getByRole("button", { name: "Download the proof" }));
     const trust = readTrust(await (await supervisor.request.get("/v1/trust")).body());
     assert.deepEqual(Object.fromEntries(verify(new Uint8Array(proof), trust).disclosed?.disclosure.fields ?? []), {
@@ -175,35 +165,28 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(supervisor, "Verified in this browser");
   });
 
-  // No node of the sample network requires approvals, so this step supplies the node's responses.
-  await step("a supervisor reviews and approves a proposal", async () => {
-    const record = JSON.parse(
-      readFileSync("../schemas/records/control-result/examples/good/cocaine-in-reefer.json", "utf8"),
-    );
-    const ids = { id: "1".repeat(32), proposal: "2".repeat(64) };
-    const pending = [{ ...ids, record, proposed_by: "3".repeat(32), role: "inspector", proposed_ms: Date.now() }];
-    let approved;
-    await supervisor.route("**/control-result/pending*", (route) => route.fulfill({ json: { pending } }));
-    await supervisor.route("**/control-result/approve*", (route) => {
-      approved = route.request().postDataJSON();
-      pending.pop();
-      return route.fulfill({ json: { good: 1, refused: 0, results: [{ outcome: "filed" }] } });
-    });
-    await supervisor.getByRole("link", { name: "Controls" }).click();
-    await supervisor.getByRole("link", { name: "Awaiting approval" }).click();
-    await press(supervisor, "Review");
-    await see(supervisor.getByRole("dialog"), "In the cooling unit");
-    await inspectFromTop(supervisor, "controls-approvals");
-    await press(supervisor, "Approve");
-    await see(supervisor, "No proposal awaits approval.");
-    assert.deepEqual(approved, { proposals: [ids] });
+  await step("where the node requires it, a supervisor reviews and approves a result", async () => {
+    const example = "../schemas/records/control-result/examples/good/cocaine-in-reefer.json";
+    const records = [{ ...JSON.parse(readFileSync(example, "utf8")), reference }];
+    const inspector = await open("cl-sna", "inspector", "/favicon.svg");
+    const headers = { Origin: login("cl-sna", "inspector").url };
+    assert((await inspector.request.post("/v1/records/control-result", { data: { records }, headers })).ok());
+    const chile = await open("cl-sna", "supervisor", "/controls");
+    await chile.getByRole("link", { name: "Awaiting approval" }).click();
+    await press(chile, "Review");
+    await see(chile.getByRole("dialog"), "In the cooling unit");
+    await inspect(chile, "controls-approvals");
+    await press(chile, "Approve");
+    await see(chile, "No proposal awaits approval.");
+    await chile.goto(`/search?q=${reference}`);
+    await see(chile.getByRole("main"), "Chile");
   });
 
   await step("the charts keep random and targeted controls apart", async () => {
     await brazil.goto("/controls/charts");
     await see(brazil, /found in [\d.]+% of targeted controls and in [\d.]+% of random controls/);
     await see(brazil, "Most frequent category of irregularity");
-    await inspectFromTop(brazil, "controls-charts");
+    await inspect(brazil, "controls-charts");
   });
 });
 

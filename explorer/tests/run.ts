@@ -25,24 +25,9 @@ async function runTests(network: string): Promise<void> {
   process.exitCode = code ?? 1;
 }
 
-if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK);
-else {
-  const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
-  const [config, network] = [join(directory, "dev.toml"), join(directory, "network")];
-  // All of 127.0.0.0/8 is loopback, so this network shares no port with another.
-  const address = `127.${(process.pid >> 8) & 255}.${process.pid & 255}.99`;
-  writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));
-  const command = [
-    "network",
-    "run",
-    "--samples",
-    "--dir",
-    network,
-    "--config",
-    config,
-    "--contracts",
-    join(TARGET, "contracts"),
-  ];
+/** Runs a network while `use` runs. */
+async function withNetwork(options: string[], use: () => Promise<void>): Promise<void> {
+  const command = ["network", "run", "--samples", "--contracts", join(TARGET, "contracts"), ...options];
   const nodes = spawn(PROGRAM, command, { stdio: ["ignore", "pipe", "inherit"] });
   const exited = once(nodes, "exit");
   try {
@@ -51,10 +36,32 @@ else {
       exited.then(() => reject(new Error("the network stopped while starting")), reject);
       setTimeout(() => reject(new Error("the network did not start in time")), START_MS).unref();
     });
-    await runTests(network);
+    await use();
   } finally {
     nodes.kill();
     await exited;
+  }
+}
+
+if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK);
+else {
+  const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
+  const [config, network] = [join(directory, "dev.toml"), join(directory, "network")];
+  // All of 127.0.0.0/8 is loopback, so this network shares no port with another.
+  const address = `127.${(process.pid >> 8) & 255}.${process.pid & 255}.99`;
+  writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));
+  const options = ["--dir", network, "--config", config];
+  try {
+    // After the samples are loaded, Chile's node restarts with four-eyes approval of records.
+    await withNetwork(options, async () => {
+      const file = join(network, "nodes/4/node.toml");
+      writeFileSync(
+        file,
+        readFileSync(file, "utf8").replace("# approval = []", 'approval = ["aeo", "control-result"]'),
+      );
+    });
+    await withNetwork(options, () => runTests(network));
+  } finally {
     rmSync(directory, { recursive: true });
   }
 }

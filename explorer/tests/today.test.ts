@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { inspect, MARKUP, press, see, story, unique } from "./browser";
+import { cli, inspect, MARKUP, NETWORK, press, see, story, unique } from "./browser";
 
 const DAY_MS = 86_400_000;
+const EXAMPLE = "../schemas/records/aeo/examples/good/exporter.json";
 
 async function post(page: Page, path: string, data: object = {}): Promise<void> {
   const headers = { Origin: new URL(page.url()).origin };
@@ -54,34 +57,26 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await supervisor.getByText(id).first().waitFor({ state: "detached" });
   });
 
-  await step("a proposed record is shown, and the node decides on its approval", async () => {
-    // The development network needs no second person for records.
-    const pending = [
-      {
-        id: "1".repeat(32),
-        proposal: "2".repeat(64),
-        proposed_by: "3".repeat(32),
-        proposed_ms: Date.now(),
-        role: "officer",
-        record: { names: [{ name: MARKUP }] },
-      },
+  await step("a proposed record is shown, and a second person approves it", async () => {
+    const author = await open("cl-sna", "officer", "/favicon.svg");
+    const details = JSON.parse(readFileSync(EXAMPLE, "utf8"));
+    const records = [
+      { ...details, number: `CL-T-${unique().toUpperCase()}`, names: [{ kind: "legal", name: MARKUP }] },
     ];
-    await supervisor.route("**/v1/records/aeo/pending", (route) => route.fulfill({ json: { pending } }));
-    await supervisor.reload();
-    await press(supervisor.getByRole("listitem").filter({ hasText: "Officer proposes to file a record" }), "Review");
-    await see(supervisor.getByRole("dialog"), MARKUP);
-    await press(supervisor.getByRole("dialog"), "Approve");
-    await supervisor.getByRole("dialog").getByRole("alert").waitFor();
-    await inspect(supervisor, "today-review");
+    await post(author, "/v1/records/aeo", { records });
+    const chile = await open("cl-sna", "supervisor", "/");
+    const proposal = chile.getByRole("listitem").filter({ hasText: "proposes to file a record" });
+    await press(proposal, "Review");
+    await see(chile.getByRole("dialog"), MARKUP);
+    await inspect(chile, "today-review");
+    await press(chile.getByRole("dialog"), "Approve");
+    await proposal.waitFor({ state: "detached" });
   });
 
   await step("an administrator is warned of keys that expire soon", async () => {
+    const file = join(NETWORK, `${id}.key`);
+    await cli("--at", "pe-sunat", "identity", "enrol", "--new-key", file, "--role", "officer", "--valid-days", "2");
     const admin = await open("pe-sunat", "admin", "/");
-    await admin.route("**/v1/identities", async (route) => {
-      const { identities } = await (await route.fetch()).json();
-      await route.fulfill({ json: { identities: [{ ...identities[0], valid_until_ms: Date.now() + DAY_MS }] } });
-    });
-    await admin.reload();
     await see(admin, /The signing key \w{8} .* expires on/);
     await inspect(admin, "today-admin");
   });

@@ -46,6 +46,12 @@ export const errors = {
     "A alteração foi enviada, mas ainda não foi confirmada. Consulte o registro antes de enviá-la de novo.",
     "La modification a été envoyée mais n’est pas encore confirmée. Consultez le registre avant de la renvoyer.",
   ],
+  "error.cross-origin": [
+    "The node refused a request that seemed to come from another site. Ask the node’s operator to check the reverse proxy.",
+    "El nodo rechazó una solicitud que parecía venir de otro sitio. Pida al operador del nodo que revise el proxy inverso.",
+    "O nó recusou uma solicitação que parecia vir de outro site. Peça ao operador do nó que verifique o proxy reverso.",
+    "Le nœud a refusé une requête qui semblait venir d’un autre site. Demandez à l’exploitant du nœud de vérifier le proxy inverse.",
+  ],
   "error.wrong-password": [
     "The account name or the password is wrong. An administrator of this node can reset a password.",
     "El nombre de cuenta o la contraseña son incorrectos. Un administrador de este nodo puede restablecer la contraseña.",
