@@ -46,7 +46,7 @@ have_libclang() {
 }
 
 have_venv() { python3 -c 'import ensurepip, venv, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
-have_node() { node -e 'process.exit(parseInt(process.versions.node) < 18 ? 1 : 0)' 2>/dev/null; }
+have_node() { node -e 'process.exit(process.versions.node.localeCompare("18.19", "en", { numeric: true }) < 0 ? 1 : 0)' 2>/dev/null; }
 have_browser() { have chromium || have chromium-browser || have google-chrome; }
 have_postgresql() { compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || have initdb; }
 
