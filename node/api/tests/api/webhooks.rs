@@ -2,7 +2,7 @@ use std::{
     net::SocketAddr,
     os::unix::fs::PermissionsExt,
     sync::{Arc, Mutex},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use axum::{
@@ -288,13 +288,19 @@ async fn a_delivery_that_is_repeated_after_a_restart_has_the_same_events() {
 
 #[tokio::test]
 async fn a_repetition_is_not_sent_before_the_time_in_retry_after() {
-    let in_two_seconds = std::time::SystemTime::now() + Duration::from_secs(2);
-    for retry_after in [httpdate::fmt_http_date(in_two_seconds), "1".into()] {
-        let (receiver, api, start) = (busy(&retry_after), api(), std::time::Instant::now());
+    for as_date in [true, false] {
+        let api = api();
+        // An HTTP date has whole seconds, so this one is one to two seconds ahead.
+        let date = httpdate::fmt_http_date(SystemTime::now() + Duration::from_secs(2));
+        let (retry_after, earliest) = match as_date {
+            true => (date.as_str(), httpdate::parse_http_date(&date).unwrap()),
+            false => ("1", SystemTime::now() + Duration::from_secs(1)),
+        };
+        let receiver = busy(retry_after);
         add(&api, json!({ "url": format!("http://{}/hook", receiver.start().await) })).await;
         api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
         receiver.until(2).await;
-        assert!(start.elapsed() >= Duration::from_millis(700), "{retry_after}");
+        assert!(SystemTime::now() >= earliest, "{retry_after}");
     }
 }
 
