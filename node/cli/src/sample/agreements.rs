@@ -76,8 +76,10 @@ const AGREEMENTS: [Agreement; 6] = [
     },
 ];
 
-/// Arrangements: id, parties starting with the proposer, recognized types, first day relative to today, and state.
-const ARRANGEMENTS: [(&str, &[&str], &[&str], i32, State); 3] = [
+/// Id, parties starting with the proposer, recognized types, first day relative to today, and state.
+type Arrangement = (&'static str, &'static [&'static str], &'static [&'static str], i32, State);
+
+const ARRANGEMENTS: [Arrangement; 3] = [
     ("uy-br", &["uy-dna", "br-rfb"], &["AEOC", "AEOS"], -540, State::InForce),
     ("pacific", &["pe-sunat", "cl-sna", "uy-dna"], &["AEOS"], -300, State::InForce),
     ("br-pe", &["pe-sunat", "br-rfb"], &["AEOC", "AEOS"], 0, State::Proposed),
