@@ -31,6 +31,10 @@ async function downloaded(page: Page, control: Locator): Promise<Buffer> {
   return readFileSync(await download.path());
 }
 
+/** All pointers of the schema below this one, with the first entry of each list. */
+const pointers = (at: string): string[] =>
+  (ruleAt(at).items ? [`${at}/0`] : fieldsOf(at)).flatMap((it) => [it, ...pointers(it)]);
+
 story("a control result is entered, found at a partner, corrected, proven and withdrawn", async ({ open, step }) => {
   const uruguay = await open("uy-dna", "inspector", "/controls/new", { timezoneId: "America/Montevideo" });
   const brazil = await open("br-rfb", "analyst", "/controls");

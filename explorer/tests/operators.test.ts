@@ -20,7 +20,10 @@ async function search(page: Page, text: string): Promise<void> {
 }
 
 async function saved(page: Page, control: string | RegExp, directory: string): Promise<string> {
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByText(control).click()]);
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.locator("a, button").filter({ hasText: control }).click(),
+  ]);
   await download.saveAs(join(directory, download.suggestedFilename()));
   return join(directory, download.suggestedFilename());
 }
