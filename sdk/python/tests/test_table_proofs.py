@@ -145,7 +145,8 @@ def test_every_emptied_cell_is_reported(command):
     for name in (name for name, cell in row.items() if cell and name not in ("member", "id")):
         save([{**row, name: ""}])
         status, _, errors = command.verify("t.csv")
-        assert (status, errors.startswith(f"row 2: {name} is (empty), but ")) == (1, True), errors
+        problem = "(empty) does not exist" if name == "line" else "is (empty), but "
+        assert (status, errors.startswith(f"row 2: {name} {problem}")) == (1, True), errors
 
 
 def test_all_differences_of_a_row_are_named(command):
