@@ -25,8 +25,8 @@ async function runTests(network: string): Promise<void> {
   process.exitCode = code ?? 1;
 }
 
-/** Runs a network while `use` runs. */
-async function withNetwork(options: string[], use: () => Promise<void>): Promise<void> {
+/** Runs a network while `work` runs. */
+async function withNetwork(options: string[], work: () => Promise<void>): Promise<void> {
   const command = ["network", "run", "--samples", "--contracts", join(TARGET, "contracts"), ...options];
   const nodes = spawn(PROGRAM, command, { stdio: ["ignore", "pipe", "inherit"] });
   const exited = once(nodes, "exit");
@@ -36,7 +36,7 @@ async function withNetwork(options: string[], use: () => Promise<void>): Promise
       exited.then(() => reject(new Error("the network stopped while starting")), reject);
       setTimeout(() => reject(new Error("the network did not start in time")), START_MS).unref();
     });
-    await use();
+    await work();
   } finally {
     nodes.kill();
     await exited;
