@@ -38,6 +38,8 @@ export interface Text<M extends Messages> {
   (key: keyof M & string, values?: Values): string;
   /** Translates a value of the API as `prefix.value`. A value without a message is shown as it is. */
   code: (prefix: string, value: string) => string;
+  /** Returns every value that has a message `prefix.value`, with its text. */
+  options: (prefix: string) => [value: string, label: string][];
 }
 
 export function useText<M extends Messages>(messages: M): Text<M> {
@@ -50,7 +52,11 @@ export function useText<M extends Messages>(messages: M): Text<M> {
   };
   const code = (prefix: string, value: string): string =>
     `${prefix}.${value}` in messages ? text(`${prefix}.${value}`) : value;
-  return Object.assign(text, { code });
+  const options = (prefix: string): [string, string][] =>
+    Object.keys(messages)
+      .filter((key) => key.startsWith(`${prefix}.`))
+      .map((key) => [key.slice(prefix.length + 1), text(key)]);
+  return Object.assign(text, { code, options });
 }
 
 export interface Format {

@@ -10,10 +10,10 @@ import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { FileDigest, type Hashed } from "./FileDigest";
 import { messages } from "./messages";
-import { useOpenFile, useOptions } from "./parts";
+import { useOpenFile } from "./parts";
 
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, options, openFile] = [useText(messages), useOptions(), useOpenFile()];
+  const [t, openFile] = [useText(messages), useOpenFile()];
   const draft = useDraft("document", { file: null as Hashed | null, kind: "", from: isoDay(), until: "", items: "" });
   const { file, kind, from, until, items } = draft.value;
   const carnet = kind === "ata-carnet";
@@ -34,7 +34,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
   return (
     <FormDialog title={t("issue")} submit={t("issue")} onSubmit={submit} onClose={onClose}>
       <FileDigest label={t("file")} {...draft.bind("file")} />
-      <Select label={t("kind")} options={options("kind")} required {...draft.bind("kind")} />
+      <Select label={t("kind")} options={t.options("kind")} required {...draft.bind("kind")} />
       {kind === "bill-of-lading" && <Note tone="suspended">{t("noHolder")}</Note>}
       {carnet && (
         <Input
@@ -62,7 +62,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
 }
 
 export function Revoke({ digest, onClose }: { digest: string; onClose: () => void }): ReactElement {
-  const [t, options] = [useText(messages), useOptions()];
+  const t = useText(messages);
   const draft = useDraft(`revoke-document:${digest}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { document: digest } };
@@ -74,7 +74,7 @@ export function Revoke({ digest, onClose }: { digest: string; onClose: () => voi
   return (
     <FormDialog title={t("revokeTitle")} submit={t("revoke")} danger onSubmit={submit} onClose={onClose}>
       <p>{t("revokeEffect")}</p>
-      <Select label={t("reason")} options={options("reason")} required {...draft.bind("reason")} />
+      <Select label={t("reason")} options={t.options("reason")} required {...draft.bind("reason")} />
     </FormDialog>
   );
 }

@@ -12,10 +12,10 @@ import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./documents.module.css";
 import { messages } from "./messages";
-import { Standing, useOptions } from "./parts";
+import { Standing } from "./parts";
 
 export function Issued(): ReactElement {
-  const [t, c, members, options] = [useText(messages), useText(common), useMembers(), useOptions()];
+  const [t, c, members] = [useText(messages), useText(common), useMembers()];
   const { member, can } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
   // Only a search by text can cover all issuers.
@@ -32,8 +32,8 @@ export function Issued(): ReactElement {
           {...filters.bind("issuer")}
           value={issuer ?? ""}
         />
-        <Select label={t("kind")} blank={c("all")} options={options("kind")} {...filters.bind("kind")} />
-        <Select label={c("status")} blank={c("all")} options={options("standing")} {...filters.bind("standing")} />
+        <Select label={t("kind")} blank={c("all")} options={t.options("kind")} {...filters.bind("kind")} />
+        <Select label={c("status")} blank={c("all")} options={t.options("standing")} {...filters.bind("standing")} />
         <DayInput label={t("issuedFrom")} {...filters.bind("from")} />
         <DayInput label={t("issuedUntil")} {...filters.bind("until")} />
       </Row>

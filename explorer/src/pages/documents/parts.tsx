@@ -2,7 +2,6 @@
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { useText } from "../../text";
-import type { Options } from "../../ui/fields";
 import { Status, type Tone } from "../../ui/marks";
 import type { Hashed } from "./FileDigest";
 import { messages } from "./messages";
@@ -26,14 +25,4 @@ export function useOpenFile(): (file: Hashed) => void {
 export function openedFile(digest: string): Hashed | undefined {
   const file = (history.state as { file?: Hashed } | null)?.file;
   return file?.digest === digest ? file : undefined;
-}
-
-/** Returns the values of a code list with their words. */
-export function useOptions(): (list: "kind" | "standing" | "reason") => Options {
-  const t = useText(messages);
-  return (list) =>
-    Object.keys(messages)
-      .filter((key) => key.startsWith(`${list}.`))
-      .map((key) => key.slice(list.length + 1))
-      .map((value) => [value, t.code(list, value)]);
 }

@@ -14,7 +14,6 @@ import { Member, Status, useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { allPages, Table } from "../../ui/tables";
 import { messages } from "./messages";
-import { useOptions } from "./parts";
 
 type Mra = Schemas["MraAnswer"];
 type Step = "accept" | "leave";
@@ -35,7 +34,7 @@ export const ARRANGEMENTS = {
 };
 
 function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
-  const [t, format, roles] = [useText(messages), useFormat(), useOptions()("role")];
+  const [t, format, roles] = [useText(messages), useFormat(), useText(messages).options("role")];
   return {
     covers: (it) =>
       `${it.types.join(", ")}: ${it.roles.length === roles.length ? t("allRoles") : it.roles.map((role) => t.code("role", role)).join(", ")}${it.needs_consent ? `. ${t("needsConsent")}` : ""}`,
@@ -127,7 +126,7 @@ function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () =>
 }
 
 export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, options, members, { member }] = [useText(messages), useOptions(), useMembers(), useSession()];
+  const [t, members, { member }] = [useText(messages), useMembers(), useSession()];
   const draft = useDraft("arrangement", {
     id: "",
     parties: [] as string[],
@@ -157,8 +156,8 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
         required
         {...draft.bind("parties")}
       />
-      <Checks label={t("types")} options={options("type")} required {...draft.bind("types")} />
-      <Checks label={t("roles")} options={options("role")} required {...draft.bind("roles")} />
+      <Checks label={t("types")} options={t.options("type")} required {...draft.bind("types")} />
+      <Checks label={t("roles")} options={t.options("role")} required {...draft.bind("roles")} />
       <Row>
         <Input type="date" label={t("validFrom")} required {...draft.bind("valid_from")} />
         <Input

@@ -9,10 +9,10 @@ import { Day, Member, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import { messages } from "./messages";
-import { identifierText, OperatorLink, Standing, useOptions } from "./parts";
+import { identifierText, OperatorLink, Standing } from "./parts";
 
 export function Authorizations(): ReactElement {
-  const [t, c, members, options] = [useText(messages), useText(common), useMembers(), useOptions()];
+  const [t, c, members] = [useText(messages), useText(common), useMembers()];
   const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
   const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
   const days = filters.value.ends_within_days;
@@ -20,8 +20,8 @@ export function Authorizations(): ReactElement {
     <>
       <Row>
         <Select label={t("issuer")} blank={c("all")} options={members.options} {...filters.bind("member")} />
-        <Select label={c("status")} blank={c("all")} options={options("standing")} {...filters.bind("standing")} />
-        <Select label={t("role")} blank={c("all")} options={options("role")} {...filters.bind("role")} />
+        <Select label={c("status")} blank={c("all")} options={t.options("standing")} {...filters.bind("standing")} />
+        <Select label={t("role")} blank={c("all")} options={t.options("role")} {...filters.bind("role")} />
         <Select label={t("expiring")} blank={c("all")} options={periods} {...filters.bind("ends_within_days")} />
         <DayInput label={t("asOf")} {...filters.bind("effective")} />
       </Row>

@@ -10,7 +10,6 @@ import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { messages } from "./messages";
-import { useOptions } from "./parts";
 import { Amend } from "./TermsForms";
 
 type Change = "suspend" | "reinstate" | "revoke" | "withdraw" | "annul";
@@ -64,7 +63,7 @@ function ChangeStatus({
   name: string;
   onClose: () => void;
 }): ReactElement {
-  const [t, options] = [useText(messages), useOptions()];
+  const t = useText(messages);
   const draft = useDraft(`${change}:${number}`, {
     class: change === "withdraw" ? "holder-request" : "",
     reference: "",
@@ -91,7 +90,7 @@ function ChangeStatus({
       onClose={onClose}
     >
       <p>{t(`effect.${change}`)}</p>
-      <Select label={t("reason")} options={options("class")} required {...draft.bind("class")} />
+      <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
       <Input label={t("reference")} hint={t("referenceHint")} optional maxLength={64} {...draft.bind("reference")} />
       {change !== "annul" && (
         <Input type="date" label={t("effective")} hint={t("effectiveHint")} optional {...draft.bind("effective")} />

@@ -11,7 +11,7 @@ import { FormDialog } from "../../ui/forms";
 import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { messages } from "./messages";
-import { operatorPath, useOptions } from "./parts";
+import { operatorPath } from "./parts";
 
 const SCHEMES =
   "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
@@ -25,19 +25,19 @@ interface Terms {
 }
 
 function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Terms>) => void }): ReactElement {
-  const [t, options] = [useText(messages), useOptions()];
+  const t = useText(messages);
   return (
     <>
       <Checks
         label={t("types")}
-        options={options("type")}
+        options={t.options("type")}
         required
         value={value.types}
         onChange={(types) => set({ types })}
       />
       <Checks
         label={t("roles")}
-        options={options("role")}
+        options={t.options("role")}
         required
         value={value.roles}
         onChange={(roles) => set({ roles })}

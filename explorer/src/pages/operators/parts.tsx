@@ -2,7 +2,6 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useText } from "../../text";
-import type { Options } from "../../ui/fields";
 import { Status, type Tone } from "../../ui/marks";
 import { terms } from "./terms";
 
@@ -32,13 +31,3 @@ export function OperatorLink({
 /** For example, "RUT 214033020011" for the scheme `uy-rut`. */
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
-
-/** Returns the values of a code list with their words. */
-export function useOptions(): (list: "standing" | "type" | "role" | "class") => Options {
-  const t = useText(terms);
-  return (list) =>
-    Object.keys(terms)
-      .filter((key) => key.startsWith(`${list}.`))
-      .map((key) => key.slice(list.length + 1))
-      .map((value) => [value, t.code(list, value)]);
-}

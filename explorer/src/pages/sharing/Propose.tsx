@@ -12,7 +12,7 @@ import { Actions, Page, Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { FileDigest, type Hashed } from "../documents/FileDigest";
-import { useOptions as useAeoOptions } from "../operators/parts";
+import { terms as aeoTerms } from "../operators/terms";
 import { messages } from "./messages";
 import { agreementPath } from "./parts";
 import css from "./sharing.module.css";
@@ -43,16 +43,6 @@ const FIELDS: Record<string, string[]> = {
 /** A share as it is typed. */
 type Rule = Omit<Schemas["ShareForm"], "type" | "chapters"> & { chapters?: string };
 
-/** Returns the values of a code list with their words. */
-function useOptions(): (list: "purpose" | "category" | "onward") => Options {
-  const t = useText(messages);
-  return (list) =>
-    Object.keys(messages)
-      .filter((key) => key.startsWith(`${list}.`))
-      .map((key) => key.slice(list.length + 1))
-      .map((value) => [value, t.code(list, value)]);
-}
-
 export function Propose(): ReactElement {
   const [t, { can }] = [useText(messages), useSession()];
   return (
@@ -65,7 +55,7 @@ export function Propose(): ReactElement {
 }
 
 function Proposal(): ReactElement {
-  const [t, options, members, { member }] = [useText(messages), useOptions(), useMembers(), useSession()];
+  const [t, members, { member }] = [useText(messages), useMembers(), useSession()];
   const [, navigate] = useLocation();
   const replaceable = useQuery(AGREEMENTS).data?.filter((it) => partyOf(it, member)) ?? [];
   const draft = useDraft("agreement", {
@@ -135,14 +125,14 @@ function Proposal(): ReactElement {
             onChange={(rule) => draft.set({ rules: { ...rules, [type]: rule } })}
           />
         ))}
-      <Checks label={t("purposes")} options={options("purpose")} required {...draft.bind("purposes")} />
+      <Checks label={t("purposes")} options={t.options("purpose")} required {...draft.bind("purposes")} />
       <Row>
         <Input type="date" label={t("firstDay")} required {...draft.bind("from")} />
         <Input type="date" label={t("lastDay")} optional min={from} {...draft.bind("until")} />
         <Input type="number" label={t("retentionDays")} optional min={1} max={36525} {...draft.bind("keep")} />
       </Row>
       <Row>
-        <Select label={t("onward")} blank={false} options={options("onward")} {...draft.bind("onward")} />
+        <Select label={t("onward")} blank={false} options={t.options("onward")} {...draft.bind("onward")} />
         <Select
           label={t("replaces")}
           blank={t("replacesNone")}
@@ -166,7 +156,7 @@ function Proposal(): ReactElement {
 
 function RuleFields(props: { type: string; rule: Rule; onChange: (rule: Rule) => void }): ReactElement {
   const { type, rule, onChange } = props;
-  const [t, options, aeoOptions] = [useText(messages), useOptions(), useAeoOptions()];
+  const [t, aeoOptions] = [useText(messages), useText(aeoTerms).options];
   const checks = (key: Exclude<keyof Rule, "chapters">, choices: Options): ReactElement => (
     <Checks
       label={t(`rule.${key}`)}
@@ -199,7 +189,7 @@ function RuleFields(props: { type: string; rule: Rule; onChange: (rule: Rule) =>
               {checks("aeo_roles", aeoOptions("role"))}
             </>
           ) : (
-            checks("categories", options("category"))
+            checks("categories", t.options("category"))
           )}
         </details>
       )}

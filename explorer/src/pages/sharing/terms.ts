@@ -1,5 +1,6 @@
 /** The code lists of agreements, in words. */
 import type { Messages } from "../../text";
+import { categories } from "../../text/categories";
 
 export const terms = {
   "type.aeo": ["Operator details", "Datos de operadores", "Dados de operadores", "Données des opérateurs"],
@@ -94,27 +95,5 @@ export const terms = {
     "Valor das mercadorias",
     "Valeur des marchandises",
   ],
-  "category.valuation": ["Valuation", "Valoración", "Valoração", "Valeur"],
-  "category.classification": ["Classification", "Clasificación", "Classificação", "Classement"],
-  "category.origin": ["Origin", "Origen", "Origem", "Origine"],
-  "category.quantity": ["Quantity", "Cantidad", "Quantidade", "Quantité"],
-  "category.revenue": ["Duties and taxes", "Derechos e impuestos", "Direitos e tributos", "Droits et taxes"],
-  "category.licence": ["Licences", "Licencias", "Licenças", "Licences"],
-  "category.excise": ["Excise goods", "Impuestos especiales", "Impostos seletivos", "Accises"],
-  "category.narcotics": ["Narcotics", "Estupefacientes", "Entorpecentes", "Stupéfiants"],
-  "category.weapons": ["Weapons", "Armas", "Armas", "Armes"],
-  "category.strategic": ["Strategic goods", "Bienes estratégicos", "Bens estratégicos", "Biens stratégiques"],
-  "category.ipr": [
-    "Intellectual property",
-    "Propiedad intelectual",
-    "Propriedade intelectual",
-    "Propriété intellectuelle",
-  ],
-  "category.cites": ["Protected species", "Especies protegidas", "Espécies protegidas", "Espèces protégées"],
-  "category.waste": ["Waste", "Residuos", "Resíduos", "Déchets"],
-  "category.culture": ["Cultural goods", "Bienes culturales", "Bens culturais", "Biens culturels"],
-  "category.cash": ["Cash", "Dinero en efectivo", "Dinheiro em espécie", "Argent liquide"],
-  "category.safety": ["Health and safety", "Salud y seguridad", "Saúde e segurança", "Santé et sécurité"],
-  "category.transport": ["Means of transport", "Medios de transporte", "Meios de transporte", "Moyens de transport"],
-  "category.other": ["Other", "Otra", "Outra", "Autre"],
+  ...categories,
 } satisfies Messages;
