@@ -2,10 +2,13 @@
 import {
   type Authorization,
   type Disclosed,
+  type Documents,
+  documentStanding,
   type ProvenListing,
   type ProvenTransaction,
   type RecordVersion,
   type StateRecord,
+  type TableHistory,
   toHex,
   type Transition,
 } from "../src/index.js";
@@ -36,10 +39,13 @@ export function transaction(it: ProvenTransaction): HTMLElement {
 }
 
 export function listing(
-  { prefix, records, authorizations, versions }: ProvenListing,
+  { prefix, records, authorizations, versions, documents, table }: ProvenListing,
   times: Times,
+  provenMs: bigint,
 ): HTMLElement {
   if (versions?.length) return element("section", ...versions.map(version));
+  if (documents !== null) return issued(documents, provenMs);
+  if (table !== null) return tableVersions(table);
   if (authorizations === null) return other(prefix, records);
   const { operator, member, number, found } = authorizations;
   const scope = [
@@ -73,6 +79,56 @@ function version({ member, id, number, facts: known, recordedMs, withdrawn }: Re
     facts(["Recorded at", time(recordedMs)], ["Withdrawn", withdrawn], ...named, [
       "Record",
       element("code", id),
+    ]),
+  );
+}
+
+/** Documents, with their status at the time of the proof. */
+function issued({ digest, found }: Documents, provenMs: bigint): HTMLElement {
+  if (found.length === 0) {
+    return element(
+      "article",
+      element("h3", "No document"),
+      element("p.standing.ended", "No such document was ever issued"),
+      facts(["SHA-256 of the file", digest && element("code", digest)]),
+    );
+  }
+  const articles = found.map((it) => {
+    const status = documentStanding(it, provenMs);
+    return element(
+      "article",
+      element("h3", `Document (${it.kind}), issued by ${it.issuer}`),
+      element(
+        `p.standing.${status === "valid" ? "valid" : "ended"}`,
+        `Status: ${status.replaceAll("-", " ")}`,
+      ),
+      facts(
+        ["SHA-256 of the file", element("code", it.digest)],
+        ["Issued at", time(it.issuedMs)],
+        ["Valid from", day(it.validFrom)],
+        ["Valid until", it.validUntil === null ? null : day(it.validUntil)],
+        ["Holder", it.title?.holder ? element("code", it.title.holder) : null],
+        ["Reason for revocation", it.reason],
+        ["Replaced by", it.replacedBy && element("code", it.replacedBy)],
+      ),
+    );
+  });
+  return element("section", ...articles);
+}
+
+function tableVersions({ owner, name, versions }: TableHistory): HTMLElement {
+  return element(
+    "article",
+    element("h3", owner ? `Table ${name} of ${owner}` : `Common table ${name}`),
+    element("p", versions.length > 0 ? "All versions (complete list):" : "No version was ever published."),
+    ...versions.flatMap((it) => [
+      element("h4", it.label),
+      facts(
+        ["Effective from", day(it.effective)],
+        ["Published at", time(it.publishedMs)],
+        ["Withdrawn", it.withdrawn && `${time(it.withdrawn.recordedMs)} (${it.withdrawn.reason})`],
+        ["SHA-256 of the file", element("code", it.digest)],
+      ),
     ]),
   );
 }

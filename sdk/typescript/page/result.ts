@@ -41,9 +41,11 @@ export function answer(proven: Proven): HTMLElement {
   );
 }
 
-function say({ claims, disclosed: fields }: Proven, times: Times): HTMLElement[] {
+function say({ claims, disclosed: fields, timeMs }: Proven, times: Times): HTMLElement[] {
   if (claims.length === 0) return [element("p", "This file proves only that this ledger exists.")];
-  const said = claims.map((it) => (it.kind === "transaction" ? transaction(it) : listing(it, times)));
+  const said = claims.map((it) =>
+    it.kind === "transaction" ? transaction(it) : listing(it, times, timeMs),
+  );
   return fields === null ? said : [...said, disclosed(fields)];
 }
 

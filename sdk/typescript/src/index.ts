@@ -15,13 +15,23 @@ export {
   type RecordType,
   verifyDisclosure,
 } from "./commitment.js";
-export { RefusedDocument, type Unfit } from "./document.js";
+export { readFields, RefusedDocument, type Unfit } from "./document.js";
+export { type EventSubject, eventSubject } from "./events.js";
+export {
+  AlteredRecord,
+  type Difference,
+  type Exported,
+  listedVersions,
+  verifyExported,
+} from "./exported.js";
 export type { Cosigner } from "./head.js";
+export { type Documents, type DocumentStanding, documentStanding, type IssuedDocument } from "./issued.js";
 export type { Role } from "./leaves.js";
-export type { LogEntry, ProvenListing, StateRecord } from "./listing.js";
+export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
 export { fromQrText, toQrText } from "./qr.js";
 export { type Reason, Refused } from "./refused.js";
 export type { Signer, SignerSet } from "./signers.js";
+export { type TableHistory, type TableVersion, versionInForce } from "./tables.js";
 export type { ProvenTransaction } from "./transaction.js";
 export { type Pin, readTrust, type Trust } from "./trust.js";

@@ -2,13 +2,15 @@
 import { type Authorizations, authorizations } from "./aeo.js";
 import { toHex } from "./bytes.js";
 import type { Reader } from "./cbor.js";
+import { type Documents, documents } from "./issued.js";
 import { rootOf } from "./log.js";
 import { type RecordVersion, versions } from "./notarized.js";
-import { Refused } from "./refused.js";
+import { Refused, unlessRefused } from "./refused.js";
 import {
   isAbsent,
   isAllOf,
   type Leaf,
+  parseKey,
   type Path,
   plainEntry,
   readKey,
@@ -17,6 +19,8 @@ import {
   recordLogEntry,
   type Step,
 } from "./state.js";
+import { type TableHistory, tableHistory } from "./tables.js";
+import type { Trust } from "./trust.js";
 
 /** Everything that the state has under a prefix: nothing is left out. */
 export interface ProvenListing {
@@ -28,6 +32,10 @@ export interface ProvenListing {
   authorizations: Authorizations | null;
   /** The versions of notarized records; null if the listing is of something else. */
   versions: RecordVersion[] | null;
+  /** The issued documents; null if the listing is of something else, or in an unknown format. */
+  documents: Documents | null;
+  /** The versions of one reference table; null if the listing is of something else, or in an unknown format. */
+  table: TableHistory | null;
 }
 
 /** A key of the state with its plain value, or with the entries of its record log. */
@@ -122,5 +130,20 @@ export function checkListing(
     records,
     authorizations: aeo === undefined ? null : authorizations(aeo, prefix, records),
     versions: versions(contracts, prefix, records),
+    documents: unlessRefused(() => documents(contracts.get("documents"), prefix, records)),
+    table: unlessRefused(() => tableHistory(contracts.get("reference-tables"), prefix, records)),
+  };
+}
+
+/**
+ * Describes a state key for people: the contract's name, if the trust file has it, and the components as
+ * text or in hex.
+ */
+export function describeKey(key: Uint8Array, trust: Trust): { contract: string | null; parts: string[] } {
+  const parsed = parseKey(key);
+  const printable = (part: Uint8Array): boolean => part.every((byte) => byte >= 0x20 && byte < 0x7f);
+  return {
+    contract: [...trust.contracts].find(([, id]) => id === parsed?.contract)?.[0] ?? null,
+    parts: parsed?.components.map((it) => (printable(it) ? String.fromCharCode(...it) : toHex(it))) ?? [],
   };
 }

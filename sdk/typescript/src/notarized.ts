@@ -1,8 +1,9 @@
 /** Notarized records: what the ledger has of control results and reference data that stay with their owners. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
+import { DOCUMENT_KINDS } from "./issued.js";
 import type { StateRecord } from "./listing.js";
-import { Refused } from "./refused.js";
+import { unlessRefused } from "./refused.js";
 import { parseKey } from "./state.js";
 
 /** First components of the keys of histories and of newest versions. */
@@ -33,13 +34,8 @@ const CATEGORIES = [
 const FACTS: Record<string, (reader: Reader) => Facts> = {
   "control-results": readControlFacts,
   "reference-data": readReferenceFacts,
-  "document-details": readKind([
-    "certificate-of-origin",
-    "ata-carnet",
-    "phytosanitary",
-    "bill-of-lading",
-    "other",
-  ]),
+  "aeo-details": readOperatorFacts,
+  "document-details": readKind(DOCUMENT_KINDS),
   "table-details": readKind([
     "codes",
     "nomenclature",
@@ -91,14 +87,8 @@ export function versions(
 /** The versions that the state has under a key; none if there is something else. */
 export function versionsOf({ value, entries }: StateRecord, readFacts = skipFacts): RecordVersion[] {
   const encoded = value === null ? (entries ?? []).map(({ payload }) => payload) : [value];
-  return encoded.flatMap((it) => {
-    try {
-      return decode(it, "a version", (reader) => readVersion(reader, readFacts));
-    } catch (error) {
-      if (error instanceof Refused) return [];
-      throw error;
-    }
-  });
+  const read = (reader: Reader): RecordVersion => readVersion(reader, readFacts);
+  return encoded.flatMap((it) => unlessRefused(() => decode(it, "a version", read)) ?? []);
 }
 
 function readVersion(reader: Reader, readFacts: (reader: Reader) => Facts): RecordVersion {
@@ -147,6 +137,12 @@ function readKind(kinds: readonly string[]): (reader: Reader) => Facts {
     reader.array(1);
     return { kind: reader.oneOf(kinds) };
   };
+}
+
+/** The only public fact of an operator's details is the number of the authorization. */
+function readOperatorFacts(reader: Reader): Facts {
+  reader.array(1);
+  return { number: reader.text() };
 }
 
 function readModelFacts(reader: Reader): Facts {

@@ -22,3 +22,13 @@ export class Refused extends Error {
     this.reason = reason;
   }
 }
+
+/** Returns the result of `read`, or null if `read` refuses its input. */
+export function unlessRefused<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
+}

@@ -5,6 +5,17 @@ import { encode } from "../src/cbor.js";
 import { versions } from "../src/notarized.js";
 import { hex } from "./vectors.js";
 
+test("the facts of an operator's details are the number of the authorization", () => {
+  const key = hex("00000007720001");
+  const [id, hash] = [new Uint8Array(16), new Uint8Array(32)];
+  const value = encode(["uy-dna", id, 1, hash, hash, [], ["UY-OEA-1"], [], 1000]);
+  const found = versions(new Map([["aeo-details", 7]]), key, [{ key, value, entries: null }]);
+  assert.deepEqual(
+    found?.map((it) => it.facts),
+    [{ number: "UY-OEA-1" }],
+  );
+});
+
 test("the facts of a model are its status", () => {
   // Contract 11, component "r": the newest versions.
   const key = hex("0000000b720001");

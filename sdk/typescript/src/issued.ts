@@ -1,0 +1,113 @@
+/** Contract documents: certificates, carnets and titles that members issue, identified by their files. */
+import { toHex } from "./bytes.js";
+import { decode, type Reader } from "./cbor.js";
+import type { StateRecord } from "./listing.js";
+import { parseKey } from "./state.js";
+
+const DAY_MS = 86_400_000n;
+/** First components of the keys of documents and of their histories. */
+const KEYS = ["d", "h"];
+export const DOCUMENT_KINDS = [
+  "certificate-of-origin",
+  "ata-carnet",
+  "phytosanitary",
+  "bill-of-lading",
+  "other",
+] as const;
+const STATUSES = ["valid", "revoked", "replaced", "surrendered"] as const;
+const ACTIONS = ["issue", "revoke", "replace", "transfer", "surrender"] as const;
+const REASONS = ["error", "request", "fraud", "lost", "order"] as const;
+
+/** A document as last recorded. Digests, ids and keys are in hex. */
+export interface IssuedDocument {
+  /** SHA-256 of the file. */
+  digest: string;
+  kind: (typeof DOCUMENT_KINDS)[number];
+  issuer: string;
+  /** First and last day, in days since 1970-01-01. */
+  validFrom: number;
+  validUntil: number | null;
+  /** The recorded status, which ignores the days of validity: see `documentStanding`. */
+  status: (typeof STATUSES)[number];
+  /** Null unless the document is transferable. `holder` is null after the title's surrender. */
+  title: { holder: string | null; number: number; sinceMs: bigint } | null;
+  /** The transaction that issued the document. */
+  transaction: string;
+  issuedMs: bigint;
+  /** Reason for the revocation. */
+  reason: (typeof REASONS)[number] | null;
+  replaces: string | null;
+  replacedBy: string | null;
+}
+
+export type DocumentStanding = IssuedDocument["status"] | "not-yet-valid" | "expired";
+
+/** All documents, or the one with `digest`. An empty `found` proves that no member issued that file. */
+export interface Documents {
+  digest: string | null;
+  found: IssuedDocument[];
+}
+
+/** Returns the status of a document at a time after its last change, such as `Proven.timeMs`. */
+export function documentStanding(document: IssuedDocument, timeMs: bigint): DocumentStanding {
+  const { status, validFrom, validUntil } = document;
+  if (status !== "valid") return status;
+  if (timeMs < BigInt(validFrom) * DAY_MS) return "not-yet-valid";
+  return validUntil !== null && timeMs >= BigInt(validUntil + 1) * DAY_MS ? "expired" : "valid";
+}
+
+/**
+ * Reads the documents of a listing; null if the listing is of something else.
+ *
+ * @throws {Refused} if an entry is not a document
+ */
+export function documents(
+  contract: number | undefined,
+  prefix: Uint8Array,
+  records: StateRecord[],
+): Documents | null {
+  const key = parseKey(prefix);
+  if (key === null || key.contract !== contract) return null;
+  const [kind, digest, ...deeper] = key.components;
+  // Nothing is stored below a document's key, so an empty listing there says nothing about the document.
+  if (!KEYS.includes(new TextDecoder().decode(kind)) || deeper.length > 0) return null;
+  const found = records.map(({ value, entries }) =>
+    value === null
+      ? decode(entries?.at(-1)?.payload ?? new Uint8Array(), "a document's history", readChange)
+      : decode(value, "a document", readDocument),
+  );
+  return { digest: digest ? toHex(digest) : null, found };
+}
+
+function readChange(reader: Reader): IssuedDocument {
+  reader.array(2);
+  reader.oneOf(ACTIONS);
+  return readDocument(reader);
+}
+
+function readDocument(reader: Reader): IssuedDocument {
+  const fields = reader.array(9, 12);
+  const hash = (): string => toHex(reader.bytes(32));
+  return {
+    digest: hash(),
+    kind: reader.oneOf(DOCUMENT_KINDS),
+    issuer: reader.text(),
+    validFrom: reader.number(),
+    validUntil: reader.nullable(() => reader.number()),
+    status: reader.oneOf(STATUSES),
+    title: reader.nullable(() => {
+      reader.array(3);
+      const holder = hash();
+      return {
+        holder: /^0+$/.test(holder) ? null : holder,
+        number: reader.number(),
+        sinceMs: reader.u64(),
+      };
+    }),
+    transaction: hash(),
+    issuedMs: reader.u64(),
+    reason: reader.optional(9, fields, () => reader.oneOf(REASONS)),
+    replaces: reader.optional(10, fields, hash),
+    replacedBy: reader.optional(11, fields, hash),
+  };
+}
