@@ -43,6 +43,6 @@ pub use evaluation::Truth;
 pub use features::{FEATURE_VERSION, FEATURES, Feature, Features};
 pub use label::ControlResult;
 pub use model::{MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
-pub use monitor::{HitRate, monitor};
+pub use monitor::{Hit, HitRate, HitRates, monitor};
 pub use score::{Reason, Score, score};
 pub use training::{DataError, Input, Part, Row, TrainingSet};

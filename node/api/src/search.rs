@@ -77,6 +77,26 @@ pub struct ControlSummary {
     pub origins: Vec<OriginCount>,
     /// Counts by the time from control to entry, shortest first.
     pub delays: Vec<DelayCount>,
+    /// Outcomes of the controls that were selected by a model or at random, by member, month and model.
+    pub hit_rates: Vec<HitRateRow>,
+}
+
+/// The controls that one method selected at one member in one month.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct HitRateRow {
+    /// Id of the member that owns the results.
+    pub member: String,
+    /// Month of the controls in local time, YYYY-MM.
+    pub month: String,
+    /// Name of the model in `selection.model`; absent for random controls.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub model: Option<String>,
+    /// Number of controls whose result says whether the goods were in order.
+    pub controls: u64,
+    /// Number of these controls with a finding.
+    pub findings: u64,
+    /// Number of other selections, such as dismissals and document checks.
+    pub unlabelled: u64,
 }
 
 /// The number of control results with one month, member, finding and selection.

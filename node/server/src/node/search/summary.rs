@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use precinto_analytics::{ControlResult, Hit, HitRate, HitRates};
 use precinto_api::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, OriginCount, SummaryRow,
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, OriginCount, SummaryRow,
 };
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -35,13 +36,13 @@ type Tally = (u64, u64);
 
 /// The counters of all members.
 #[derive(Default)]
-pub(super) struct Counters(BTreeMap<MemberId, BTreeMap<Key, Tally>>);
+pub(super) struct Counters(BTreeMap<MemberId, (BTreeMap<Key, Tally>, HitRates)>);
 
 impl Projection for Counters {
     const TYPE: RecordType = RecordType::ControlResult;
 
-    /// The owner, the counters that include the result, and whether it has an irregularity.
-    type Item = (MemberId, Box<[Key]>, bool);
+    /// The owner, the counters that include the result, whether it has an irregularity, and its hit.
+    type Item = (MemberId, Box<[Key]>, bool, Option<Box<Hit>>);
 
     fn include(&mut self, version: &Version<Facts>, document: &Value) -> Self::Item {
         let (keys, is_irregular): (Box<[Key]>, _) = match &version.facts {
@@ -51,16 +52,19 @@ impl Projection for Counters {
             ),
             _ => Default::default(),
         };
-        let counters = self.0.entry(version.member.clone()).or_default();
+        let (counters, rates) = self.0.entry(version.member.clone()).or_default();
+        let hit = Hit::of(&ControlResult::read(document, &version.member, version.recorded_ms));
+        hit.iter().for_each(|it| rates.add(it));
         for key in &keys {
             let tally = counters.entry(*key).or_default();
             *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
         }
-        (version.member.clone(), keys, is_irregular)
+        (version.member.clone(), keys, is_irregular, hit.map(Box::new))
     }
 
-    fn exclude(&mut self, (member, keys, is_irregular): Self::Item) {
-        let counters = self.0.entry(member).or_default();
+    fn exclude(&mut self, (member, keys, is_irregular, hit): Self::Item) {
+        let (counters, rates) = self.0.entry(member).or_default();
+        hit.iter().for_each(|it| rates.remove(it));
         for key in keys {
             if let Some((count @ 2.., findings)) = counters.remove(&key) {
                 counters.insert(key, (count - 1, findings - u64::from(is_irregular)));
@@ -95,7 +99,13 @@ impl Counters {
         let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
         let mut summary = ControlSummary { delays, ..ControlSummary::default() };
         let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
-        for (member, counters) in self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0)) {
+        for (member, (counters, rates)) in
+            self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0))
+        {
+            summary.hit_rates.extend(rates.rates().cloned().map(|rate| {
+                let HitRate { month, model, controls, findings, unlabelled } = rate;
+                HitRateRow { member: member.clone(), month, model, controls, findings, unlabelled }
+            }));
             for (&key, &(count, findings)) in counters {
                 if let Key::Row(month, finding, random) = key {
                     let (month, member) = (month.to_string(), member.clone());
