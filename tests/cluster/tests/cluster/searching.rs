@@ -188,6 +188,7 @@ async fn count_controls(network: &Network) {
     let mut document: Value = serde_json::from_str(finding("C-1", "Routine.").get()).unwrap();
     document.as_object_mut().unwrap().remove("entered");
     document["author"].as_object_mut().unwrap().remove("pseudonym");
+    document["selection"] = json!({ "reason": "model", "model": "risk/1" });
     let summary = async || {
         eventually("complete counts", WAIT, async || {
             let summary = get(network, 1, "records/control-result/summary").await;
@@ -214,9 +215,20 @@ async fn count_controls(network: &Network) {
     assert_eq!(counted["chapters"], json!([{ "chapter": 8, "count": 1, "findings": 1 }]));
     assert_eq!(counted["categories"], json!([{ "category": "narcotics", "count": 1 }]));
     assert_eq!(column(&counted["delays"], "count"), json!([0, 0, 0, 0, 1]));
+    let month = &document["controlled"].as_str().unwrap()[..7];
+    let hits = json!([{
+        "member": "uy-dna", "month": month, "model": "risk/1", "controls": 1, "findings": 1, "unlabelled": 0,
+    }]);
+    assert_eq!(counted["hit_rates"], hits);
+    let outline = &get(network, 1, "records/control-result?outline=true").await["records"][0];
+    assert_eq!(
+        [&outline["reference"], &outline["happened"], &outline["record"]],
+        [&json!("C-1"), &document["controlled"], &Value::Null]
+    );
     let path = format!("records/control-result/{id}/withdraw?wait=committed");
     call(network, (1, "supervisor"), &path, json!({ "reason": "mistake" })).await;
-    assert_eq!(summary().await["chapters"], json!([]));
+    let counted = summary().await;
+    assert_eq!([&counted["chapters"], &counted["hit_rates"]], [&json!([]); 2]);
 }
 
 async fn list_transactions(network: &Network) {

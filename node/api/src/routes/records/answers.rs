@@ -2,7 +2,7 @@
 
 use precinto_protocol::{hash::Hash, records::Version};
 use precinto_records::{Delay, Facts, Problem};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
@@ -58,6 +58,12 @@ pub(crate) struct RecordAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) record: Option<Box<RawValue>>,
+    /// In an outline: the owner's reference, if the document at this node has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// In an outline: the time of the control or image, as the document at this node has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    happened: Option<String>,
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
@@ -171,6 +177,21 @@ impl From<Facts> for FactsAnswer {
     }
 }
 
+impl RecordAnswer {
+    /// Returns a record without its document, but with the two fields by which a person picks it from a list.
+    pub(super) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
+        #[derive(Default, Deserialize)]
+        struct Outline {
+            reference: Option<String>,
+            #[serde(alias = "controlled", alias = "captured")]
+            happened: Option<String>,
+        }
+        let outline = kept.document.take().and_then(|it| serde_json::from_str(&it).ok());
+        let Outline { reference, happened } = outline.unwrap_or_default();
+        Ok(RecordAnswer { reference, happened, ..kept.try_into()? })
+    }
+}
+
 impl TryFrom<KeptRecord> for RecordAnswer {
     type Error = ApiError;
 
@@ -201,6 +222,8 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             },
             delay: delay.map(DelayAnswer::from),
             record,
+            reference: None,
+            happened: None,
             partial: kept.partial,
             sharing: kept.sharing,
         })

@@ -69,8 +69,8 @@ pub(crate) struct FindParams {
     changed_since: Option<String>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
-    /// `true`: omit the documents, for example to see which records are new. No read is reported to the
-    /// owners.
+    /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
+    /// read is reported to the owners.
     #[serde(default)]
     outline: bool,
     /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
@@ -136,14 +136,13 @@ pub(crate) async fn find(
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
     };
-    let mut found = keeper.find(record_type, question).await?;
+    let found = keeper.find(record_type, question).await?;
     reading.record(asked, None, found.records.len())?;
-    if params.outline {
-        found.records.iter_mut().for_each(|it| it.document = None);
+    if !params.outline {
+        note_reads(&*keeper, &caller, record_type, &found.records).await?;
     }
-    note_reads(&*keeper, &caller, record_type, &found.records).await?;
-    let records =
-        found.records.into_iter().map(RecordAnswer::try_from).collect::<Result<_, _>>()?;
+    let answer = if params.outline { RecordAnswer::outline } else { RecordAnswer::try_from };
+    let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
     let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
     Ok(Json(FoundAnswer { records, next: found.next, excluded, resume }))
