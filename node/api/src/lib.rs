@@ -76,13 +76,14 @@ pub use port::{
 };
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
-    Holder, KeptRecord, Opened, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
-    RecordsFound, RecordsPort, Sharing, Told, Unfiled,
+    Holder, KeptRecord, Opened, OutstandingErasures, Partner, Pending, PendingPage, Proposed,
+    ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, Told, UnerasedRecord, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use search::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, NameMatches, OperatorDetails,
-    OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline, TransactionPage,
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, NameMatches,
+    OperatorDetails, OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline,
+    TransactionPage,
 };
 pub use serve::serve;
 pub use state::ApiConfig;

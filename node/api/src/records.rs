@@ -192,8 +192,32 @@ pub struct Deliveries {
 pub struct ExchangeStatus {
     /// One entry for each partner, sorted by member.
     pub partners: Vec<Partner>,
-    /// Time at which these counts were taken, if they were not taken for this request.
-    pub counted_ms: Option<u64>,
+    /// One entry for each partner that has yet to erase a record.
+    pub erasures: Vec<OutstandingErasures>,
+}
+
+/// The records that this node delivered to a partner, that were then withdrawn for the reason `rights`,
+/// and whose erasure a node of the partner has not declared.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct OutstandingErasures {
+    /// Id of the partner member.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<UnerasedRecord>,
+}
+
+/// A record whose erasure is outstanding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct UnerasedRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: &'static str,
+    /// Id of the record.
+    pub id: String,
+    /// Time of the withdrawal, Unix time in milliseconds.
+    pub since_ms: u64,
 }
 
 /// Status of the record exchange with one member, under the agreements now in force.

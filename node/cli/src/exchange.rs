@@ -22,12 +22,16 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
     let answer = target.client()?.exchange_status().await?;
     match command {
         _ if json => output::json(&answer),
-        ExchangeCommand::Status => print_status(&answer.partners),
+        ExchangeCommand::Status => {
+            print_status(&answer.partners);
+            for it in &answer.erasures {
+                let (member, count) = (&it.member, it.count);
+                output::line(format_args!(
+                    "Withdrawn records that {member} has yet to erase: {count}"
+                ));
+            }
+        }
         ExchangeCommand::Reading => print_reading(&answer.partners),
-    }
-    if let Some(counted_ms) = answer.counted_ms.filter(|_| !json) {
-        let time = output::time(counted_ms);
-        output::line(format_args!("Counted at {time} UTC; the node is counting again"));
     }
     Ok(())
 }

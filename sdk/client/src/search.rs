@@ -22,7 +22,7 @@ impl Client {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
     }
 
-    /// [`Client::exchange`] with the age of the counts.
+    /// [`Client::exchange`] with the outstanding erasures.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -47,8 +47,8 @@ pub use records::{
 };
 pub use search::{
     Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,
-    Eligibility, EligibilityAnswer, ExchangeStatus, OperatorDetails, OperatorHit, RecordHit,
-    SearchAnswer,
+    Eligibility, EligibilityAnswer, ExchangeStatus, OperatorDetails, OperatorHit,
+    OutstandingErasures, RecordHit, SearchAnswer, UnerasedRecord,
 };
 pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
 pub use users::{

@@ -15,7 +15,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiPath,
     reading::Reading,
-    records::{ExchangeStatus, Holder, Partner, ReadBy, RecordsPort, Told},
+    records::{ExchangeStatus, Holder, OutstandingErasures, Partner, ReadBy, RecordsPort, Told},
 };
 
 /// Status of the record exchange with all members.
@@ -23,10 +23,10 @@ use crate::{
 pub(crate) struct ExchangeAnswer {
     /// One entry for each partner, sorted by member.
     partners: Vec<Partner>,
-    /// Present if the node has too many records to count them for each request: the time of the count
-    /// that this response shows, Unix time in milliseconds. The request starts a new count.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    counted_ms: Option<u64>,
+    /// One entry for each partner that has yet to declare the erasure of a withdrawn record; absent if
+    /// there is none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    erasures: Vec<OutstandingErasures>,
 }
 
 /// Returns the status of the record exchange with each member.
@@ -43,8 +43,8 @@ pub(crate) struct ExchangeAnswer {
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
-    let ExchangeStatus { partners, counted_ms } = keeper.partners().await?;
-    Ok(Json(ExchangeAnswer { partners, counted_ms }))
+    let ExchangeStatus { partners, erasures } = keeper.partners().await?;
+    Ok(Json(ExchangeAnswer { partners, erasures }))
 }
 
 /// Rotates the key that encrypts this node's private records.

@@ -280,7 +280,7 @@ impl RecordsPort for FakeKeeper {
 
     fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
         let partner = Partner { member: "br-rfb".into(), ..Partner::default() };
-        Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], counted_ms: None }) })
+        Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], erasures: Vec::new() }) })
     }
 
     fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {

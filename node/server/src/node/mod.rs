@@ -20,6 +20,7 @@ mod cursor;
 mod disk;
 pub mod endorse;
 mod exchange;
+mod follower;
 mod halt;
 mod host;
 mod housekeeping;

@@ -166,12 +166,35 @@ pub struct Eligibility {
     pub roles: Vec<String>,
 }
 
-/// [`super::ExchangeAnswer`] with the age of its counts.
+/// [`super::ExchangeAnswer`] with the outstanding erasures.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ExchangeStatus {
     /// One entry for each partner.
     pub partners: Vec<Partner>,
-    /// Time of the count, if the node has too many records to count them for each request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub counted_ms: Option<u64>,
+    /// One entry for each partner that has yet to declare the erasure of a withdrawn record.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub erasures: Vec<OutstandingErasures>,
+}
+
+/// The withdrawn records that a partner has yet to erase.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OutstandingErasures {
+    /// Id of the partner member.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<UnerasedRecord>,
+}
+
+/// A record whose erasure is outstanding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct UnerasedRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: String,
+    /// Id of the record.
+    pub id: String,
+    /// Time of the withdrawal, Unix time in milliseconds.
+    pub since_ms: u64,
 }

@@ -173,12 +173,22 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     let stranger = network.client(3);
     assert!(stranger.find_records(TYPE, &all, None, None).await.unwrap().records.is_empty());
 
+    // A partner that is down cannot erase its copy, and the owner sees that.
+    network.kill(2);
+    network.leader_among(&[1, 3]).await;
     chief.withdraw_record(TYPE, &first, "rights", Some(WAIT)).await.unwrap();
+    let status = owner.exchange_status().await.unwrap();
+    let [erasures] = &status.erasures[..] else { panic!("{status:?}") };
+    assert_eq!((&*erasures.member, erasures.count), ("br-rfb", 1));
+    assert_eq!((erasures.records[0].id == first, status.partners[0].total.given), (true, 3));
+    network.boot(2);
+    network.ready(&NODES).await;
     let destroyed = async || {
         let holders = owner.holders(TYPE, &first).await.unwrap().holders;
         holders.into_iter().find(|it| it.member == "br-rfb" && it.destroyed_ms.is_some())
     };
     eventually("a declaration of destruction", WAIT, destroyed).await;
+    assert_eq!(owner.exchange_status().await.unwrap().erasures, []);
     for client in [&owner, &partner] {
         let left = client.record(TYPE, &first, Some("uy-dna")).await.unwrap();
         assert!(left.record.is_none() && left.withdrawn.as_deref() == Some("rights"), "{left:?}");

@@ -123,7 +123,7 @@ impl Analytics {
         let (member, key) = (self.exchange.member.clone(), self.key.clone());
         let scores = owner::blocking(move || {
             let _turn = turn;
-            let counts = &*rates;
+            let counts = &**rates;
             let scorer = Scorer { loaded: &loaded, counts, member: &member, key: &key };
             let scores = request.declarations.iter().map(|it| scorer.score(it, &request)).collect();
             Scores { model: loaded.name.clone(), results: counts.results(), scores }

@@ -24,6 +24,23 @@ impl Agreed {
         let ledger = Notarized::newest(ledger)?;
         Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
     }
+
+    /// Returns the newest version of a record. A peer may name a type whose contract the network does not have.
+    pub(in crate::node) fn version(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Option<Version<Facts>>, NodeError> {
+        match self.ledger.version(record) {
+            Err(error) if error.code == UNKNOWN_CONTRACT => Ok(None),
+            version => version,
+        }
+    }
+
+    /// Whether an agreement shares operators' details only for some types or roles of authorization.
+    pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
+        let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
+        shares.any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
+    }
 }
 
 impl Ledger for Agreed {
@@ -31,11 +48,7 @@ impl Ledger for Agreed {
     type Error = anyhow::Error;
 
     fn version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
-        match self.ledger.version(record) {
-            // A peer may ask for a model on a network that has no model registry.
-            Err(error) if error.code == UNKNOWN_CONTRACT => Ok(None),
-            version => Ok(version?),
-        }
+        Ok(Agreed::version(self, record)?)
     }
 
     fn grant(

@@ -100,6 +100,7 @@ impl Exchange {
         // Noted first: should the node stop in between, the rest is destroyed before anything is declared.
         self.vault.note_destroyed(&noted).map_err(vault_error)?;
         self.vault.destroy_all(versions).map_err(vault_error)?;
+        self.touch(noted.iter().map(|(record, _)| record.clone()).collect());
         for (RecordRef { owner, id, .. }, _) in &noted {
             tracing::info!(owner, record = %id, "destroyed a record");
         }

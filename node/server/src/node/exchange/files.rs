@@ -94,7 +94,9 @@ impl Exchange {
         let is_noted = noted.iter().any(|it| (it.record, it.node) == (*record, *node));
         self.charge(member, usize::from(begins_record || !is_noted), bytes);
         if !is_noted {
+            let record = self.own(record);
             self.vault.note_given(&[release]).map_err(vault_error)?;
+            self.touch(vec![record]);
         }
         Ok(())
     }

@@ -69,7 +69,10 @@ impl Exchange {
     ) -> Result<Vec<Given>, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let may_have_more = self.may_have_more(member);
+        let named = ask.records.iter().chain(ask.receipts.iter().map(|it| &it.record));
+        let named = named.map(|it| self.own(it)).collect();
         let delivery = self.clerk(&agreed).give((member, node), ask, may_have_more);
+        self.touch(named);
         let Delivery { given, records, bytes, unreadable } = delivery.map_err(undecided)?;
         for (record, error) in unreadable {
             tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");

@@ -18,9 +18,11 @@
 mod agreed;
 mod arrivals;
 mod copying;
+mod deliveries;
 mod erasure;
 mod files;
 mod giver;
+mod holders;
 mod inventory;
 mod opened;
 mod quota;
@@ -34,7 +36,7 @@ pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;
-pub(super) use status::LastCount;
+pub(super) use status::Status;
 pub(super) use taker::{read_events, take};
 pub(super) use usage::Basis;
 
@@ -48,12 +50,15 @@ use std::{
 
 use precinto_api::{NodeError, codes};
 use precinto_core::LedgerCell;
-use precinto_exchange::{Clerk, Confirmed, Vault, VaultError};
+use precinto_exchange::{Clerk, Confirmed, Vault, VaultError, Wanted};
 use precinto_network::NetworkHandle;
-use precinto_protocol::identity::{MemberId, NodeId};
+use precinto_protocol::{
+    agreements::RecordRef,
+    identity::{MemberId, NodeId},
+};
 use precinto_records::Checker;
 use tokio::{
-    sync::{Mutex, Notify, watch},
+    sync::{Mutex, Notify, broadcast, watch},
     time::sleep,
 };
 
@@ -121,14 +126,24 @@ pub(super) struct Exchange {
     pub confirmed: Mutex<Confirmed>,
     /// Whether it was since the node started.
     pub has_caught_up: AtomicBool,
-    /// The newest count of deliveries.
-    pub last_count: LastCount,
+    /// Announces the records that were delivered, acknowledged or erased here, after the vault has stored that.
+    pub touched: broadcast::Sender<Vec<RecordRef>>,
 }
 
 impl Exchange {
     /// Decides by a state of the ledger, now.
     fn clerk<'a>(&'a self, agreed: &'a Agreed) -> Clerk<'a, Agreed, Vault> {
         Clerk { member: &self.member, ledger: agreed, store: &self.vault, now_ms: wall_clock_ms() }
+    }
+
+    /// Announces a change of these records' delivery status.
+    fn touch(&self, records: Vec<RecordRef>) {
+        // Before the counters subscribe there is no receiver, and their first pass sees the change.
+        let _ = self.touched.send(records);
+    }
+
+    fn own(&self, record: &Wanted) -> RecordRef {
+        RecordRef { owner: self.member.clone(), record_type: record.record_type, id: record.id }
     }
 
     /// Refuses what would need room on a full disk.

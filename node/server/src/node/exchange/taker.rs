@@ -13,7 +13,7 @@ use precinto_exchange::{
 };
 use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{
-    agreements::{self, RecordRef},
+    agreements::{self, Destruction, RecordRef},
     cbor,
     identity::{MemberId, NodeId},
     outcome::Event,
@@ -46,6 +46,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
 /// Events of one read.
 const EVENTS: usize = 1000;
+
+/// Topic of a declaration of erasure.
+const DESTROYED: &str = "agreements.destroyed";
 
 /// Records that are lacking, by owner; every other member is in it.
 type Lacking = BTreeMap<MemberId, Vec<Wanted>>;
@@ -341,12 +344,15 @@ fn read_answer(node: NodeId, question: &Ask, bytes: &[u8]) -> Option<Vec<Given>>
 pub(in crate::node) struct News {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
+    pub authorizations_amended: bool,
+    /// Records whose erasure a node has declared.
+    pub destroyed: Vec<RecordRef>,
     pub last: Position,
 }
 
 /// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
 fn changes_agreements(event: &Event) -> bool {
-    event.contract == agreements::CONTRACT && event.topic != "agreements.destroyed"
+    event.contract == agreements::CONTRACT && event.topic != DESTROYED
 }
 
 /// `None` after the last event.
@@ -356,12 +362,23 @@ pub(in crate::node) fn read_events(
 ) -> Result<Option<News>, NodeError> {
     let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
-    let mut news = News { versions: Vec::new(), agreements_changed: false, last };
+    let mut news = News {
+        versions: Vec::new(),
+        agreements_changed: false,
+        authorizations_amended: false,
+        destroyed: Vec::new(),
+        last,
+    };
     for stored in events {
         let record: EventRecord =
             cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
         news.agreements_changed |= changes_agreements(&event);
+        news.authorizations_amended |= event.topic == "aeo.amended";
+        if event.contract == agreements::CONTRACT && event.topic == DESTROYED {
+            let declared = cbor::decode::<Destruction>(&event.payload);
+            news.destroyed.push(declared.map_err(|error| internal(&error.into()))?.record);
+        }
         let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {
             let version = decode_version(record_type, &event.payload);

@@ -56,6 +56,8 @@ struct Parts {
     node: Arc<dyn NodePort>,
     /// Has the vault and the ledger.
     exchange: Arc<Exchange>,
+    /// The delivery counters.
+    status: Arc<super::exchange::Status>,
     /// Number of the newest record of others that has come.
     received: watch::Receiver<u64>,
     /// What the vault is sealed under.
@@ -84,6 +86,7 @@ impl Keeper {
         Ok(Keeper(Arc::new(Parts {
             node,
             id_key: exchange.vault.ids_key(),
+            status: super::exchange::Status::start(exchange.clone()),
             exchange,
             received,
             vault_key: config.vault_key.clone(),
@@ -346,7 +349,7 @@ impl RecordsPort for Keeper {
     }
 
     fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
-        Box::pin(self.blocking(|parts| parts.exchange.status()))
+        Box::pin(self.0.status.current())
     }
 
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>> {

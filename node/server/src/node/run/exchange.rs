@@ -4,17 +4,20 @@ use std::sync::{Arc, atomic::AtomicBool};
 
 use precinto_exchange::VaultError;
 use precinto_records::{Checker, Tables};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, broadcast, watch};
 
 use super::Shared;
 use crate::{
     node::{
-        exchange::{self, Exchange, LastCount, Quotas},
+        exchange::{self, Exchange, Quotas},
         own_calls::OwnCalls,
         owner,
     },
     node_config::NodeConfig,
 };
+
+/// Notices of deliveries that may wait for the counters. Beyond this number, all records are counted again.
+const MAX_NOTICES: usize = 4096;
 
 impl Shared {
     /// Opens the vault, and begins to fetch what is lacking in it.
@@ -56,12 +59,11 @@ impl Shared {
             metrics: self.metrics.clone(),
             confirmed: tokio::sync::Mutex::default(),
             has_caught_up: AtomicBool::default(),
-            last_count: LastCount::default(),
+            touched: broadcast::Sender::new(MAX_NOTICES),
         });
         owner::spawn_task("exchange", exchange::take(exchange.clone()));
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
-        owner::spawn_task("outstanding", exchange.clone().watch_outstanding());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();
