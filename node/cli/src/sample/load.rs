@@ -124,7 +124,7 @@ async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
         until: today,
         declarations: 50_000,
         control_results: 1_000,
-        images: 5,
+        images: 24,
     };
     let folder = folder(dir, &id);
     let to = folder.clone();
