@@ -39,6 +39,7 @@ fi
 load network "${quick[@]}" --out "$results/network.json"
 load exchange --records "$given" --out "$results/exchange.json"
 load analytics --results "$pooled" --out "$results/analytics.json"
+load explorer --records "$pooled" --out "$results/explorer.json"
 for records in $sizes; do
   load growth --records "$records" "${quick[@]}" --out "$results/growth-$records.json"
 done

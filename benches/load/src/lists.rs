@@ -62,7 +62,8 @@ pub(crate) fn command(network: &Network, args: &[&str], file: Option<&Path>) -> 
     command
 }
 
-fn csv(rows: usize) -> String {
+/// Returns an import file with the authorizations `LIST-0`, `LIST-1` and so on.
+pub(crate) fn csv(rows: usize) -> String {
     let mut text = String::from(
         "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n",
     );

@@ -19,6 +19,7 @@
 mod analytics;
 mod drive;
 mod exchange;
+mod explorer;
 mod failover;
 mod growth;
 mod keys;
@@ -85,6 +86,12 @@ enum Command {
         /// Control results of all members together
         #[arg(long, default_value_t = 100_000)]
         results: usize,
+    },
+    /// Response times of the explorer's searches and lists
+    Explorer {
+        /// Number of authorizations, and of control results
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]
+        records: u32,
     },
     /// One workload
     Point(PointArgs),
@@ -179,6 +186,9 @@ async fn main() -> anyhow::Result<()> {
             let figures = analytics::measure(*results).await?;
             say(format_args!("{}", figures.table()))?;
             serde_json::to_value(figures)?
+        }
+        Command::Explorer { records } => {
+            serde_json::to_value(explorer::measure(*records as usize).await?)?
         }
         Command::Point(args) => {
             let bench =

@@ -13,6 +13,7 @@
 
 pub mod analytics;
 pub mod document;
+pub mod explorer;
 pub mod results;
 pub mod steps;
 pub mod tables;

@@ -49,6 +49,7 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "network.json" => results.network = Some(parse(&path)?),
             "exchange.json" => results.exchange = Some(parse(&path)?),
             "analytics.json" => results.analytics = Some(parse(&path)?),
+            "explorer.json" => results.explorer = Some(parse(&path)?),
             name if name.starts_with("growth-") => results.growth.push(parse(&path)?),
             _ => {}
         }

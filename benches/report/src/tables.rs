@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, fmt::Display};
 
 use crate::{
     analytics::Analytics,
+    explorer::Explorer,
     results::{
         Arrival, At, Done, Exchange, GrowthRun, Keys, Kind, Latency, Lists, Machine, NetworkRun,
         NodeCost, Point,
@@ -31,6 +32,8 @@ pub struct Results {
     pub exchange: Option<Exchange>,
     /// Risk models.
     pub analytics: Option<Analytics>,
+    /// Searches and lists of the explorer.
+    pub explorer: Option<Explorer>,
     /// Growing networks, by their records.
     pub growth: Vec<GrowthRun>,
 }
@@ -57,6 +60,9 @@ impl Results {
             "exchange" => self.exchange.as_ref().map_or_else(|| MISSING.to_owned(), exchange),
             "analytics" => {
                 self.analytics.as_ref().map_or_else(|| MISSING.to_owned(), Analytics::table)
+            }
+            "explorer" => {
+                self.explorer.as_ref().map_or_else(|| MISSING.to_owned(), Explorer::table)
             }
             "news" => network(news),
             "growth" => growth(&self.growth),

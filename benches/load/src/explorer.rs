@@ -1,0 +1,135 @@
+//! Response times of the explorer's searches and lists at a large node.
+
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, ensure};
+use precinto_bench_report::explorer::{Explorer, Timed};
+use precinto_cluster_tests::{Network, VOTERS, eventually};
+use serde_json::{Value, json};
+
+use crate::{exchange, lists, network::Bench, say};
+
+/// The node that has the records and gets the requests.
+const NODE: u64 = VOTERS[0];
+
+/// Requests of each kind.
+const REQUESTS: usize = 60;
+
+/// Longest wait for the indexes.
+const INDEXED_WITHIN: Duration = Duration::from_secs(600);
+
+const TRADES: [&str; 5] = ["Frigorífico", "Logística", "Química", "Textiles", "Pesquera"];
+const SYLLABLES: [&str; 10] = ["ba", "ce", "di", "fo", "gu", "la", "mé", "ña", "ro", "tu"];
+
+/// Description and path of each request, and the array of the response that must not be empty. `{n}` stands for the
+/// number of a record, `{name}` for the start of that operator's name, and `{reference}` for that result's reference.
+const KINDS: [(&str, &str, Option<&str>); 13] = [
+    ("search: part of a name", "search?q={name}", Some("operators")),
+    ("search: a word of every fifth name", "search?q=frigorifico", Some("operators")),
+    ("search: an identifier", "search?q=LIST{n}", Some("operators")),
+    ("search: an authorization number", "search?q=LIST-{n}", Some("operators")),
+    ("search: a control result's reference", "search?q={reference}", Some("records")),
+    ("50 authorizations with names", "aeo/authorizations?names=true", Some("authorizations")),
+    (
+        "authorizations, a filter without matches",
+        "aeo/authorizations?names=true&standing=suspended",
+        None,
+    ),
+    ("50 control results", "records/control-result?outline=true", Some("records")),
+    (
+        "control results by finding",
+        "records/control-result?outline=true&finding=discrepancy",
+        Some("records"),
+    ),
+    (
+        "control results by word and chapter",
+        "records/control-result?outline=true&text=bananas&hs=08",
+        Some("records"),
+    ),
+    ("summary of control results", "records/control-result/summary", Some("rows")),
+    ("transactions", "transactions", Some("transactions")),
+    ("exchange status", "exchange", Some("partners")),
+];
+
+/// Fills a network with `records` named authorizations and as many shared control results, and times the requests.
+pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
+    let bench = Bench::start(None).await?;
+    let network = &bench.network;
+    network.pool("control-result", &VOTERS[..2]).await;
+    let list = network.root().join("list.csv");
+    fs::write(&list, lists::csv(records))?;
+    lists::seconds(lists::command(network, &["aeo", "import"], Some(&list))).await?;
+    let names = network.root().join("names.jsonl");
+    fs::write(&names, (0..records).map(|n| format!("{}\n", details(n))).collect::<String>())?;
+    lists::seconds(lists::command(network, &["record", "file", "aeo"], Some(&names))).await?;
+    let results = fs::read_to_string(lists::sample(network, records).await?)?;
+    exchange::file(&network.client(NODE), &results.lines().collect::<Vec<_>>()).await?;
+    exchange::verified(network, &VOTERS[1..2], records).await;
+
+    let api = Api::new(network)?;
+    for path in ["search?q=frigorifico", "records/control-result/summary"] {
+        let is_complete = async || api.get(path).await.ok().filter(|it| it["indexing"] == false);
+        eventually("the indexes are complete", INDEXED_WITHIN, is_complete).await;
+    }
+    let mut requests = Vec::new();
+    for (what, template, filled) in KINDS {
+        let mut times = Vec::new();
+        for round in 0..REQUESTS {
+            let n = (round * 7_919 + 13) % records;
+            let path = template
+                .replace("{n}", &n.to_string())
+                .replace("{name}", &brand(n).chars().take(8).collect::<String>())
+                .replace("{reference}", &format!("SAMPLE-1/CR-{:06}", n + 1));
+            let began = Instant::now();
+            let response = api.get(&path).await?;
+            times.push(began.elapsed().as_secs_f64() * 1e3);
+            ensure!(filled.is_none_or(|it| !response[it][0].is_null()), "{path} found nothing");
+        }
+        times.sort_by(f64::total_cmp);
+        let (p50_ms, p95_ms) = (times[REQUESTS / 2], times[REQUESTS * 95 / 100]);
+        requests.push(Timed { what: what.into(), p50_ms, p95_ms });
+    }
+    let figures = Explorer { records, optimized: !cfg!(debug_assertions), requests };
+    say(format_args!("{}", figures.table()))?;
+    Ok(figures)
+}
+
+/// Returns a word that is different for each number.
+fn brand(n: usize) -> String {
+    let digits = format!("{n:05}");
+    digits.bytes().rev().map(|digit| SYLLABLES[usize::from(digit - b'0')]).collect()
+}
+
+fn details(n: usize) -> Value {
+    json!({
+        "number": format!("LIST-{n}"),
+        "names": [{"kind": "legal", "name": format!("{} {} S.A.", TRADES[n % TRADES.len()], brand(n))}],
+        "addresses": [{"kind": "registered", "city": "Montevideo", "country": "UY"}],
+        "identifiers": [{"scheme": "aeo", "value": format!("LIST{n}")}],
+    })
+}
+
+/// An officer's HTTP client.
+struct Api {
+    http: reqwest::Client,
+    url: String,
+    token: String,
+}
+
+impl Api {
+    fn new(network: &Network) -> anyhow::Result<Api> {
+        let node = network.node(NODE);
+        let token = fs::read_to_string(node.directory().join("tokens/officer"))?;
+        let (url, token) = (node.url().trim_end_matches('/').into(), token.trim().into());
+        Ok(Api { http: reqwest::Client::builder().no_proxy().build()?, url, token })
+    }
+
+    async fn get(&self, path: &str) -> anyhow::Result<Value> {
+        let request = self.http.get(format!("{}/v1/{path}", self.url)).bearer_auth(&self.token);
+        let response = request.send().await?.error_for_status().context(path.to_owned())?;
+        Ok(response.json().await?)
+    }
+}
