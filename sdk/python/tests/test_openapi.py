@@ -48,6 +48,7 @@ RESPONSES = {
     tables.Table: "get /v1/tables tables",
     tables.TableVersion: "get /v1/tables/{owner}/{name}",
     records.Filing: "post /v1/records/{type} results",
+    records.Preview: "post /v1/imports/{kind}",
     records.Coverage: "get /v1/records/{type}/coverage",
     records.Pending: "get /v1/records/{type}/pending pending",
     records.Holder: "get /v1/records/{type}/{id}/holders holders",

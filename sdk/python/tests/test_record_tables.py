@@ -19,8 +19,10 @@ import pytest
 from precinto import BatchMode, Client, ControlResult, Finding, Outcome, PrecintoError, WithdrawalReason
 from precinto.frames import control_results_frame
 from precinto.records import TableError, read_table
-from precinto.records.options import TYPES
-from precinto.records.tables import _INTEGERS, _TRUTHS
+from precinto.records.importing import run_import
+from precinto.records.options import TYPES, parse
+from precinto.records.preview import upload
+from precinto.records.tables import _DECIMALS, _INTEGERS, _TRUTHS
 from test_records import cells_of
 
 SCHEMAS = Path(__file__).parents[3] / "schemas/records"
@@ -37,14 +39,15 @@ def kinds(schema: dict[str, Any], form: dict[str, Any], place: str = "") -> Iter
     if "items" in form:
         yield from kinds(schema, form["items"], f"{place}/0")
     if "properties" not in form and "items" not in form:
-        yield place[1:], form.get("type", "string")
+        is_decimal = "(\\.[0-9]{1,9})?" in form.get("pattern", "")
+        yield place[1:], "decimal" if is_decimal else form.get("type", "string")
 
 
 @pytest.mark.parametrize("record_type", TYPES)
 def test_what_is_no_text_is_that_of_the_schema(record_type: str) -> None:
     schema = json.loads((SCHEMAS / record_type / "1.json").read_text())
     fields = dict(kinds(schema, schema))
-    other = {"integer": _INTEGERS, "boolean": _TRUTHS}
+    other = {"integer": _INTEGERS, "boolean": _TRUTHS, "decimal": _DECIMALS}
     for kind, columns in other.items():
         assert {it for it in fields if columns.fullmatch(it)} == {it for it in fields if fields[it] == kind}
     assert set(fields.values()) <= {"string", *other}
@@ -92,6 +95,13 @@ def test_rows_become_documents(tmp_path: Path) -> None:
         (b"a,b,\n1,2,3\n", "row 2 has 3 cells, not 2"),
         (b"", "names of columns"),
         (b"a\n\xe9\n", "UTF-8"),
+        (
+            b"reference;lines/0/net_mass\nA;0.125\nB;24.000\n",
+            "row 3, lines/0/net_mass: 24.000 is ambiguous",
+        ),
+        (b"reference\trecovered/amount\nA\t1.250\n", "write 1250 or 1.2500"),
+        (b"reference,result\nA,A5\nB,A1\nA,A1\n", "rows 2 and 4 have the same reference 'A'"),
+        (b"number,file/sha256\n1,ab\n1,cd\n2,cd\n", "rows 3 and 4 have the same file/sha256"),
         (b'a\n"x\n', "not a valid CSV file"),
     ],
 )
@@ -129,6 +139,33 @@ def test_parquet_keeps_what_was_written(tmp_path: Path) -> None:
     table.write_text("reference\n")
     with pytest.raises(TableError, match="not a valid Parquet file"):
         list(read_table(table))
+
+
+def test_a_point_is_the_decimal_sign_between_commas(tmp_path: Path) -> None:
+    (tmp_path / "t.csv").write_text("reference,lines/0/net_mass\nA,24.000\n")
+    (row,) = read_table(tmp_path / "t.csv")
+    assert row.document["lines"] == [{"net_mass": "24.000"}]
+
+
+def test_parquet_numbers_are_plain_decimals(tmp_path: Path) -> None:
+    table = tmp_path / "t.parquet"
+    columns = {
+        "lines/0/net_mass": [24000, None],
+        "selection/score": pa.array([0.1, math.nan], pa.float32()),
+        "recovered/amount": [0.00001, 1e16],
+        "goods/weight": [None, Decimal("1250.50")],
+        "issued": [date(2026, 3, 14), None],
+    }
+    pq.write_table(pa.table(columns), table)
+    first, second = (it.document for it in read_table(table))
+    assert (first["lines"], first["selection"]) == ([{"net_mass": "24000"}], {"score": "0.1"})
+    assert (first["recovered"], second["recovered"]) == ({"amount": "0.00001"}, {"amount": f"{10**16}"})
+    assert upload(table).decode().splitlines() == [
+        "",
+        '{"lines/0/net_mass":24000,"selection/score":0.1,"recovered/amount":0.00001,"goods/weight":null,'
+        '"issued":"2026-03-14"}',
+        '{"recovered/amount":10000000000000000,"goods/weight":1250.50}',
+    ]
 
 
 def result(name: str, finding: Finding, withdrawn: WithdrawalReason | None = None) -> ControlResult:
@@ -202,3 +239,27 @@ def test_an_answer_that_is_no_record_is_an_error() -> None:
         pytest.raises(PrecintoError, match="not a valid record"),
     ):
         client.control_results.show("1")
+
+
+def test_a_node_without_the_import_route_gets_locally_read_documents(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def answer(request: httpx.Request) -> httpx.Response:
+        if request.url.path.startswith("/v1/imports/"):
+            assert json.loads(request.content) == {"file": ""}
+            return httpx.Response(404, json={"code": "unknown-path", "detail": "", "hint": ""})
+        assert "complete" not in request.url.params
+        form = json.loads(request.content)
+        outcome = "good" if form["mode"] == "check" else "filed"
+        return httpx.Response(200, json={"results": [{"outcome": outcome} for _ in form["records"]]})
+
+    table = tmp_path / "t.csv"
+    table.write_text("reference\n" + "".join(f"{number:0200}\n" for number in range(100)))
+    command = ["import", "control-result", str(table), "--node", "-", "--token-file", "-"]
+    with Client("http://node", "t", http=httpx.MockTransport(answer)) as client:
+        assert run_import(client, parse(command)) == 0
+        with pytest.raises(TableError, match="release does not read tables"):
+            run_import(client, parse([*command, "--zone", "UTC"]))
+    shown, problems = capsys.readouterr()
+    assert shown == f"{table}: 100 filed, 0 unchanged, 0 refused\n"
+    assert "reading it locally" in problems

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import csv
 import json
+import time
 from datetime import date, timedelta
 from pathlib import Path
 from typing import Any
 
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 
 from network import ROOT, Network
@@ -27,6 +30,25 @@ def example(name: str, **changes: object) -> dict[str, Any]:
 COCAINE = example("control-result/examples/good/cocaine-in-reefer")
 RICE = example("control-result/examples/good/rice-as-declared")
 DISMISSED = example("control-result/examples/good/dismissed-suspicion")
+MAPPING = """
+days = "day-first"
+zone = "America/Montevideo"
+
+[fields]
+reference = "Acta"
+controlled = "Día"
+kind = { value = "control" }
+direction = { value = "import" }
+transport_mode = { value = "1" }
+hs_edition = { value = "2022" }
+result = { value = "A2" }
+"selection/reason" = { value = "random" }
+"controls/0" = { value = "10" }
+"author/method" = { value = "documents" }
+"lines/0/line" = "Ítem"
+"lines/0/hs" = { column = "NCM", take = 6 }
+"lines/0/net_mass" = "Peso"
+"""
 
 
 def test_the_life_of_a_record(network: Network) -> None:
@@ -111,10 +133,10 @@ def test_a_table_is_filed_whole_or_not_at_all(
         status = main([*arguments, *node])
         return status, *capsys.readouterr()
 
-    write(["100630"] * 300 + ["1006.30"])
+    write(["100630"] * 300 + ["1006"])
     status, shown, problems = run("import", "control-result", str(table))
     assert (status, shown) == (1, f"{table}: 301 rows, 1 invalid; nothing was filed\n")
-    assert problems.startswith('row 302, lines/0/hs: "1006.30": ')
+    assert problems.startswith('row 302, lines/0/hs: "1006"')
     write(["100630"] * 301)
     assert run("import", "control-result", str(table))[:2] == (
         0,
@@ -135,6 +157,76 @@ def test_a_table_is_filed_whole_or_not_at_all(
     assert {(it["finding"], it["hs"]) for it in rows} == {("conforming", "100630")}
 
 
+def test_a_national_table_is_read_through_a_mapping(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    node = ["--node", network.url(4), "--token-file", str(network.token_file(4))]
+    table, mapping = tmp_path / "actas.txt", tmp_path / "actas.toml"
+    rows = "Acta;Día;Ítem;NCM;Peso;Nota\nN-1;14/03/2026 09:30;1;1006.30.21;24.000;x\n"
+    table.write_text(rows + "N-1;14/03/2026 09:30;2;6403.99.90;1.250,50;y\n", encoding="cp1252")
+    mapping.write_text(MAPPING, encoding="utf-8")
+
+    def run(*options: str) -> tuple[int, str, str]:
+        return main(["import", "control-result", str(table), *options, *node]), *capsys.readouterr()
+
+    status, shown, problems = run()
+    assert (status, shown, problems.count("[bad-columns]")) == (1, "", 1)
+    options = ["--mapping", str(mapping), "--ignore-column", "Nota"]
+    status, _, problems = run(*options)
+    assert (status, problems.startswith('row 2, Peso: "24.000"')) == (1, True)
+    options += ["--decimal", "comma"]
+    status, shown, _ = run(*options, "--dry-run")
+    assert (status, '"controlled": "2026-03-14T09:30:00-03:00"' in shown) == (0, True)
+    assert shown.endswith("2 rows, 0 invalid; nothing was filed\n")
+    assert run(*options)[:2] == (0, f"{table}: 1 filed, 0 unchanged, 0 refused\n")
+    # The node fills in `entered` to the second.
+    time.sleep(1.1)
+    assert run(*options)[:2] == (0, f"{table}: 0 filed, 1 unchanged, 0 refused\n")
+    with network.client(4) as client:
+        (found,) = client.control_results.find(reference="N-1")
+    lines = [(it["hs"], it["net_mass"]) for it in found.document["lines"]]
+    assert lines == [("100630", "24000"), ("640399", "1250.50")]
+
+
+def test_parquet_numbers_and_loose_spellings_are_read(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    node = ["--node", network.url(4), "--token-file", str(network.token_file(4))]
+    parquet, text = tmp_path / "t.parquet", tmp_path / "t.csv"
+    cells = {**cells_of(RICE), "reference": "P-1", "lines/0/net_mass": "24000"}
+    typed = {**cells, "lines/0/net_mass": 24000, "transport_mode": int(cells["transport_mode"])}
+    pq.write_table(pa.Table.from_pylist([typed, {**typed, "reference": "P-2", "result": "Z9"}]), parquet)
+    assert main(["import", "control-result", str(parquet), "--skip-bad", *node]) == 1
+    shown, problems = capsys.readouterr()
+    assert shown == f"{parquet}: 1 filed, 0 unchanged, 1 refused\n"
+    assert problems.startswith("row 3, result: ")
+
+    with text.open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file).writerows([map(str.title, cells), (f" {it}" for it in cells.values())])
+    assert main(["import", "control-result", str(text), *node]) == 0
+    assert capsys.readouterr().out == f"{text}: 0 filed, 1 unchanged, 0 refused\n"
+
+
+def test_a_table_beyond_the_limit_of_the_node_is_read_locally(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("precinto.records.preview.MAX_FILE_BYTES", 10)
+    table = tmp_path / "t.csv"
+    node = ["--node", network.url(4), "--token-file", str(network.token_file(4))]
+    command = ["import", "control-result", str(table), *node]
+    cells = {**cells_of(RICE), "reference": "L-1"}
+    with table.open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file).writerows([cells, cells.values()])
+    assert main([*command, "--decimal", "comma"]) == 1
+    assert "need `precinto record import`" in capsys.readouterr().err
+    assert main(command) == 0
+    shown, problems = capsys.readouterr()
+    assert (shown, "reading it locally" in problems) == (
+        f"{table}: 1 filed, 0 unchanged, 0 refused\n",
+        True,
+    )
+
+
 def test_documents_and_what_tables_are_are_rows_too(
     network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -152,11 +244,11 @@ def test_documents_and_what_tables_are_are_rows_too(
 
     first = cells_of(example("document/examples/good/certificate-of-origin"))
     second = {**first, "number": "CO-2026-5513", "file/sha256": "ab" * 32}
-    bad = {**second, "items/0/hs": "1006.30", "issued": "10/02/2026", "file/bytes": "some"}
+    bad = {**second, "issued": "10/02/2026", "file/bytes": "some"}
     status, shown, problems = run("document", first, bad)
     assert (status, shown) == (1, "2 rows, 1 invalid; nothing was filed")
-    places = [it.split(":")[0] for it in problems]
-    assert places == ["row 3, file/bytes", "row 3, issued", "row 3, items/0/hs"]
+    places = sorted(it.split(":")[0] for it in problems)
+    assert places == ["row 3, file/bytes", "row 3, issued"]
     assert run("document", first, second) == (0, "2 filed, 0 unchanged, 0 refused", [])
     assert run("document", first, second) == (0, "0 filed, 2 unchanged, 0 refused", [])
     with network.client(3) as client:

@@ -9,6 +9,7 @@ and load tables of control results with their types.
 from precinto.records.arrival import IncompleteError
 from precinto.records.client import ControlResults, Records
 from precinto.records.exports import read_export, write_export
+from precinto.records.preview import Preview
 from precinto.records.sharing import AccessReport, Coverage, Holder, Purpose, Reads, Sharing, Source
 from precinto.records.tables import Row, TableError, read_table
 from precinto.records.types import (
@@ -55,6 +56,7 @@ __all__ = [
     "OperatorRecord",
     "Outcome",
     "Pending",
+    "Preview",
     "Purpose",
     "Reads",
     "Record",

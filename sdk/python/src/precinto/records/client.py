@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import warnings
 from collections import deque
@@ -12,7 +13,9 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
+from precinto.errors import PrecintoError
 from precinto.records.arrival import ARRIVAL_WAIT, IncompleteError, still_to_come, wait_for_arrival
+from precinto.records.preview import Preview
 from precinto.records.sharing import AccessReport, Coverage, Holder
 from precinto.records.types import ControlResult, Filing, Listing, Pending, Record, RecordQuestion, Version
 from precinto.transport import Transport
@@ -31,6 +34,8 @@ REQUESTS = 4
 """Under way at once: while documents are ordered, the next ones are checked."""
 MAX_BATCH_BYTES = 3 << 20
 """A node reads requests of 4 MiB, and a document has at most one of them."""
+PROBE_ABOVE = 16 << 10
+"""Size of a file, in bytes, above which an empty request precedes the upload."""
 WAIT = 30.0
 """Seconds a request waits until what it files is committed."""
 
@@ -164,6 +169,24 @@ class Records(Generic[R]):
         while some := list(islice(named, MAX_OUTLINE)):
             yield self._transport.ask_bytes(*self._path, "proof", form={"records": some})
 
+    def preview(self, content: bytes, *, mapping: Mapping[str, Any] | None = None) -> Preview:
+        """Has the node read and validate a table of up to 32 MiB, without filing it (docs/IMPORT.md).
+
+        `mapping` has the keys of a mapping file. File the documents of control results with
+        `file_each(..., complete=True)`.
+        """
+        path = ("v1", "imports", self._path[-1])
+        if len(content) > PROBE_ABOVE:
+            # A node that refuses the path or the role closes the connection during a long upload, and its
+            # response would be lost.
+            try:
+                self._transport.post(*path, form={"file": ""}, repeatable=True)
+            except PrecintoError as error:
+                if error.code != "bad-file":
+                    raise
+        form = {"file": base64.b64encode(content).decode(), "mapping": dict(mapping or {})}
+        return read(Preview, self._transport.post(*path, form=form, repeatable=True))
+
     def file(
         self,
         documents: Iterable[Mapping[str, Any]],
@@ -186,14 +209,19 @@ class Records(Generic[R]):
         *,
         mode: BatchMode = BatchMode.STRICT,
         wait: float | None = WAIT,
+        complete: bool = False,
     ) -> Iterator[Filing]:
-        """The same, as the answers come."""
+        """The same, as the answers come.
+
+        With `complete`, the node fills in `entered` and `author.pseudonym` where a control result omits
+        them.
+        """
 
         def send(batch: bytes) -> list[Filing]:
             answer = self._transport.request(
                 "POST",
                 self._path,
-                query=wait_query(wait),
+                query={**wait_query(wait), "complete": "true" if complete else None},
                 body=("application/json", b'{"mode":"%s","records":[%s]}' % (mode.encode(), batch)),
                 # While the first attempt is being ordered, the ledger would refuse the second.
                 repeatable=mode is BatchMode.CHECK,

@@ -22,6 +22,8 @@ TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "aeo": lambda client: client.aeo.records,
 }
 """What the rows of an import can be, and where a client has such records."""
+READING = ("encoding", "separator", "sheet", "heading_row", "days", "date_format", "zone", "decimal")
+"""Options of an import that override the same keys of the mapping file."""
 FILTERS = (
     "member",
     "reference",
@@ -43,7 +45,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="python -m precinto.records",
         description="Import records from tables, and export control results as tables.",
-        epilog="Run COMMAND --help for details. Files are CSV (.csv) or Parquet (.parquet).",
+        epilog="Run COMMAND --help for details. Exports are CSV (.csv) or Parquet (.parquet).",
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
     _add_import(commands.add_parser("import", help="file each row of a table as a record"))
@@ -58,14 +60,36 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "File each row of a table as a record, if all rows are valid. A column's name is the field's"
-        " path in the record: reference, result, lines/0/hs (docs/RECORDS.md). The import is idempotent:"
+        " path in the record: reference, result, lines/0/hs (docs/IMPORT.md). The import is idempotent:"
         " rows that are already filed change nothing, so you can repeat an interrupted import."
     )
     parser.add_argument("type", choices=TYPES, help="record type of the rows")
-    parser.add_argument("file", type=_table, help="table to import")
+    parser.add_argument("file", type=Path, help="table: CSV, TSV, XLSX, ODS, JSON, JSON Lines or .parquet")
     parser.add_argument("--check", action="store_true", help="only validate the rows; file nothing")
     parser.add_argument(
         "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
+    )
+    parser.add_argument(
+        "--dry-run", action="store_true", help="show how the table is understood; file nothing"
+    )
+    reading = parser.add_argument_group("reading options")
+    reading.add_argument(
+        "--mapping", type=Path, metavar="FILE", help="TOML file that maps columns and codes to fields"
+    )
+    reading.add_argument("--encoding", help="text encoding, such as windows-1252 (default: detected)")
+    reading.add_argument("--separator", help="character between cells, or tab (default: detected)")
+    reading.add_argument("--sheet", help="sheet of a workbook")
+    reading.add_argument("--heading-row", type=int, metavar="N", help="row of the headings, from 1")
+    reading.add_argument(
+        "--days", choices=("year-first", "day-first", "month-first"), help="order of the parts of dates"
+    )
+    reading.add_argument("--date-format", metavar="PATTERN", help="strftime pattern, such as %%d/%%m/%%Y")
+    reading.add_argument(
+        "--zone", help="zone of times without one: an IANA name, UTC, or as in --zone=-03:00"
+    )
+    reading.add_argument("--decimal", choices=("point", "comma"), help="decimal sign of numbers")
+    reading.add_argument(
+        "--ignore-column", action="append", metavar="HEADING", help="do not read this column; repeatable"
     )
     _add_node(parser)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TypeVar
 
@@ -12,6 +12,8 @@ REFRESH = 0.1
 """Seconds after which the line is written anew: as often as one can read it."""
 
 T = TypeVar("T")
+MAX_SHOWN = 50
+"""Number of problems that are printed: further ones are usually of the same kinds."""
 
 
 def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
@@ -51,3 +53,11 @@ def _write(line: str) -> None:
     """In the place of the last line, which was perhaps longer."""
     sys.stderr.write(f"\r\x1b[K{line}")
     sys.stderr.flush()
+
+
+def show_problems(problems: Sequence[str]) -> None:
+    """Prints the first `MAX_SHOWN` problems to standard error, and the number of the others."""
+    for problem in problems[:MAX_SHOWN]:
+        print(problem, file=sys.stderr)
+    if len(problems) > MAX_SHOWN:
+        print(f"... and {len(problems) - MAX_SHOWN} more", file=sys.stderr)

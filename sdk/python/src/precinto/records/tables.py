@@ -1,7 +1,8 @@
 """Tables whose rows are records: a column for each field, named by its place in the document.
 
 The names are JSON pointers without the first slash: `reference`, `lines/0/hs`, `lines/1/hs`. What is
-wrong with a value is for the node to say; here only a table is refused that cannot be read as one.
+wrong with a value is for the node to say; here only a table is refused that cannot be read as one, or
+that the node would accept with another meaning.
 """
 
 from __future__ import annotations
@@ -29,6 +30,18 @@ _INTEGERS = re.compile(
 
 _TRUTHS = re.compile(r"columns/\d+/key")
 """Fields that are true or false there; every other value is text."""
+
+_DECIMALS = re.compile(
+    r"(.+/)?(quantity|value)/amount|recovered/amount|selection/score|goods/weight|agreement/value"
+    r"|lines/\d+/(net_mass|checked/net_mass/found)|irregularities/\d+/drug/purity"
+    r"|images/\d+/resolution|spectra/\d+/(from|to)"
+    r"|annotations/\d+/(confidence|shape/box/(x|y|width|height)|shape/polygon/\d+/[xy])"
+)
+"""Fields whose text is a decimal number."""
+_THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
+"""A number whose point can also separate thousands."""
+_REFERENCES = ("reference", "file/sha256", "number")
+"""The first of these columns that a table has identifies its records."""
 
 _MAX_NAMES = 16
 """Twice as deep as fields of records lie."""
@@ -84,18 +97,32 @@ def read_table(path: Path) -> Iterator[Row]:
 
     CSV is in UTF-8, with commas, semicolons or tabs between its cells. An empty cell is a field that
     the record does not have; empty rows, and empty columns without a name at the end, are passed over.
-    The apostrophes that `harmless` adds to CSV cells are removed.
+    The apostrophes that `harmless` adds to CSV cells are removed. `Records.preview` reads more formats.
 
     Raises:
-        TableError: it is no such file, or its columns do not go together.
+        TableError: it is no such file, its columns do not go together, two rows have the same reference,
+            or a file with semicolons or tabs has an ambiguous number such as `24.000`.
 
     """
     columns, rows = read_cells(path)
+    may_group = not is_parquet(path) and _separator(path) != ","
+    reference = next((it for it in _REFERENCES if it in columns), None)
+    seen: dict[object, int] = {}
     for number, values in rows:
         fields: Tree = {}
         for column, value in zip(columns, values, strict=True):
             written = _written(column, value)
             if written is not None:
+                if may_group and _THOUSANDS.fullmatch(str(written)) and _DECIMALS.fullmatch(column):
+                    raise TableError(
+                        f"{path}: row {number}, {column}: {written} is ambiguous, because the point can"
+                        f" separate thousands; write {str(written).replace('.', '')} or {written}0"
+                    )
+                if column == reference and (first := seen.setdefault(written, number)) != number:
+                    raise TableError(
+                        f"{path}: rows {first} and {number} have the same {column} {written!r};"
+                        " write each record in one row"
+                    )
                 *parents, last = column.split("/")
                 at = fields
                 for name in parents:
@@ -108,13 +135,32 @@ def read_table(path: Path) -> Iterator[Row]:
             yield Row(number, fields)
 
 
-def read_cells(path: Path) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
-    """Returns the column names of a CSV or Parquet file, and its non-empty rows with their numbers."""
-    cells = _parquet_cells(path) if path.suffix.lower() == ".parquet" else _csv_cells(path)
+def is_parquet(path: Path) -> bool:
+    """Whether a file has the name of a Parquet file."""
+    return path.suffix.lower() == ".parquet"
+
+
+def plain_number(value: float | Decimal) -> str:
+    """Returns a number without an exponent; for a float, the fewest digits that identify it."""
+    return f"{Decimal(str(value)):f}"
+
+
+def read_cells(
+    path: Path, *, as_fields: bool = True
+) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
+    """Returns the column names of a CSV or Parquet file, and its non-empty rows with their numbers.
+
+    With `as_fields`, the names must be paths of fields.
+    """
+    cells = _parquet_cells(path) if is_parquet(path) else _csv_cells(path)
     columns = [str(it) for it in next(cells, ())]
     if not columns:
         raise TableError(f"{path}: expected the names of columns in the first row")
-    _check_columns(columns)
+    twice = [name for name, times in Counter(columns).items() if times > 1]
+    if twice:
+        raise TableError(f"column {twice[0]!r} appears twice")
+    if as_fields:
+        _check_columns(columns)
 
     def rows() -> Iterator[tuple[int, Sequence[object]]]:
         for number, values in enumerate(cells, 2):
@@ -143,14 +189,17 @@ def restored(cell: str) -> str:
     return _ESCAPED.sub("", cell) if "'" in cell else cell
 
 
+def _separator(path: Path) -> str:
+    with path.open(encoding="utf-8-sig", newline="") as file:
+        return separator_of(file.readline())
+
+
 def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
     csv.field_size_limit(max(csv.field_size_limit(), _MAX_CELL))
     try:
         # With the mark that spreadsheets put before a text.
         with path.open(encoding="utf-8-sig", newline="") as file:
-            separator = separator_of(file.readline())
-            file.seek(0)
-            rows = csv.reader(file, delimiter=separator, strict=True)
+            rows = csv.reader(file, delimiter=_separator(path), strict=True)
             names = [it.strip() for it in next(rows, ())]
             while names and not names[-1]:
                 names.pop()
@@ -181,16 +230,18 @@ def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
                 )
             yield schema.names
             for batch in file.iter_batches():
-                yield from zip(*(it.to_pylist() for it in batch.columns), strict=True)
+                # Widened directly, the single-precision 0.1 would become 0.10000000149011612.
+                columns = (
+                    it.cast(pa.string()).cast(pa.float64()) if pa.types.is_float32(it.type) else it
+                    for it in batch.columns
+                )
+                yield from zip(*(it.to_pylist() for it in columns), strict=True)
     except pa.ArrowInvalid as error:
         raise TableError(f"{path}: is not a valid Parquet file: {error}") from None
 
 
 def _check_columns(columns: Sequence[str]) -> None:
-    """Each place once, and none within another."""
-    twice = [name for name, times in Counter(columns).items() if times > 1]
-    if twice:
-        raise TableError(f"column {twice[0]!r} appears twice")
+    """Refuses a name that is not a path, or that is nested in another."""
     for column in columns:
         names = column.split("/")
         if not all(names) or len(names) > _MAX_NAMES:
@@ -205,12 +256,11 @@ def _written(column: str, value: object) -> str | int | None:
     # A float that is no number differs from itself.
     if value is None or value == "" or value != value:  # noqa: PLR0124
         return None
-    if isinstance(value, int):
+    if isinstance(value, int) and not _DECIMALS.fullmatch(column):
         # A code that was taken for a number has lost its zeros: the node refuses it.
         return value
-    if isinstance(value, Decimal):
-        return f"{value:f}"
-    # Of a float these are the fewest digits that stand for it, which is what people see of it.
+    if isinstance(value, float | Decimal):
+        value = plain_number(value)
     text = value.isoformat() if isinstance(value, date) else str(value)
     if _INTEGERS.fullmatch(column):
         # Programs that know no empty integers make 3.0 of 3.

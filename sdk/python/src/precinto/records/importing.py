@@ -1,0 +1,149 @@
+"""The command `import`: the node reads and validates a table, and the valid records are filed."""
+
+from __future__ import annotations
+
+import json
+import sys
+import tomllib
+from argparse import Namespace
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from precinto import BatchMode, Client, PrecintoError, Records
+from precinto.records.options import READING, TYPES
+from precinto.records.preview import MAX_FILE_BYTES, Preview, upload
+from precinto.records.progress import show_problems, shown
+from precinto.records.tables import TableError, is_parquet, read_table
+from precinto.records.types import Filing, Outcome
+
+SHOWN_RECORDS = 20
+"""Number of records that `--dry-run` prints."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Record:
+    row: int
+    document: dict[str, Any]
+    column: Callable[[str], str] = lambda pointer: pointer[1:]
+
+
+@dataclass(frozen=True, slots=True)
+class _Checked:
+    good: list[_Record]
+    rows: int
+    bad: int
+    complete: bool = False
+    """Whether the node fills in the fields that the documents omit."""
+
+
+class _NoPreviewError(Exception):
+    """The node cannot read the file, for a reason other than the file's content."""
+
+
+def run_import(client: Client, asked: Namespace) -> int:
+    """Runs the command, and returns its exit status."""
+    records = TYPES[asked.type](client)
+    mapping = _mapping(asked)
+    try:
+        checked = _check_at_node(records, asked, mapping)
+    except _NoPreviewError as reason:
+        if mapping or asked.file.suffix.lower() not in (".csv", ".tsv", ".txt", ".parquet"):
+            raise TableError(
+                f"{asked.file}: {reason}. Mappings, reading options and formats other than CSV and Parquet"
+                " then need `precinto record import`."
+            ) from None
+        print(f"{asked.file}: {reason}; reading it locally, with exact names and values", file=sys.stderr)
+        checked = _check_locally(records, asked.file)
+    if asked.dry_run:
+        for record in checked.good[:SHOWN_RECORDS]:
+            print(f"row {record.row}: {json.dumps(record.document, ensure_ascii=False)}")
+        if len(checked.good) > SHOWN_RECORDS:
+            print(f"... and {len(checked.good) - SHOWN_RECORDS} more records")
+    if asked.check or asked.dry_run or (checked.bad and not asked.skip_bad):
+        print(f"{asked.file}: {checked.rows} rows, {checked.bad} invalid; nothing was filed")
+        return 1 if checked.bad else 0
+    documents = (it.document for it in checked.good)
+    filing = records.file_each(documents, mode=BatchMode.SKIP_BAD, complete=checked.complete)
+    filed = list(shown("Filing", filing, len(checked.good)))
+    refused = checked.bad + _show_refused(checked.good, filed)
+    outcomes = Counter(it.outcome for it in filed)
+    print(
+        f"{asked.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
+        f" {refused} refused"
+    )
+    return 1 if refused else 0
+
+
+def _mapping(asked: Namespace) -> dict[str, Any]:
+    """Returns the mapping file's content, overridden by the reading options."""
+    mapping: dict[str, Any] = {}
+    if asked.mapping:
+        try:
+            mapping = tomllib.loads(asked.mapping.read_text(encoding="utf-8-sig"))
+            json.dumps(mapping, allow_nan=False)
+        except TypeError:
+            raise TableError(f"{asked.mapping}: put dates and times in quotes") from None
+        except ValueError as error:
+            raise TableError(f"{asked.mapping}: is not a valid mapping file: {error}") from None
+    mapping |= {name: value for name in READING if (value := getattr(asked, name)) is not None}
+    if asked.ignore_column and isinstance(ignored := mapping.setdefault("ignore", []), list):
+        ignored += asked.ignore_column
+    return mapping
+
+
+def _preview(records: Records[Any], file: Path, mapping: dict[str, Any]) -> Preview:
+    content = upload(file)
+    if content is None:
+        raise _NoPreviewError(f"a node reads at most {MAX_FILE_BYTES >> 20} MiB")
+    try:
+        return records.preview(content, mapping=mapping)
+    except PrecintoError as error:
+        if error.code == "unknown-path":
+            raise _NoPreviewError("the node's release does not read tables") from None
+        if error.code in ("body-too-large", "too-many-items"):
+            raise _NoPreviewError(error.detail) from None
+        raise
+
+
+def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _Checked:
+    preview = _preview(records, asked.file, mapping)
+    if problem := preview.problem:
+        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {problem.hint}")
+    if asked.dry_run:
+        sheet = preview.sheet and f"sheet {preview.sheet}"
+        parts = (preview.format, preview.encoding, sheet, f"headings on line {preview.heading_line}")
+        print(f"{asked.file}: {'Parquet' if is_parquet(asked.file) else ', '.join(filter(None, parts))}")
+        for field in preview.fields:
+            if field.column not in (None, field.name):
+                print(f"{field.name}: from column {field.column}")
+    if preview.unread:
+        print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
+    show_problems([str(error) for row in preview.rows for error in row.errors])
+    good = [_Record(it.lines[0], it.document) for it in preview.rows if it.document is not None]
+    bad = sum(len(it.lines) for it in preview.rows if it.document is None)
+    return _Checked(good, preview.total_rows, bad, complete=asked.type == "control-result")
+
+
+def _check_locally(records: Records[Any], file: Path) -> _Checked:
+    rows = [_Record(it.number, it.document, it.column) for it in read_table(file)]
+    checking = records.file_each((it.document for it in rows), mode=BatchMode.CHECK)
+    checked = list(shown("Checking", checking, len(rows)))
+    good = [row for row, it in zip(rows, checked, strict=True) if it.outcome is Outcome.GOOD]
+    return _Checked(good, len(rows), _show_refused(rows, checked))
+
+
+def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:
+    """Prints the errors of the refused records, and returns their number."""
+    pairs = zip(records, filings, strict=True)
+    refused = [(record, it) for record, it in pairs if it.outcome is Outcome.REFUSED]
+    problems = []
+    for record, filing in refused:
+        for it in filing.faults:
+            problems.append(f"row {record.row}, {record.column(it.pointer)}: {it.hint} [{it.code}]")
+        if filing.error:
+            problems.append(f"row {record.row}: {filing.error}")
+    show_problems(problems)
+    return len(refused)

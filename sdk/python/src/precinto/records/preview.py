@@ -1,0 +1,116 @@
+"""A table as the node reads it, and the form in which a file is sent to the node."""
+
+from __future__ import annotations
+
+import json
+import math
+from dataclasses import dataclass
+from datetime import date, time
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+
+from precinto.records.tables import TableError, is_parquet, plain_number, read_cells
+
+MAX_FILE_BYTES = 32 << 20
+"""Size of the largest file that a node reads."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RowProblem:
+    """An error in one row or cell."""
+
+    line: int
+    field: str
+    """Heading of the column; empty if the error concerns the whole row."""
+    value: str
+    reason: str
+    hint: str
+    code: str | None
+    """Code of the validation error, if the record's schema or rules refuse the value."""
+
+    def __str__(self) -> str:
+        place = f"row {self.line}, {self.field}" if self.field else f"row {self.line}"
+        value = json.dumps(self.value, ensure_ascii=False) + " " if self.value else ""
+        hint = f"; {self.hint}" if self.hint else ""
+        return f"{place}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PreviewRow:
+    """The rows of a table that form one record."""
+
+    lines: tuple[int, ...]
+    errors: tuple[RowProblem, ...]
+    document: dict[str, Any] | None
+    """The record; `None` if there are errors."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PreviewField:
+    """A field of the record type, and the heading of the column that fills it."""
+
+    name: str
+    column: str | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ColumnsProblem:
+    """The reason why the columns do not fit the record type."""
+
+    code: str
+    detail: str
+    hint: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Preview:
+    """The result of reading and validating a table. With a `problem`, there are no rows."""
+
+    format: str
+    encoding: str | None
+    sheet: str | None
+    heading_line: int
+    fields: tuple[PreviewField, ...]
+    unread: tuple[str, ...]
+    """Headings of the columns that fill no field."""
+    problem: ColumnsProblem | None
+    rows: tuple[PreviewRow, ...]
+    total_rows: int
+
+
+def upload(path: Path) -> bytes | None:
+    """Returns a file's content for `Records.preview`; `None` if it exceeds `MAX_FILE_BYTES`.
+
+    Parquet becomes JSON Lines, in which a row's line is its number in a spreadsheet: the first is 2.
+    """
+    if not is_parquet(path):
+        with path.open("rb") as file:
+            whole = file.read(MAX_FILE_BYTES + 1)
+        return whole if len(whole) <= MAX_FILE_BYTES else None
+    columns, rows = read_cells(path, as_fields=False)
+    names = [json.dumps(it, ensure_ascii=False) for it in columns]
+    content = bytearray(b"\n")
+    for number, values in rows:
+        cells = zip(names, map(_json, values), strict=True)
+        # The first row names all columns, so that the node also knows the empty ones.
+        fields = (f"{name}:{it}" for name, it in cells if it != "null" or number == 2)  # noqa: PLR2004
+        try:
+            content += ("{" + ",".join(fields) + "}\n").encode()
+        except UnicodeDecodeError:
+            raise TableError(f"{path}: row {number} has binary data that is not UTF-8 text") from None
+        if len(content) > MAX_FILE_BYTES:
+            return None
+    return bytes(content)
+
+
+def _json(value: object) -> str:
+    if isinstance(value, float | Decimal):
+        if math.isnan(value):
+            return "null"
+        return plain_number(value) if math.isfinite(value) else json.dumps(str(value))
+    if isinstance(value, date | time):
+        value = value.isoformat()
+    elif isinstance(value, bytes):
+        value = value.decode()
+    return json.dumps(value, ensure_ascii=False, default=str)
