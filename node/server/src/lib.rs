@@ -12,7 +12,6 @@
 //! The HTTP client, the administration tools and the CLI.
 #![forbid(unsafe_code)]
 
-pub mod delimited;
 pub mod fields;
 pub mod files;
 pub mod genesis;

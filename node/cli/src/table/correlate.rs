@@ -1,18 +1,12 @@
 //! `table correlate`: which codes of one edition became which of another.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::path::Path;
 
-use anyhow::Context;
 use clap::Args;
 use precinto_client::{Client, ClientError};
+use precinto_import::tables::{self, Correlation};
 
-use super::{
-    named,
-    rows::{self, Rows},
-};
+use super::{named, published};
 use crate::{
     exit::Failure,
     input,
@@ -25,7 +19,7 @@ const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
 /// `table correlate`.
 #[derive(Debug, Args)]
 pub struct Correlate {
-    /// HS codes, with or without dots; - reads the codes from standard input, one per line
+    /// HS codes, with or without dots, spaces and `ex`; - reads the codes from standard input, one per line
     #[arg(required = true)]
     codes: Vec<String>,
     /// HS edition to convert from, such as 2017
@@ -45,21 +39,36 @@ impl Correlate {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (older, newer) = (self.from.min(self.to), self.from.max(self.to));
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
-        let found = rows::in_force(client, (&table.0, &table.1), None, None).await;
-        let (_, file) = found.map_err(|error| explained(error, &table))?;
-        let columns = if self.from == older { ["from", "to"] } else { ["to", "from"] };
-        let became = correlation(&file.rows()?, columns)?;
-        let codes = match &self.codes[..] {
+        let found = published::in_force(client, (&table.0, &table.1), None, None).await;
+        let (version, file) = found.map_err(|error| explained(error, &table))?;
+        let correlation = Correlation::read(&file, self.from != older)
+            .map_err(|error| published::unreadable(&version, error))?;
+        let text;
+        let codes: Vec<&str> = match &self.codes[..] {
             [only] if only == "-" => {
-                let text = String::from_utf8(input::whole(Path::new("-"), MAX_LIST_BYTES)?)?;
-                text.split_whitespace().map(plain).collect()
+                text = String::from_utf8(input::whole(Path::new("-"), MAX_LIST_BYTES)?)?;
+                let lines = text.trim_start_matches('\u{feff}').lines();
+                lines.flat_map(tables::codes_of_line).collect()
             }
-            codes => codes.iter().map(|code| plain(code)).collect::<Vec<_>>(),
+            // Without quotes, the shell passes `ex 8525.80` as two arguments.
+            [first @ .., last] => {
+                let first = first.iter().filter(|code| !code.eq_ignore_ascii_case("ex"));
+                first.chain([last]).map(String::as_str).collect()
+            }
+            [] => Vec::new(),
         };
-        let found = codes.iter().map(|code| (code, became.get(code)));
+        let found: Result<Vec<_>, _> = codes.into_iter().map(|code| correlation.of(code)).collect();
+        let found = found.map_err(|it| Failure::failed(it.code, it.message, it.hint))?;
+        if !correlation.unread.is_empty() {
+            let lines = tables::name_lines(correlation.unread.iter().copied());
+            output::notice(format_args!(
+                "warning: cannot read {lines} of the table, so the result may be incomplete"
+            ));
+        }
         if json {
             let row = |(code, became)| serde_json::json!({ "code": code, "became": became });
-            output::json(&serde_json::json!({ "codes": found.map(row).collect::<Vec<_>>() }));
+            let codes: Vec<_> = found.into_iter().map(row).collect();
+            output::json(&serde_json::json!({ "codes": codes }));
             return Ok(());
         }
         let mut table = Table::new([&*format!("HS {}", self.from), &*format!("HS {}", self.to)]);
@@ -70,7 +79,7 @@ impl Correlate {
                 Some([]) => "(none)".into(),
                 Some(codes) => codes.join(" "),
             };
-            table.row([code.clone(), became]);
+            table.row([code, became]);
         }
         output::table(&table);
         Ok(())
@@ -86,50 +95,4 @@ fn explained(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::
     let message = format!("the correlation table {owner}/{name} has not been published");
     let hint = "publish the table (see docs/RECORDS.md), or specify another table with --table";
     Failure::failed("unknown-table", message, hint).into()
-}
-
-/// A code without points.
-fn plain(code: &str) -> String {
-    code.chars().filter(|it| *it != '.').collect()
-}
-
-/// What became of each code that a table lists; none of one that ended.
-fn correlation(
-    rows: &Rows,
-    columns: [&str; 2],
-) -> anyhow::Result<BTreeMap<String, BTreeSet<String>>> {
-    let place = |name: &str| {
-        let place = rows.columns.iter().position(|it| it == name);
-        place.with_context(|| format!("not a correlation table: the column {name:?} is missing"))
-    };
-    let (from, to) = (place(columns[0])?, place(columns[1])?);
-    let mut became: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for row in rows.rows.iter().filter(|row| !row[from].is_empty()) {
-        let codes = became.entry(plain(&row[from])).or_default();
-        codes.extend(Some(plain(&row[to])).filter(|code| !code.is_empty()));
-    }
-    Ok(became)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{super::rows::tests::file, *};
-
-    #[test]
-    fn codes_are_split_joined_and_ended_in_both_directions() {
-        let rows =
-            file("from,to\n8525.80,8525.81\n852580,852589\n854370,852589\n030111,\n,240411\n");
-        let rows = rows.rows().unwrap();
-        let became = |columns, code| {
-            let found = correlation(&rows, columns).unwrap().remove(code);
-            found.map(|it| it.into_iter().collect::<Vec<_>>().join(" "))
-        };
-        let (forth, back) = (["from", "to"], ["to", "from"]);
-        assert_eq!(became(forth, "852580").as_deref(), Some("852581 852589"));
-        assert_eq!(became(forth, "030111").as_deref(), Some(""));
-        assert_eq!(became(forth, "100630"), None);
-        assert_eq!(became(back, "852589").as_deref(), Some("852580 854370"));
-        assert_eq!(became(back, "240411").as_deref(), Some(""));
-        assert!(correlation(&rows, ["from", "into"]).is_err());
-    }
 }

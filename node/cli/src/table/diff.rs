@@ -5,12 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, bail};
 use clap::Args;
 use precinto_client::{Client, ProofOf, types::TableVersion};
+use precinto_import::tables;
+use precinto_tabular::fold;
 use serde::Serialize;
 
-use super::{
-    named,
-    rows::{self, Rows},
-};
+use super::{named, published};
 use crate::{output, proof::ProofArgs};
 
 /// `table diff`.
@@ -32,6 +31,15 @@ pub struct Diff {
     key: Vec<String>,
     #[command(flatten)]
     proof: ProofArgs,
+}
+
+/// The cells of one version.
+#[derive(Debug)]
+struct Rows {
+    /// The headings.
+    columns: Vec<String>,
+    /// One cell for each heading in each row.
+    rows: Vec<Vec<String>>,
 }
 
 /// What changed, by key.
@@ -61,9 +69,9 @@ impl Diff {
     /// Compares the versions that were in force.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let ((owner, name), known) = (&self.table, self.known.as_deref());
-        let (was, old) = rows::in_force(client, (owner, name), Some(&self.old), known).await?;
-        let (is, new) = rows::in_force(client, (owner, name), self.new.as_deref(), known).await?;
-        let difference = compare(&old.rows()?, &new.rows()?, self.key)?;
+        let (was, old) = read(client, (owner, name), Some(&self.old), known).await?;
+        let (is, new) = read(client, (owner, name), self.new.as_deref(), known).await?;
+        let difference = compare(old, &new, self.key)?;
         if json {
             output::json(&serde_json::json!({ "old": was, "new": is, "difference": difference }));
         } else {
@@ -74,6 +82,19 @@ impl Diff {
     }
 }
 
+/// Reads the version that is in force on a day.
+async fn read(
+    client: &Client,
+    table: (&str, &str),
+    day: Option<&str>,
+    known: Option<&str>,
+) -> anyhow::Result<(TableVersion, Rows)> {
+    let (version, file) = published::in_force(client, table, day, known).await?;
+    let cells = tables::cells(&file, table.1);
+    let (columns, rows) = cells.map_err(|error| published::unreadable(&version, error))?;
+    Ok((version, Rows { columns, rows }))
+}
+
 fn words(version: &TableVersion) -> String {
     format!("{} (in force from {})", version.label, version.effective)
 }
@@ -82,7 +103,10 @@ fn words(version: &TableVersion) -> String {
 ///
 /// # Errors
 /// If the key does not tell rows apart.
-fn compare(old: &Rows, new: &Rows, key: Vec<String>) -> anyhow::Result<Difference> {
+fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Difference> {
+    respell(&mut old.columns, &new.columns);
+    respell(&mut key, &new.columns);
+    let old = &old;
     let key = if key.is_empty() { default_key(old, new)? } else { key };
     let (before, after) = (old.by(&key)?, new.by(&key)?);
     let only = |one: &Rows, other: &Rows| {
@@ -114,6 +138,19 @@ fn compare(old: &Rows, new: &Rows, key: Vec<String>) -> anyhow::Result<Differenc
         }
     }
     Ok(difference)
+}
+
+/// Spells names like the headings from which they differ only in case, accents or spaces.
+fn respell(names: &mut [String], headings: &[String]) {
+    let folded: Vec<String> = headings.iter().map(|heading| fold(heading)).collect();
+    for at in 0..names.len() {
+        let name = fold(&names[at]);
+        let same = folded.iter().position(|it| !name.is_empty() && *it == name);
+        let heading = same.map(|same| &headings[same]).filter(|it| !names.contains(it));
+        if let Some(heading) = heading.filter(|_| !headings.contains(&names[at])) {
+            names[at].clone_from(heading);
+        }
+    }
 }
 
 /// The first column that tells the rows of both versions apart.
@@ -178,11 +215,23 @@ fn print(difference: &Difference) {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::rows::tests::file, *};
+    use super::*;
 
     fn difference(old: &str, new: &str, key: &[&str]) -> anyhow::Result<Difference> {
         let key = key.iter().map(|it| (*it).to_owned()).collect();
-        compare(&file(old).rows()?, &file(new).rows()?, key)
+        let read = |text: &str| {
+            tables::cells(text.as_bytes(), "duties").map(|(columns, rows)| Rows { columns, rows })
+        };
+        compare(read(old)?, &read(new)?, key)
+    }
+
+    #[test]
+    fn a_version_in_another_format_has_the_same_rows() {
+        let old = "Duties of 2026\n\nCODE;Descripción\n0101;Horses\n0102;Cattle\n";
+        let new =
+            r#"[{"code":"0101","descripcion":"Horses"},{"code":"0102","descripcion":"Cattle"}]"#;
+        let same = Difference { key: vec!["code".into()], ..Difference::default() };
+        assert_eq!(difference(old, new, &["Code"]).unwrap(), same);
     }
 
     #[test]

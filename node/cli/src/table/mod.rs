@@ -2,27 +2,22 @@
 
 mod correlate;
 mod diff;
-mod rows;
+mod publish;
+mod published;
 
 use std::{fs, path::PathBuf};
 
 use anyhow::Context;
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use precinto_client::{
     Client, ProofOf,
-    types::{self, PublishRequest, TableVersion, TransactionAnswer},
+    types::{self, TableVersion},
 };
-use precinto_protocol::{aeo::Date, tables::TableKind};
-use precinto_records::Tables;
 
 use super::{
     WAIT,
-    exit::Failure,
-    input::day,
-    named::Named,
     output::{self, Table},
     proof::ProofArgs,
-    record::attach,
     target::Target,
     tx::report,
 };
@@ -32,7 +27,7 @@ use super::{
 #[derive(Debug, Subcommand)]
 pub enum TableCommand {
     /// Publish a version of a table
-    Publish(Publish),
+    Publish(publish::Publish),
     /// List the tables of all members
     List,
     /// Show the version of a table that is in force on a date
@@ -87,31 +82,6 @@ pub enum TableCommand {
     Correlate(correlate::Correlate),
 }
 
-/// `table publish`.
-#[derive(Debug, Args)]
-pub struct Publish {
-    /// Table file: CSV or JSON. A table that is used to validate records must have its codes in the column `code`
-    file: PathBuf,
-    /// Name of the table: lower-case letters, digits and hyphens
-    #[arg(long)]
-    name: String,
-    /// Kind of table; must be the same for all versions
-    #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
-    kind: TableKind,
-    /// Your label for this version, such as 2022
-    #[arg(long)]
-    label: String,
-    /// First day in force, YYYY-MM-DD; the version stays in force until a later version starts
-    #[arg(long, value_name = "DATE", value_parser = day)]
-    from: Date,
-    /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
-    #[arg(long)]
-    common: bool,
-    /// Source and licence of the table
-    #[arg(long, default_value = "", hide_default_value = true)]
-    source: String,
-}
-
 /// A table as it is written: a member's id, or `common`, and the name.
 fn named(text: &str) -> Result<(String, String), String> {
     let parts = text.split_once('/').filter(|(owner, name)| !owner.is_empty() && !name.is_empty());
@@ -121,12 +91,13 @@ fn named(text: &str) -> Result<(String, String), String> {
 
 /// Does what was asked.
 pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    let client = target.client()?;
+    // A dry run of `publish` needs no node.
+    let client = || target.client();
     match command {
-        TableCommand::Publish(publish) => report(&publish.run(&client, json).await?, json),
-        TableCommand::List => list(&client, json).await,
+        TableCommand::Publish(publish) => publish.run(target, json).await,
+        TableCommand::List => list(&client()?, json).await,
         TableCommand::Show { table: (owner, name), day, known, proof } => {
-            let (day, known) = (day.as_deref(), known.as_deref());
+            let (client, day, known) = (client()?, day.as_deref(), known.as_deref());
             let version = client.table_in_force(&owner, &name, day, known).await?;
             if json {
                 output::json(&version);
@@ -136,14 +107,15 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             proof.write(&client, ProofOf::Table { owner: &owner, name: &name }).await
         }
         TableCommand::Versions { table: (owner, name) } => {
-            versions(&client, &owner, &name, json).await
+            versions(&client()?, &owner, &name, json).await
         }
         TableCommand::Withdraw { name, number, reason, common } => {
-            let done = client.withdraw_table(&name, number, &reason, common, Some(WAIT)).await?;
+            let done = client()?.withdraw_table(&name, number, &reason, common, Some(WAIT)).await?;
             report(&done, json)
         }
-        TableCommand::Diff(diff) => diff.run(&client, json).await,
+        TableCommand::Diff(diff) => diff.run(&client()?, json).await,
         TableCommand::Fetch { table: (owner, name), day, to } => {
+            let client = client()?;
             let version = client.table_in_force(&owner, &name, day.as_deref(), None).await?;
             let file = client.table_file(&owner, &name, &version.digest).await?;
             fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))?;
@@ -152,35 +124,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             }
             Ok(())
         }
-        TableCommand::Correlate(correlate) => correlate.run(&client, json).await,
-    }
-}
-
-impl Publish {
-    async fn run(self, client: &Client, quiet: bool) -> anyhow::Result<TransactionAnswer> {
-        let file = rows::read(&self.file)?;
-        let checked_by =
-            self.kind == TableKind::Labels || Tables::PUBLISHED.contains(&self.name.as_str());
-        if let Some(error) = file.codes().err().filter(|_| checked_by) {
-            let message = format!(
-                "this table is used to validate records, but its codes cannot be read: {error}"
-            );
-            let hint = "put the codes in a column named `code`";
-            return Err(Failure::failed("no-codes", message, hint).into());
-        }
-        // First the file: from its first day on, records are checked by it.
-        attach(&self.file, client, quiet).await?;
-        let request = PublishRequest {
-            name: self.name,
-            kind: self.kind.to_string(),
-            label: self.label,
-            effective: self.from.to_string(),
-            digest: file.digest,
-            rows: file.count()?,
-            source: self.source,
-            common: self.common,
-        };
-        Ok(client.publish_table(&request, Some(WAIT)).await?)
+        TableCommand::Correlate(correlate) => correlate.run(&client()?, json).await,
     }
 }
 

@@ -5,7 +5,7 @@ use std::{env, fs, path::PathBuf, time::Duration};
 use precinto_client::types::PublishRequest;
 use precinto_cluster_tests::{NODES, Network, eventually};
 use precinto_protocol::hash::sha256;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     commands::{assert_fails, json, run},
@@ -40,15 +40,30 @@ pub(crate) fn publish(
 async fn a_nomenclature_changes_on_a_day_and_records_are_checked_by_it() {
     let mut network = Network::start().await;
     let old = file(&network, "2017.csv", "code,text\n10,Cereals\n100630,Rice\n852580,Cameras\n");
-    let new = file(&network, "2022.csv", "code;text\n10;Cereals\n1006.40;Rice\n8525.89;Cameras\n");
+    let new = file(&network, "2022.csv", "Code;Text\n10;Cereals\n1006.40;Rice\n8525.89;Cameras\n");
     publish(&network, &old, "hs", "nomenclature", ["2017", "2017-01-01"]);
-    publish(&network, &new, "hs", "nomenclature", ["2022", "2022-01-01"]);
+    let hs = |file, label| {
+        let of = ["--name", "hs", "--kind", "nomenclature", "--from", "2022-01-01", "--label"];
+        [&["table", "publish", file], &of[..], &[label]].concat()
+    };
+    let short =
+        file(&network, "short.csv", "code,text\n10121,Horses\n80390,Bananas\n100630,Rice\n");
+    assert_fails(&network, &hs(short.as_str(), "2022"), 1, &["lines 2, 3", "[bad-codes]"]);
+    assert_fails(&network, &hs(new.as_str(), "current"), 1, &["[bad-label]"]);
+    let dry = json(&network, &[&hs(new.as_str(), "HS2022")[..], &["--dry-run"]].concat());
+    assert_eq!((&dry["edition"], &dry["rows"]), (&"2022".into(), &3.into()));
+    assert_eq!(dry["understood"][1]["codes"], json!(["100640"]));
+    let versions = json(&network, &["table", "versions", "uy-dna/hs"]);
+    assert_eq!(versions["versions"].as_array().unwrap().len(), 1);
+    let digest = sha256(&[&fs::read(&new).unwrap()]);
+    assert_eq!(network.client(1).file(&digest).await.unwrap_err().code(), Some("unknown-file"));
+    publish(&network, &new, "hs", "nomenclature", ["HS2022", "2022-01-01"]);
     let proof = network.root().join("hs.precinto").to_str().unwrap().to_owned();
     let diff = ["table", "diff", "uy-dna/hs", "2021-12-31", "2022-01-01"];
     let changed = json(&network, &diff);
     assert_eq!(
         (&changed["old"]["label"], &changed["new"]["label"]),
-        (&"2017".into(), &"2022".into())
+        (&"2017".into(), &"HS2022".into())
     );
     assert_eq!(changed["difference"]["removed"].as_array().unwrap().len(), 2);
     assert_fails(&network, &["table", "diff", "uy-dna/hs", "2016-12-31"], 1, &["[unknown-table]"]);
@@ -62,7 +77,19 @@ async fn a_nomenclature_changes_on_a_day_and_records_are_checked_by_it() {
     let elsewhere = [&["--at", "br-rfb"], &rice[..]].concat();
     assert!(run(&network, &elsewhere).status.success(), "it is the table of uy-dna");
 
-    let pairs = file(&network, "pairs.csv", "from,to\n1006.30,1006.40\n8525.80,8525.89\n");
+    let places = file(&network, "places.json", r#"[{"Code":"UY MVD"},{"Code":"cl vap"}]"#);
+    publish(&network, &places, "places", "codes", ["1", "2022-01-01"]);
+    let at = |place: &str| {
+        let mut record: Value = serde_json::from_str(&fs::read_to_string(&right).unwrap()).unwrap();
+        record["reference"] = place.into();
+        record["place"] = place.into();
+        file(&network, "placed.json", &record.to_string())
+    };
+    assert_eq!(json(&network, &["record", "file", "control-result", &at("CLVAP")])["filed"], 1);
+    let unknown = ["record", "file", "control-result", &at("CLSAI")];
+    assert_fails(&network, &unknown, 1, &["/place", "CLVAP, UYMVD"]);
+
+    let pairs = file(&network, "pairs.csv", "from,to\n1006.30,1006.40\nex 8525.80,8525.89\n");
     publish(&network, &pairs, "hs-2017-2022", "correlation", ["1", "2022-01-01"]);
     let correlate = ["table", "correlate", "8525.80", "100590", "--from", "2017", "--to", "2022"];
     let found = json(&network, &[&correlate[..], &["--table", "uy-dna/hs-2017-2022"]].concat());
@@ -135,19 +162,14 @@ async fn an_image_is_no_table_though_somebody_publishes_its_digest() {
 async fn open_tables_are_published_as_they_are() {
     let data = env::var_os("PRECINTO_DATA").map(PathBuf::from).unwrap_or_default();
     let path = |name: &str| data.join(name).to_str().unwrap().to_owned();
-    let (Ok(hs), Ok(countries)) = (
-        fs::read_to_string(path("harmonized-system.csv")),
-        fs::read_to_string(path("country-codes.csv")),
-    ) else {
+    let (hs, countries) = (path("harmonized-system.csv"), path("country-codes.csv"));
+    if fs::metadata(&hs).is_err() || fs::metadata(&countries).is_err() {
         return precinto_cluster_tests::skip(
             "tables::open_tables",
             "PRECINTO_DATA names no directory with the public code lists",
         );
-    };
+    }
     let network = Network::start().await;
-    let hs = file(&network, "hs.csv", &hs.replacen("hscode", "code", 1));
-    let countries =
-        file(&network, "countries.csv", &countries.replacen("ISO3166-1-Alpha-2", "code", 1));
     publish(&network, &hs, "hs", "nomenclature", ["2022", "2022-01-01"]);
     publish(&network, &countries, "countries", "codes", ["2026", "2026-01-01"]);
     let others = [

@@ -7,6 +7,7 @@ use std::{
 
 use precinto_api::NodeError;
 use precinto_exchange::{Entry, Vault, VaultError};
+use precinto_import::tables::{self, Loaded};
 use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,
@@ -16,10 +17,7 @@ use precinto_protocol::{
 use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
 
 use super::Parts;
-use crate::{
-    delimited,
-    node::{clock::wall_clock_ms, ledger_state::Notarized, port::internal},
-};
+use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, port::internal};
 
 /// Versions of one table that are known at a time: records of years are filed late, not those of decades.
 const MAX_VERSIONS: usize = 12;
@@ -27,18 +25,12 @@ const MAX_VERSIONS: usize = 12;
 /// The same of a taxonomy, of which records may name any version.
 const MAX_TAXONOMY_VERSIONS: usize = 100;
 
-/// The largest table of codes, in bytes: all places of UN/LOCODE have a tenth of it.
-const MAX_BYTES: u64 = 64 * 1024 * 1024;
-
-/// The largest taxonomy: tens of thousands of labels.
-const MAX_TAXONOMY_BYTES: u64 = 1024 * 1024;
-
 /// A version of a list of codes. Of editions and taxonomies a record says which one it means, whatever is in force.
 #[derive(PartialEq, Eq, Debug)]
 enum List {
     /// It has this name, and counts from this day on.
     Codes(String, Date),
-    /// The edition of the Harmonized System of this year.
+    /// The edition of the Harmonized System that this label names.
     Edition(String),
     /// The taxonomy and the version with these names.
     Labels(String, String),
@@ -48,6 +40,8 @@ enum List {
 #[derive(PartialEq, Eq, Debug)]
 struct Source {
     list: List,
+    /// The codes of records that the list checks.
+    checks: tables::List,
     /// The file with its codes.
     file: Hash,
     /// Whether this node has it.
@@ -90,25 +84,23 @@ impl Published {
         vault: &Vault,
     ) -> Result<(), NodeError> {
         let mut sources = sources(ledger, member)?;
-        for Source { list, file, here } in &mut sources {
-            let most = if let List::Labels(..) = list { MAX_TAXONOMY_BYTES } else { MAX_BYTES };
+        for Source { checks, file, here, .. } in &mut sources {
             let state = vault.file(file).ok().flatten();
-            *here = state.is_some_and(|it| it.complete && it.bytes <= most);
+            *here = state.is_some_and(|it| it.complete && it.bytes <= checks.max_bytes());
         }
         let mut known = self.known();
         if known.sources != sources {
-            let tables = sources.iter().fold(Tables::default(), |tables, source| {
-                match (&source.list, source.codes(vault)) {
-                    (List::Labels(name, version), labels) => {
-                        tables.with_taxonomy(name, version, labels)
+            // Oldest first: of two labels that name one HS edition, the newer version counts.
+            let tables = sources.iter().rev().fold(Tables::default(), |tables, source| {
+                match (&source.list, source.load(vault)) {
+                    (List::Labels(name, version), loaded) => {
+                        tables.with_taxonomy(name, version, loaded.map(|it| it.codes))
                     }
-                    (List::Codes(name, from), Some(codes)) => tables.with(name, *from, codes),
-                    (List::Edition(year), Some(codes)) => {
-                        // Many write them with points, and no record does.
-                        let codes = codes.into_iter().map(|code| code.replace('.', ""));
+                    (List::Codes(name, from), Some(it)) => tables.with(name, *from, it.codes),
+                    (List::Edition(_), Some(Loaded { codes, edition: Some(year), .. })) => {
                         tables.with(&format!("hs-{year}"), ALWAYS, codes)
                     }
-                    (_, None) => tables,
+                    _ => tables,
                 }
             });
             known.checker = Arc::new(known.checker.with(tables));
@@ -183,14 +175,19 @@ impl Parts {
 }
 
 impl Source {
-    /// Its codes; `None` if this node does not have them.
-    fn codes(&self, vault: &Vault) -> Option<Vec<String>> {
-        let Source { list, file, here } = self;
-        let read = here.then(|| read(vault, file).and_then(|text| delimited::codes(&text)))?;
+    /// Reads the codes; `None` if this node lacks the file or cannot check records by it.
+    fn load(&self, vault: &Vault) -> Option<Loaded> {
+        let Source { list, checks, file, here } = self;
+        let label = if let List::Edition(label) = list { label.as_str() } else { "" };
+        let load = || anyhow::Ok(tables::load(&read(vault, file)?, *checks, label)?);
         let warn = |error: &anyhow::Error| {
             tracing::warn!(?list, %file, %error, "failed to read the codes of a published table");
         };
-        read.inspect_err(warn).ok()
+        let loaded = here.then(load)?.inspect_err(warn).ok()?;
+        if let Some(error) = &loaded.warning {
+            tracing::warn!(?list, %file, %error, "using a published table that has errors");
+        }
+        Some(loaded)
     }
 }
 
@@ -202,7 +199,8 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
         names.extend(ledger.tables(owner, TableKind::Labels)?);
     }
     for name in &names {
-        let is_taxonomy = !Tables::PUBLISHED.contains(&name.as_str());
+        let Some(checks) = tables::List::of(TableKind::Labels, name) else { continue };
+        let is_taxonomy = checks == tables::List::Labels;
         let most = if is_taxonomy { MAX_TAXONOMY_VERSIONS } else { MAX_VERSIONS };
         let own = versions(ledger, member, name, most)?;
         let versions = if own.is_empty() { versions(ledger, COMMON, name, most)? } else { own };
@@ -214,7 +212,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
             };
             // The newest of a day comes first, and is the one that counts.
             if !sources.iter().any(|it| it.list == list) {
-                sources.push(Source { list, file: edition.digest, here: false });
+                sources.push(Source { list, checks, file: edition.digest, here: false });
             }
         }
     }

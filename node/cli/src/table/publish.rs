@@ -1,0 +1,154 @@
+//! `table publish`: checks a table's file, stores it at the node and notarizes its digest.
+
+use std::{io::Cursor, path::PathBuf};
+
+use clap::Args;
+use precinto_client::types::PublishRequest;
+use precinto_import::{
+    RowError,
+    tables::{self, List, Table},
+};
+use precinto_protocol::{
+    aeo::Date,
+    hash::{Hash, sha256},
+    tables::TableKind,
+};
+
+use crate::{
+    WAIT,
+    input::{self, day},
+    named::Named,
+    output,
+    reading::{describe, failure},
+    record::upload,
+    target::Target,
+    tx::report,
+};
+
+/// A file is read whole; the largest tariffs have some ten megabytes.
+const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
+
+/// Number of codes, and of errors, that are printed.
+const MAX_SHOWN: usize = 10;
+
+/// `table publish`.
+#[derive(Debug, Args)]
+pub struct Publish {
+    /// Table file: CSV, XLSX, ODS or JSON. A table that is used to validate records must have its codes in the column
+    /// `code`
+    file: PathBuf,
+    /// Name of the table: lower-case letters, digits and hyphens
+    #[arg(long)]
+    name: String,
+    /// Kind of table; must be the same for all versions
+    #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
+    kind: TableKind,
+    /// Your label for this version; for the table `hs`, it must name the edition, such as 2022 or HS2022
+    #[arg(long)]
+    label: String,
+    /// First day in force (UTC), YYYY-MM-DD; the version stays in force until a later version starts
+    #[arg(long, value_name = "DATE", value_parser = day)]
+    from: Date,
+    /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
+    #[arg(long)]
+    common: bool,
+    /// Source and licence of the table
+    #[arg(long, default_value = "", hide_default_value = true)]
+    source: String,
+    /// Show how the file is understood, without uploading or publishing it
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl Publish {
+    /// Publishes the file, unless it has errors.
+    pub async fn run(self, target: &Target, json: bool) -> anyhow::Result<()> {
+        let bytes = input::whole(&self.file, MAX_FILE_BYTES)?;
+        let table = tables::read(&bytes, self.kind, &self.name, &self.label)
+            .map_err(|error| failure(&self.file, error))?;
+        let digest = sha256(&[&bytes]);
+        if self.dry_run {
+            self.show(&table, digest, json);
+        }
+        if !json {
+            print_problems(&table);
+        }
+        if let Some(error) = table.refusal() {
+            return Err(failure(&self.file, error));
+        }
+        if self.dry_run {
+            return Ok(());
+        }
+        // The file goes first, so that the node can check records as soon as the version exists.
+        let client = target.client()?;
+        upload(&mut Cursor::new(bytes), &client, json).await?;
+        let request = PublishRequest {
+            name: self.name,
+            kind: self.kind.to_string(),
+            label: self.label,
+            effective: self.from.to_string(),
+            digest,
+            rows: table.rows,
+            source: self.source,
+            common: self.common,
+        };
+        report(&client.publish_table(&request, Some(WAIT)).await?, json)
+    }
+
+    /// Prints the result of a dry run.
+    fn show(&self, table: &Table, digest: Hash, json: bool) {
+        let first = table.understood.iter().take(MAX_SHOWN);
+        if json {
+            let first =
+                first.map(|(line, codes)| serde_json::json!({ "line": line, "codes": codes }));
+            output::json(&serde_json::json!({
+                "dry_run": true,
+                "format": table.head.format.to_string(),
+                "encoding": table.head.encoding,
+                "sheet": table.head.sheet,
+                "heading_line": table.head.line,
+                "rows": table.rows,
+                "digest": digest,
+                "checks": table.list.map(List::subject),
+                "edition": table.edition,
+                "effective": self.from.to_string(),
+                "columns": table.columns,
+                "understood": first.collect::<Vec<_>>(),
+                "skipped": table.skipped,
+                "errors": table.errors,
+            }));
+            return;
+        }
+        let checks = match (table.list, &table.edition) {
+            (None, _) => "no records".to_owned(),
+            (_, Some(year)) => format!("HS codes in records of the edition {year}"),
+            (Some(List::Labels), _) => {
+                format!("annotation labels in records that name {} {}", self.name, self.label)
+            }
+            (Some(list), _) => format!("{} in records dated while it is in force", list.subject()),
+        };
+        output::line(format_args!("format     {}", describe(&table.head)));
+        output::line(format_args!("file       {} rows, SHA-256 {}", table.rows, digest.to_hex()));
+        output::line(format_args!("version    {}, in force from {} (UTC)", self.label, self.from));
+        output::line(format_args!("checks     {checks}"));
+        if !table.understood.is_empty() {
+            let between = if table.columns.len() > 1 { " -> " } else { ", " };
+            let codes: Vec<String> = first.map(|(_, codes)| codes.join(between)).collect();
+            let more = if table.understood.len() > MAX_SHOWN { ", ..." } else { "" };
+            output::line(format_args!("codes      {}{more}", codes.join(", ")));
+        }
+        output::line(format_args!("Dry run: nothing was uploaded or published."));
+    }
+}
+
+/// Prints the lines that are ignored, and the first errors.
+fn print_problems(table: &Table) {
+    if !table.skipped.is_empty() {
+        let lines = tables::name_lines(table.skipped.iter().copied());
+        output::notice(format_args!("note: rows without a code are ignored: {lines}"));
+    }
+    for RowError { line, field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
+        let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };
+        output::notice(format_args!("line {line}: {cell}{reason}"));
+    }
+}

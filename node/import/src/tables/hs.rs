@@ -1,0 +1,83 @@
+//! HS codes and editions as people write them.
+
+use std::collections::BTreeSet;
+
+use precinto_tabular::{Error, Misread};
+
+/// Digits of a subheading, the longest code that records have.
+const SUBHEADING: usize = 6;
+
+/// Digits of the longest national tariff lines.
+const MAX_DIGITS: usize = 12;
+
+const EDITIONS: [u16; 8] = [1988, 1992, 1996, 2002, 2007, 2012, 2017, 2022];
+
+/// Returns the year of the HS edition that a label names: `2022`, `HS2022`, `2022 edition`.
+///
+/// # Errors
+/// If the label names no edition, or more than one (`bad-label`).
+pub fn edition(label: &str) -> Result<String, Error> {
+    let is_edition = |year: u16| EDITIONS.contains(&year) || (2027..=2099).contains(&year);
+    let numbers = label.split(|it: char| !it.is_ascii_digit()).filter(|it| it.len() == 4);
+    let years: BTreeSet<&str> = numbers.filter(|it| it.parse().is_ok_and(is_edition)).collect();
+    match years.first() {
+        Some(year) if years.len() == 1 => Ok((*year).to_owned()),
+        _ => Err(Error::new(
+            "bad-label",
+            format!("the label {label:?} does not name one edition of the Harmonized System"),
+            "put the year of the HS edition in the label, such as 2017, 2022 or HS2022",
+        )),
+    }
+}
+
+/// Returns the digits of a chapter, heading, subheading or national tariff line.
+///
+/// Lost zeros are never restored: `85258` may have been `8525.80` or `0852.58`.
+pub(super) fn digits(text: &str) -> Result<String, Misread> {
+    let misread = |reason: &str, hint: &str| Misread { reason: reason.into(), hint: hint.into() };
+    let malformed =
+        || misread("is not an HS code", "write one code, such as 0803, 080390 or 0803.90.00");
+    let is_separator = |it: char| it == '.' || it == '-' || it.is_whitespace();
+    let groups: Vec<&str> = text.split(is_separator).filter(|it| !it.is_empty()).collect();
+    let code = groups.concat();
+    if !(1..=MAX_DIGITS).contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
+        return Err(malformed());
+    }
+    // A hyphen may precede the national digits (0803.90-1000); elsewhere it marks a range.
+    let before_hyphen = text.split_once('-').map(|it| it.0.matches(char::is_numeric).count());
+    let is_two_codes = code.len() > 10 && groups[1..].iter().any(|group| group.len() >= 4);
+    if is_two_codes || before_hyphen.is_some_and(|count| count < SUBHEADING) {
+        return Err(malformed());
+    }
+    // The first six digits come in pairs. National digits need not, but then only a separator or
+    // a leading zero shows that no zero was lost.
+    let mut start = 0;
+    for group in groups {
+        let end = start + group.len();
+        let is_anchored = end > SUBHEADING && (start > 0 || code.starts_with('0'));
+        if start < SUBHEADING && end % 2 == 1 && !is_anchored {
+            return Err(misread(
+                "has an odd number of digits, so a zero may have been lost",
+                "write all digits, as in 0803.90; in a spreadsheet, format the column as text",
+            ));
+        }
+        start = end;
+    }
+    Ok(code)
+}
+
+/// Reduces a national tariff line to its subheading.
+pub(super) fn subheading(digits: &str) -> String {
+    digits.chars().take(SUBHEADING).collect()
+}
+
+/// Returns the codes that a cell may have had before a spreadsheet dropped zeros.
+pub(super) fn guesses(text: &str) -> Vec<String> {
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let zero = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };
+    let restored = format!("{}{whole}.{fraction}{}", zero(whole), zero(fraction));
+    // A tariff line with an odd number of digits may also be complete.
+    let complete = whole.get(..SUBHEADING).unwrap_or_default();
+    let read = [restored.as_str(), complete].into_iter().filter_map(|code| digits(code).ok());
+    read.map(|code| subheading(&code)).collect()
+}

@@ -1,0 +1,126 @@
+//! The tables that check records, and the normal form of their codes.
+
+use precinto_protocol::tables::TableKind;
+use precinto_tabular::{Error, Misread, fold};
+
+use super::{find_column, hs};
+
+/// Folded headings of the code column in any table.
+pub(super) const HEADINGS: [&str; 2] = ["code", "codigo"];
+
+/// The codes of records that a table checks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum List {
+    /// ISO 3166-1 alpha-2.
+    Countries,
+    /// ISO 4217.
+    Currencies,
+    /// The Harmonized System.
+    Hs,
+    /// UN/ECE Recommendation 21.
+    Packagings,
+    /// UN/LOCODE.
+    Places,
+    /// UN/ECE Recommendation 20.
+    Units,
+    /// A taxonomy of annotation labels.
+    Labels,
+}
+
+impl List {
+    /// Returns what a table checks. Nodes recognize taxonomies by kind, and other tables by name.
+    pub fn of(kind: TableKind, name: &str) -> Option<List> {
+        match name {
+            "countries" => Some(List::Countries),
+            "currencies" => Some(List::Currencies),
+            "hs" => Some(List::Hs),
+            "packagings" => Some(List::Packagings),
+            "places" => Some(List::Places),
+            "units" => Some(List::Units),
+            _ => (kind == TableKind::Labels).then_some(List::Labels),
+        }
+    }
+
+    /// Describes the checked codes: "country codes".
+    pub fn subject(self) -> &'static str {
+        match self {
+            List::Countries => "country codes",
+            List::Currencies => "currency codes",
+            List::Hs => "HS codes",
+            List::Packagings => "packaging codes",
+            List::Places => "place codes",
+            List::Units => "unit codes",
+            List::Labels => "annotation labels",
+        }
+    }
+
+    /// Size of the largest file that nodes load. All places of UN/LOCODE take about 7 MiB.
+    pub fn max_bytes(self) -> u64 {
+        if self == List::Labels { 1 << 20 } else { 64 << 20 }
+    }
+
+    /// Folded headings under which public lists have these codes.
+    pub(super) fn headings(self) -> &'static [&'static str] {
+        match self {
+            List::Countries => &["iso31661alpha2", "alpha2", "countrycode"],
+            List::Currencies => &["iso4217currencyalphabeticcode", "currencycode", "currency"],
+            List::Hs => &["hscode"],
+            List::Places => &["unlocode", "locode"],
+            List::Packagings | List::Units | List::Labels => &[],
+        }
+    }
+
+    /// Finds the column that has the codes.
+    pub(super) fn column(self, headings: &[String]) -> Result<usize, Error> {
+        find_column(headings, &[&HEADINGS[..], self.headings()].concat())
+    }
+
+    /// Returns the codes of a cell as records write them; none for an empty cell or a total.
+    pub(super) fn codes(self, text: &str) -> Result<Vec<String>, Misread> {
+        match self {
+            _ if text.is_empty() => Ok(Vec::new()),
+            // The HS list of UN Comtrade ends with such a row.
+            List::Hs if fold(text) == "total" => Ok(Vec::new()),
+            List::Hs => Ok(vec![hs::subheading(&hs::digits(text)?)]),
+            // Lists by country have all currencies of a country in one cell.
+            List::Currencies => text.split(',').map(|code| self.code(code)).collect(),
+            _ => Ok(vec![self.code(text)?]),
+        }
+    }
+
+    /// Normalizes a code and checks it against the pattern that record schemas have for it.
+    fn code(self, text: &str) -> Result<String, Misread> {
+        let code = match self {
+            List::Labels => text.to_owned(),
+            List::Places => text.replace(char::is_whitespace, "").to_ascii_uppercase(),
+            _ => text.trim().to_ascii_uppercase(),
+        };
+        let bytes = code.as_bytes();
+        let letters = |part: &[u8]| part.iter().all(u8::is_ascii_uppercase);
+        let plain = bytes.iter().all(u8::is_ascii_alphanumeric);
+        let (fits, form) = match self {
+            List::Countries => (bytes.len() == 2 && letters(bytes), "two letters, such as UY"),
+            List::Currencies => (bytes.len() == 3 && letters(bytes), "three letters, such as USD"),
+            List::Packagings => (bytes.len() == 2 && plain, "two letters or digits, such as CT"),
+            List::Units => {
+                ((2..=4).contains(&bytes.len()) && plain, "2 to 4 letters or digits, such as KGM")
+            }
+            List::Places => (
+                bytes.len() == 5 && plain && letters(&bytes[..2]) && !code.contains(['0', '1']),
+                "a country and three letters or digits from 2 to 9, such as CLVAP or CL VAP",
+            ),
+            List::Labels | List::Hs => (
+                bytes.len() <= 64
+                    && bytes.iter().all(|it| it.is_ascii_alphanumeric() || b"./_:-".contains(it)),
+                "at most 64 letters without accents, digits and . / _ : -",
+            ),
+        };
+        if fits {
+            return Ok(code);
+        }
+        Err(Misread {
+            reason: format!("does not have the form of {}", self.subject()),
+            hint: format!("write {form}, or remove the row"),
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! The codes by which a node checks records, from a table that is already published.
+
+use std::collections::BTreeSet;
+
+use precinto_tabular::Error;
+
+use super::{List, checking, edition, hs};
+
+/// The codes of a published table.
+#[derive(Debug)]
+pub struct Loaded {
+    /// Codes that records may have. With an HS code, its heading and chapter are included.
+    pub codes: BTreeSet<String>,
+    /// Year of the HS edition, if the table checks HS codes.
+    pub edition: Option<String>,
+    /// The reason why `table publish` would refuse this table today.
+    pub warning: Option<Error>,
+}
+
+/// Reads the codes of a published table.
+///
+/// A table with errors is used only if release 8103445 checked records by it. It then accepts
+/// every code that it accepted in that release, and the codes that its bad rows may have meant.
+///
+/// # Errors
+/// If records cannot be checked by the table.
+pub fn load(bytes: &[u8], list: List, label: &str) -> Result<Loaded, Error> {
+    let is_year = label.len() == 4 && label.bytes().all(|it| it.is_ascii_digit());
+    let edition = match list {
+        List::Hs if is_year => Some(label.to_owned()),
+        List::Hs => Some(edition(label)?),
+        _ => None,
+    };
+    let strict = checking(bytes, list).and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let (mut codes, warning) = match strict {
+        Ok(codes) => (codes, None),
+        Err(error) => {
+            let cells = plain_cells(bytes).filter(|_| list != List::Hs || is_year);
+            let read = cells.iter().flatten().flat_map(|cell| lenient(list, cell));
+            let codes: BTreeSet<String> = read.collect();
+            if codes.is_empty() {
+                return Err(error);
+            }
+            (codes, Some(error))
+        }
+    };
+    if list == List::Hs {
+        let parents = codes.iter().flat_map(|code| [code.get(..2), code.get(..4)]).flatten();
+        let parents: Vec<String> = parents.map(str::to_owned).collect();
+        codes.extend(parents);
+    }
+    Ok(Loaded { codes, edition, warning })
+}
+
+/// Returns the codes that a cell has or may have meant.
+fn lenient(list: List, cell: &str) -> Vec<String> {
+    list.codes(cell).unwrap_or_else(|_| match list {
+        List::Hs => {
+            let undotted = hs::digits(&cell.replace('.', "")).map(|it| hs::subheading(&it));
+            hs::guesses(cell).into_iter().chain(undotted).collect()
+        }
+        _ => Vec::new(),
+    })
+}
+
+/// Reads the column `code` exactly as release 8103445 did, which accepted some CSV files that
+/// the table reader refuses, such as one with an unclosed quote.
+fn plain_cells(bytes: &[u8]) -> Option<Vec<String>> {
+    let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
+    let first = text.trim_start().lines().next()?;
+    let count = |separator: &u8| first.matches(char::from(*separator)).count();
+    let separator = [b';', b'\t', b','].into_iter().max_by_key(count)?;
+    let mut reader = csv::ReaderBuilder::new().delimiter(separator).from_reader(text.as_bytes());
+    let column = reader.headers().ok()?.iter().position(|heading| heading == "code")?;
+    reader.records().map(|row| Some(row.ok()?.get(column)?.trim().to_owned())).collect()
+}
