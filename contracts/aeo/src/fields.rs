@@ -29,7 +29,7 @@ pub(crate) fn check_identifier(identifier: &PublicIdentifier) -> Result<()> {
         .parse()
         .map_err(|error| bad_argument("identifier.scheme", &format!("{error}")))?;
     let normalized = scheme
-        .normalize(&identifier.value)
+        .normalize_stored(&identifier.value)
         .map_err(|error| bad_argument("identifier.value", &format!("{error}")))?;
     match normalized == identifier.value {
         true => Ok(()),

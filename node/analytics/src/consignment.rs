@@ -131,7 +131,7 @@ fn key(name: &str, values: Option<impl Hash>) -> Option<Key> {
 fn operator(document: &Value, role: &str) -> Option<Key> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
-    key(scheme.name(), scheme.normalize(operator["value"].as_str()?).ok())
+    key(scheme.name(), scheme.normalize_stored(operator["value"].as_str()?).ok())
 }
 
 /// Returns the natural logarithm of a decimal text; zero counts as missing.

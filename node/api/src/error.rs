@@ -99,6 +99,21 @@ impl ApiError {
         Some(ApiError { transaction: Some(view.id.to_string()), ..error })
     }
 
+    /// Explains the refusal of a published identifier that the node has validated: the network's `aeo`
+    /// contract is then older than the node. Returns any other error unchanged.
+    pub(crate) fn explain_older_contract(self) -> ApiError {
+        if self.code != "bad-arguments" || !self.detail.starts_with("identifier.value") {
+            return self;
+        }
+        let detail = format!(
+            "this network has an older aeo contract, which cannot publish irregular RFCs or long NITs; \
+             submit the identifier without publishing it (the contract reported {})",
+            self.detail
+        );
+        let hint = "Omit --publish (in the API and in import files: `publish`). Lookups still find the operator.";
+        ApiError { detail, hint: Some(hint.into()), ..self }
+    }
+
     fn status(&self) -> StatusCode {
         let status = codes::lookup(&self.code).status;
         StatusCode::from_u16(status).expect("the table of codes holds valid statuses")
@@ -202,4 +217,17 @@ pub(crate) struct Problem {
     /// Id of the transaction, if the transaction was executed and refused, or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transaction: Option<String>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_identifier_is_attributed_to_the_older_contract() {
+        let refusal = |detail: &str| ApiError::new("bad-arguments", detail);
+        let explained = refusal("identifier.value: wrong check digit").explain_older_contract();
+        assert!(explained.detail.contains("older aeo contract"), "{explained:?}");
+        assert_eq!(refusal("roles: empty").explain_older_contract(), refusal("roles: empty"));
+    }
 }

@@ -95,10 +95,10 @@ pub struct Propose {
     /// Purpose for which the records may be used; may be repeated
     #[arg(long = "purpose", required = true, value_parser = Named(Purpose::ALL, Purpose::name))]
     purposes: Vec<Purpose>,
-    /// First day in force, YYYY-MM-DD
+    /// First day (UTC) in force, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day in force, YYYY-MM-DD; default: no end date
+    /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Retention period in days, counted from when a record was recorded; the receiver then erases the record
@@ -313,7 +313,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&answer);
         return Ok(());
     }
-    let mut table = Table::new(["AGREEMENT", "SHARED", "FROM", "UNTIL", "PARTIES"]);
+    let mut table = Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES"]);
     for Agreement { id, terms, parties } in answer.agreements {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),

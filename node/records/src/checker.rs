@@ -6,7 +6,7 @@ use std::{
 };
 
 use jsonschema::{PatternOptions, Validator};
-use precinto_protocol::aeo::Date;
+use precinto_protocol::aeo::{Date, Scheme};
 use serde_json::Value;
 
 use crate::{
@@ -114,6 +114,30 @@ impl Checker {
         text: &[u8],
         now_ms: u64,
     ) -> Result<Record, Vec<Problem>> {
+        self.validate(schema, text, now_ms, Scheme::normalize_lenient)
+    }
+
+    /// Like [`Checker::check`], for a record that is already notarized: also accepts the spellings of
+    /// identifiers that only earlier releases file.
+    ///
+    /// # Errors
+    /// See [`Checker::check`].
+    pub fn check_notarized(
+        &self,
+        schema: &'static Schema,
+        text: &[u8],
+        now_ms: u64,
+    ) -> Result<Record, Vec<Problem>> {
+        self.validate(schema, text, now_ms, Scheme::normalize_stored)
+    }
+
+    fn validate(
+        &self,
+        schema: &'static Schema,
+        text: &[u8],
+        now_ms: u64,
+        normalize: rules::Normalize,
+    ) -> Result<Record, Vec<Problem>> {
         let mut problems = Problems::default();
         let value = reading::read(text, &mut problems);
         if let Some(value) = &value {
@@ -121,7 +145,7 @@ impl Checker {
             let record = Place::root(value);
             let tables = self.tables.on(day(&record).unwrap_or(Date::of_ms(now_ms)));
             compiled.check(value, &tables, &mut problems);
-            rules::check(schema.record_type, record, &tables, now_ms, &mut problems);
+            rules::check(schema.record_type, record, &tables, now_ms, normalize, &mut problems);
         }
         problems.or(Record { schema, value: value.unwrap_or_default() })
     }
@@ -141,4 +165,20 @@ fn compile(schema: &Value) -> Validator {
         .with_format("date-time", |text: &str| time::parse(text).is_some())
         .build(schema)
         .expect("schemas are tested")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_identifier_is_valid_only_in_a_notarized_record() {
+        let example = include_str!("../../../schemas/records/aeo/examples/good/exporter.json");
+        let text = example.replace("15-048-3782", "15048378.0");
+        let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(RecordType::Aeo));
+        let problems = checker.check(schema, text.as_bytes(), 0).unwrap_err();
+        assert!(problems[0].hint.contains("decimals"), "{problems:?}");
+        let record = checker.check_notarized(schema, text.as_bytes(), 0).unwrap();
+        assert_eq!(record.operator()[1], (Scheme::Duns, "150483780".to_owned()));
+    }
 }

@@ -94,12 +94,17 @@ impl Record {
     /// Normalized identifiers of the operator whose details it is, at most
     /// [`precinto_protocol::records::MAX_TAGS`]: the first ones. None of other records.
     pub fn operator(&self) -> Vec<(Scheme, String)> {
+        self.operator_identifiers().into_iter().take(MAX_TAGS).collect()
+    }
+
+    /// Returns all normalized identifiers in an `aeo` record, and none for other records.
+    pub fn operator_identifiers(&self) -> Vec<(Scheme, String)> {
         let Some(record) = self.root_of(RecordType::Aeo) else { return Vec::new() };
         let identifier = |place: Place<'_>| {
             let scheme: Scheme = place.text("scheme")?.parse().ok()?;
-            Some((scheme, scheme.normalize(place.text("value")?).ok()?))
+            Some((scheme, scheme.normalize_stored(place.text("value")?).ok()?))
         };
-        record.entries("identifiers").filter_map(identifier).take(MAX_TAGS).collect()
+        record.entries("identifiers").filter_map(identifier).collect()
     }
 
     fn root_of(&self, record_type: RecordType) -> Option<Place<'_>> {

@@ -30,6 +30,7 @@
 
 mod checker;
 mod codes;
+mod completion;
 mod decimal;
 mod facts;
 mod history;
@@ -48,6 +49,7 @@ mod time;
 mod violation;
 
 pub use checker::{Checker, Record, read_declaration};
+pub use completion::{complete, with_normal_number};
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use nearest::nearest;

@@ -20,10 +20,28 @@ const OPERATORS: [&str; 3] = ["v1", "aeo", "operators"];
 const NUMBERS: [&str; 3] = ["v1", "aeo", "numbers"];
 const MRAS: [&str; 3] = ["v1", "aeo", "mras"];
 
+/// A request, with the option that admits an irregular RFC. Older nodes refuse the field, so it is
+/// omitted when false.
+#[derive(Serialize)]
+struct WithRfcOption<'a, T> {
+    #[serde(flatten)]
+    request: &'a T,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    accept_irregular_rfc: bool,
+}
+
 /// Commands are signed by the node on behalf of the account, which needs the role `officer`, unless
 /// said otherwise. With `wait`, a command that the contract refuses is a [`ClientError::Problem`] that
 /// names its transaction.
 impl Client {
+    /// Returns a client whose [`Client::aeo_certify`] and [`Client::aeo_batch`] also certify a Mexican RFC
+    /// whose check digit does not fit. Such RFCs have been issued, but most are typing errors.
+    #[must_use]
+    pub fn accepting_irregular_rfc(mut self) -> Client {
+        self.accept_irregular_rfc = true;
+        self
+    }
+
     /// Grants an authorization.
     ///
     /// # Errors
@@ -33,7 +51,8 @@ impl Client {
         request: &CertifyRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&AUTHORIZATIONS, wait, request).await
+        let form = WithRfcOption { request, accept_irregular_rfc: self.accept_irregular_rfc };
+        self.post(&AUTHORIZATIONS, wait, &form).await
     }
 
     /// Gives an authorization other terms.
@@ -146,9 +165,15 @@ impl Client {
     ) -> Result<BatchAnswer, ClientError> {
         #[derive(Serialize)]
         struct Form<'a> {
-            rows: &'a [BatchRow],
+            rows: Vec<WithRfcOption<'a, BatchRow>>,
             mode: BatchMode,
         }
+        let rows = rows.iter().map(|request| WithRfcOption {
+            request,
+            accept_irregular_rfc: self.accept_irregular_rfc
+                && matches!(request, BatchRow::Certify(_)),
+        });
+        let rows = rows.collect();
         self.post(&["v1", "aeo", "authorizations", "batch"], wait, &Form { rows, mode }).await
     }
 

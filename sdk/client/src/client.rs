@@ -48,6 +48,8 @@ pub struct Client {
     base: Url,
     /// Absent for a client that is about to log in.
     authorization: Option<HeaderValue>,
+    /// See [`Client::accepting_irregular_rfc`].
+    pub(crate) accept_irregular_rfc: bool,
 }
 
 impl std::fmt::Debug for Client {
@@ -83,7 +85,7 @@ impl Client {
         let http =
             reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT);
         let http = if proxy::is_local(&base) { http.no_proxy() } else { http }.build()?;
-        Ok(Client { http, base, authorization: None })
+        Ok(Client { http, base, authorization: None, accept_irregular_rfc: false })
     }
 
     /// Submits a transaction; with `wait`, answers once its status is final or the time is up.
@@ -358,7 +360,7 @@ async fn many(
     Ok(answer.results)
 }
 
-fn wait_params(wait: Option<Duration>) -> Vec<(&'static str, String)> {
+pub(crate) fn wait_params(wait: Option<Duration>) -> Vec<(&'static str, String)> {
     wait.map_or_else(Vec::new, |limit| vec![("wait", "committed".to_owned()), timeout_param(limit)])
 }
 

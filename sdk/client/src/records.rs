@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, accepted, answer, wait_params},
     error::ClientError,
     types::{
         BatchMode, Coverage, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord,
@@ -15,6 +15,12 @@ use crate::{
         TransactionAnswer, VersionsAnswer,
     },
 };
+
+#[derive(Serialize)]
+struct FilingForm<'a> {
+    records: &'a [Box<RawValue>],
+    mode: BatchMode,
+}
 
 /// `record_type` is `control-result` or `reference-data`.
 impl Client {
@@ -31,12 +37,23 @@ impl Client {
         mode: BatchMode,
         wait: Option<Duration>,
     ) -> Result<FiledAnswer, ClientError> {
-        #[derive(Serialize)]
-        struct Form<'a> {
-            records: &'a [Box<RawValue>],
-            mode: BatchMode,
-        }
-        self.post(&["v1", "records", record_type], wait, &Form { records, mode }).await
+        self.post(&["v1", "records", record_type], wait, &FilingForm { records, mode }).await
+    }
+
+    /// Like [`Client::file_records`], for control results in which the node fills in `entered`, the
+    /// account's pseudonym and, without an HS code, `hs_edition` where they are omitted.
+    ///
+    /// # Errors
+    /// See [`Client::file_records`].
+    pub async fn complete_and_file_results(
+        &self,
+        records: &[Box<RawValue>],
+        mode: BatchMode,
+        wait: Option<Duration>,
+    ) -> Result<FiledAnswer, ClientError> {
+        let request = self.request(Method::POST, &["v1", "records", "control-result"]);
+        let request = request.query(&wait_params(wait)).query(&[("complete", true)]);
+        answer(request.json(&FilingForm { records, mode })).await
     }
 
     /// A page of records, the newest first; `cursor` is `next` of the page before.

@@ -48,10 +48,10 @@ pub(crate) struct TermsForm {
     /// `joint-operation`.
     #[schema(example = json!(["risk-model-training"]))]
     purposes: Vec<String>,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day of validity; absent if the agreement has no end date.
+    /// Last day (UTC) of validity; absent if the agreement has no end date.
     #[schema(format = Date)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,

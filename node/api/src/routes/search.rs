@@ -220,7 +220,7 @@ impl Search<'_> {
     /// Finds authorizations by number, identifier and name.
     async fn operators(&mut self) -> Result<Vec<StandingAuthorization>, ApiError> {
         let (node, mut found) = (&*self.state.node, Vec::new());
-        if let Ok(number) = fields::number(&self.text.to_ascii_uppercase()) {
+        if let Ok(number) = fields::number(self.text) {
             for member in &self.members {
                 found.extend(self.authorization(member.clone(), number.clone()).await?);
             }
@@ -340,10 +340,32 @@ fn operator_identifiers(text: &str) -> Vec<(Scheme, String)> {
     });
     let candidates = Scheme::ALL.iter().map(|scheme| (*scheme, text)).chain(named);
     let normalize = |(scheme, text): (Scheme, &str)| {
-        let identifier = scheme.normalize(text).or_else(|_| scheme.normalize(&unpunctuated(text)));
+        // Other punctuation becomes a dot, because the grouping shows whether an identifier is complete.
+        let dotted = || text.replace(|it: char| !it.is_alphanumeric() && !"&-".contains(it), ".");
+        let identifier =
+            scheme.normalize_lenient(text).or_else(|_| scheme.normalize_lenient(&dotted()));
         Some((scheme, identifier.ok()?))
     };
-    candidates.filter_map(normalize).collect()
+    let mut found: Vec<_> = candidates.filter_map(normalize).collect();
+    let equivalents: Vec<_> = found.iter().filter_map(equivalent).collect();
+    found.extend(equivalents);
+    distinct(found, Clone::clone)
+}
+
+/// Returns the national tax number in a TIN, or the TIN of a national tax number.
+fn equivalent((scheme, identifier): &(Scheme, String)) -> Option<(Scheme, String)> {
+    // The name of a national scheme begins with its country. A MID is not a tax number.
+    let country =
+        |it: Scheme| it.name().split_once('-').filter(|_| it != Scheme::UsMid).map(|it| it.0);
+    let (other, text) = if *scheme == Scheme::Tin {
+        let (prefix, number) = identifier.split_at_checked(2)?;
+        let is_national =
+            |it: &Scheme| country(*it).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
+        (Scheme::ALL.iter().copied().find(is_national)?, number.to_owned())
+    } else {
+        (Scheme::Tin, format!("{}{identifier}", country(*scheme)?))
+    };
+    Some((other, other.normalize_lenient(&text).ok()?))
 }
 
 /// Returns the alternative search terms of a control result.

@@ -10,7 +10,7 @@ use precinto_client::{
     Consistency,
     types::{Asked, WrittenIdentifier},
 };
-use precinto_protocol::aeo::{AeoType, Scheme, SupplyChainRole};
+use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number};
 
 use crate::{exit::Failure, named::Named};
 
@@ -37,7 +37,7 @@ pub struct Authorization {
     /// The operator.
     #[command(flatten)]
     pub operator: Operator,
-    /// Authorization number
+    /// Authorization number; stored in upper case, with hyphens for spaces and slashes
     pub number: String,
 }
 
@@ -46,7 +46,7 @@ pub struct Authorization {
 pub enum SchemeOrNumber {
     /// An identifier follows.
     Scheme(Scheme),
-    /// An authorization number, in upper case.
+    /// An authorization number, normalized.
     Number(String),
 }
 
@@ -66,9 +66,8 @@ impl TypedValueParser for SchemeOrNumberParser {
         value: &OsStr,
     ) -> Result<SchemeOrNumber, clap::Error> {
         let text = value.to_string_lossy();
-        let number = text.to_ascii_uppercase();
-        if text.contains(|it: char| it.is_ascii_digit()) || number == text {
-            return Ok(SchemeOrNumber::Number(number));
+        if text.contains(|it: char| it.is_ascii_digit()) || text.to_ascii_uppercase() == text {
+            return Ok(SchemeOrNumber::Number(normal_number(&text)));
         }
         SCHEMES.parse_ref(command, arg, value).map(SchemeOrNumber::Scheme)
     }
@@ -99,12 +98,20 @@ impl Existing {
                 Ok((String::new(), String::new(), number.clone()))
             }
             (SchemeOrNumber::Scheme(scheme), Some((identifier, number))) => {
-                Ok((scheme.to_string(), identifier, number))
+                Ok((scheme.to_string(), identifier, normal_number(&number)))
             }
             _ => Err(wrong_arguments("NUMBER, or SCHEME IDENTIFIER NUMBER")),
         }
     }
 }
+
+/// Normalizes an authorization number. An invalid number stays unchanged, and the node refuses it.
+pub fn normal_number(text: &str) -> String {
+    normalize_number(text).unwrap_or_else(|| text.to_owned())
+}
+
+/// Values of `--types`. The node expands `AEOF`.
+pub const TYPE_NAMES: [&str; 3] = ["AEOC", "AEOS", "AEOF"];
 
 /// Returns the error for positional arguments that fit none of the `expected` forms.
 pub fn wrong_arguments(expected: &str) -> Failure {
@@ -115,11 +122,11 @@ pub fn wrong_arguments(expected: &str) -> Failure {
 /// As of when, and how fresh.
 #[derive(Debug, Args)]
 pub struct Times {
-    /// Show the status at this effective time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z;
+    /// Show the status at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
     /// default: now
     #[arg(long, alias = "date", value_name = "TIME")]
     effective: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query
@@ -142,9 +149,9 @@ pub fn consistency(linearizable: bool) -> Consistency {
 /// What is granted, or recognized.
 #[derive(Debug, Args)]
 pub struct Kinds {
-    /// Authorization types, separated by +
-    #[arg(long, value_delimiter = '+', required = true, value_parser = Named(AeoType::ALL, AeoType::name))]
-    pub types: Vec<AeoType>,
+    /// Authorization types, separated by +; AEOF means both
+    #[arg(long, value_delimiter = '+', required = true, ignore_case = true, value_parser = TYPE_NAMES)]
+    pub types: Vec<String>,
     /// Roles in the supply chain, separated by +
     #[arg(long, value_delimiter = '+', required = true, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     pub roles: Vec<SupplyChainRole>,

@@ -9,12 +9,12 @@ use precinto_client::{
     },
 };
 use precinto_protocol::{
-    aeo::{AeoType, Date, ReasonClass, SupplyChainRole},
+    aeo::{Date, ReasonClass, SupplyChainRole},
     transaction::TransactionId,
 };
 
 use super::{
-    args::{Authorization, Existing, Kinds, names},
+    args::{Authorization, Existing, Kinds, TYPE_NAMES, names},
     report,
     show::name,
 };
@@ -33,10 +33,10 @@ pub struct Certify {
     authorization: Authorization,
     #[command(flatten)]
     kinds: Kinds,
-    /// First day of validity, YYYY-MM-DD
+    /// First day (UTC) of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day of validity, YYYY-MM-DD; default: no end date
+    /// Last day (UTC) of validity, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Record that the holder consents to benefits abroad
@@ -48,6 +48,9 @@ pub struct Certify {
     /// Commitment of the private record: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     record: Option<String>,
+    /// Accept a Mexican RFC whose check digit does not fit; compare the RFC with the tax register first
+    #[arg(long)]
+    accept_irregular_rfc: bool,
 }
 
 impl Certify {
@@ -66,6 +69,11 @@ impl Certify {
             publish: self.publish,
             record: self.record,
         };
+        let client = if self.accept_irregular_rfc {
+            &client.clone().accepting_irregular_rfc()
+        } else {
+            client
+        };
         report(&client.aeo_certify(&request, Some(WAIT)).await?, json)
     }
 }
@@ -76,13 +84,13 @@ impl Certify {
 pub struct Amend {
     #[command(flatten)]
     authorization: Existing,
-    /// Authorization types, separated by +
-    #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
-    types: Vec<AeoType>,
+    /// Authorization types, separated by +; AEOF means both
+    #[arg(long, value_delimiter = '+', ignore_case = true, value_parser = TYPE_NAMES)]
+    types: Vec<String>,
     /// Roles in the supply chain, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
-    /// Last day of validity, YYYY-MM-DD
+    /// Last day (UTC) of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Remove the end date
@@ -97,7 +105,7 @@ pub struct Amend {
     /// Commitment of the private record: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     record: Option<String>,
-    /// Effective time of the change: a date (start of that day) or a time such as 2026-11-22T10:00:00Z; default: now
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -177,7 +185,7 @@ pub struct Change {
     /// Your own reference for the decision; must not contain personal data
     #[arg(long, default_value = "", hide_default_value = true)]
     reference: String,
-    /// Effective time of the change: a date (start of that day) or a time such as 2026-11-22T10:00:00Z; default: now
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }

@@ -143,10 +143,12 @@ fn columns(standing: &StandingAuthorization) -> [String; WIDTH + STATUS_COLUMNS.
         Some(identifier) => (identifier.scheme.clone(), identifier.value.clone()),
         None => Default::default(),
     };
+    // Only the number can begin with a character that a spreadsheet takes for the start of a formula.
+    let guard = if authorization.number.starts_with('-') { "'" } else { "" };
     [
         scheme,
         identifier,
-        authorization.number.clone(),
+        format!("{guard}{}", authorization.number),
         terms.types.join("+"),
         terms.roles.join("+"),
         authorization.valid_from.clone(),

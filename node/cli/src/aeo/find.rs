@@ -9,7 +9,10 @@ use precinto_client::{
 };
 use serde_json::json;
 
-use super::{args::Times, show::print_as_known};
+use super::{
+    args::{Times, normal_number},
+    show::print_as_known,
+};
 use crate::{
     exit::{Failure, Negative},
     identity::known_member,
@@ -127,7 +130,8 @@ async fn of_one_operator(
     let found = client.search(text, MAX_MATCHES).await?;
     let mut hits = found.operators;
     hits.retain(|it| member.is_none_or(|member| member == it.member));
-    let is_number = |it: &OperatorHit| it.number.eq_ignore_ascii_case(text.trim());
+    let number = normal_number(text);
+    let is_number = |it: &OperatorHit| it.number == number;
     let by_number = hits.iter().any(is_number);
     if by_number {
         hits.retain(is_number);

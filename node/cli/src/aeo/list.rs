@@ -34,10 +34,10 @@ pub struct List {
     /// Only authorizations of a kind that this mutual recognition arrangement recognizes
     #[arg(long, value_name = "ID")]
     mra: Option<String>,
-    /// Only authorizations whose last day of validity is on or before this date, YYYY-MM-DD
+    /// Only authorizations whose last day (UTC) of validity is on or before this date, YYYY-MM-DD
     #[arg(long, value_name = "DATE", conflicts_with = "ends_within_days")]
     ends_by: Option<String>,
-    /// Only authorizations whose last day of validity is today or within this number of days
+    /// Only authorizations whose last day (UTC) of validity is today or within this number of days
     #[arg(long, value_name = "DAYS")]
     ends_within_days: Option<u32>,
     #[command(flatten)]

@@ -33,7 +33,7 @@ pub enum MraCommand {
     Leave {
         /// Id of the arrangement
         id: String,
-        /// Effective time of leaving: a date (start of that day) or a time; default: now
+        /// Effective time of leaving: a date (start of that day in UTC) or a time; default: now
         #[arg(long, value_name = "TIME")]
         effective: Option<String>,
     },
@@ -59,10 +59,10 @@ pub struct Propose {
     /// Require the holder's consent for benefits
     #[arg(long)]
     needs_consent: bool,
-    /// First day in force, YYYY-MM-DD
+    /// First day (UTC) in force, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
     from: String,
-    /// Last day in force, YYYY-MM-DD; default: no end date
+    /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Later start date between two of the parties; may be repeated
@@ -142,10 +142,10 @@ fn print_mra(mra: &Mra) {
     row("types", terms.types.join("+"));
     row("roles", terms.roles.join("+"));
     row("needs consent", if terms.needs_consent { "yes" } else { "no" }.to_owned());
-    row("from", terms.valid_from.clone());
-    row("until", terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()));
+    row("from (UTC)", terms.valid_from.clone());
+    row("until (UTC)", terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()));
     for pair in &terms.activations {
-        row("starts later", format!("{} and {} from {}", pair.a, pair.b, pair.from));
+        row("starts later", format!("{} and {} from {} (UTC)", pair.a, pair.b, pair.from));
     }
     if let Some(text) = &terms.text {
         row("legal text", text.clone());
@@ -182,8 +182,15 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "mras": all, "as_of": as_of }));
         return Ok(());
     }
-    let mut table =
-        Table::new(["ARRANGEMENT", "PARTIES", "ACCEPTED", "LEFT", "TYPES", "FROM", "UNTIL"]);
+    let mut table = Table::new([
+        "ARRANGEMENT",
+        "PARTIES",
+        "ACCEPTED",
+        "LEFT",
+        "TYPES",
+        "FROM (UTC)",
+        "UNTIL (UTC)",
+    ]);
     for mra in &all {
         let terms = &mra.proposal;
         table.row([

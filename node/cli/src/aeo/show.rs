@@ -10,7 +10,8 @@ use precinto_client::{
 use precinto_protocol::aeo::{AeoType, SupplyChainRole};
 
 use super::args::{
-    Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, wrong_arguments,
+    Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normal_number,
+    wrong_arguments,
 };
 use crate::{
     exit::{Failure, Negative},
@@ -47,7 +48,7 @@ pub struct Show {
 impl Show {
     /// Shows the authorizations of an operator, or those with a number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let number = self.number.map(|it| SchemeOrNumber::Number(it.to_ascii_uppercase()));
+        let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
         let shown = Shown { client, asked: self.times.into(), proof: self.proof, json };
         let in_force = match (self.first.or(number), self.identifier) {
             (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
@@ -79,7 +80,7 @@ impl Shown<'_> {
             Err(_) => false,
         };
         if is_miss && !self.json {
-            self.suggest_number(&identifier.to_ascii_uppercase()).await;
+            self.suggest_number(&normal_number(identifier)).await;
         }
         let answer = answer?;
         if self.json {
@@ -162,6 +163,9 @@ fn print_found(answer: &DetailedFound) {
     if authorizations(answer).next().is_none() {
         let (scheme, identifier) = (&answer.scheme, &answer.identifier);
         output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
+        output::line(format_args!(
+            "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
+        ));
     } else {
         output::table(&standings(authorizations(answer)));
     }
@@ -187,8 +191,8 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
         "ROLES",
         "STATUS",
         "SINCE (UTC)",
-        "FROM",
-        "UNTIL",
+        "FROM (UTC)",
+        "UNTIL (UTC)",
     ];
     let mut table = Table::new(headings);
     for Detailed { public: standing, details } in all {
@@ -237,7 +241,7 @@ pub struct History {
     /// Only the authorization with this number
     #[arg(long)]
     number: Option<String>,
-    /// Only changes recorded up to this time: a date (end of that day) or a time
+    /// Only changes recorded up to this time: a date (end of that day in UTC) or a time
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
 }
@@ -248,10 +252,11 @@ impl History {
         let Operator { scheme, identifier } = &self.operator;
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
         let mut entries: Vec<HistoryEntry> = Vec::new();
+        let only = self.number.as_deref().map(normal_number);
         for standing in found.authorizations() {
             let (member, number) = (&standing.authorization.member, &standing.authorization.number);
             let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
-            if wanted(&self.member, member) && wanted(&self.number, number) {
+            if wanted(&self.member, member) && wanted(&only, number) {
                 entries.extend(self.one(client, member, number).await?);
             }
         }
@@ -334,11 +339,11 @@ pub struct Benefit {
     /// Member that would grant the benefit; default: the target node's member
     #[arg(long)]
     member: Option<String>,
-    /// Check eligibility at this effective time: a date (end of that day) or a time such as 2026-11-22T10:00:00Z;
+    /// Check eligibility at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
     /// default: now
     #[arg(long, visible_alias = "effective", value_name = "TIME")]
     date: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query

@@ -24,10 +24,10 @@ pub struct Issue {
     /// Kind of document
     #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
     kind: DocumentKind,
-    /// First day of validity, YYYY-MM-DD
+    /// First day (UTC) of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]
     from: Date,
-    /// Last day of validity, YYYY-MM-DD; default: no end date
+    /// Last day (UTC) of validity, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE", value_parser = day)]
     until: Option<Date>,
     /// For an ATA carnet: number of pieces of item 1, item 2 and so on, such as 3,1,20

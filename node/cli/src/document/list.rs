@@ -79,8 +79,8 @@ fn table(found: &[DocumentAnswer]) -> Table {
         "KIND",
         "ISSUED BY",
         "STATUS",
-        "FROM",
-        "UNTIL",
+        "FROM (UTC)",
+        "UNTIL (UTC)",
         "HOLDER",
         "ISSUED (UTC)",
     ]);

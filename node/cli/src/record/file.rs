@@ -13,7 +13,9 @@ use precinto_client::{
     types::{BatchMode, Fault, Filing},
 };
 use precinto_protocol::commitment::RecordType;
-use precinto_records::{Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables};
+use precinto_records::{
+    Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
+};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -105,8 +107,15 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
     let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(record_type));
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let now_ms = now.map_or(0, |it| it.as_millis() as u64);
+    let entered = output::time(now_ms).replace(' ', "T") + "Z";
     let bad = |document: &documents::Document| {
-        let faults = checker.check(schema, document.text.as_bytes(), now_ms).err()?;
+        // The node makes the same changes, with the account's pseudonym.
+        let text = match record_type {
+            RecordType::ControlResult => complete(&document.text, &entered, &"0".repeat(32)),
+            RecordType::Aeo => with_normal_number(&document.text),
+            _ => document.text.clone(),
+        };
+        let faults = checker.check(schema, text.as_bytes(), now_ms).err()?;
         let fault =
             |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
         let faults = faults.into_iter().map(fault).collect();
@@ -175,7 +184,13 @@ impl File {
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
-            client.file_records(self.record_type.name(), &records, mode, Some(WAIT)).await
+            // Older nodes refuse the option, so the request has it only where it is needed.
+            let omits_fields = |it: &documents::Document| complete(&it.text, "", "") != it.text;
+            if self.record_type == RecordType::ControlResult && batch.iter().any(omits_fields) {
+                client.complete_and_file_results(&records, mode, Some(WAIT)).await
+            } else {
+                client.file_records(self.record_type.name(), &records, mode, Some(WAIT)).await
+            }
         };
         let mut answers =
             stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);

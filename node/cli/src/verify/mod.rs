@@ -232,7 +232,8 @@ impl Verify {
             )
         };
         let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
-        let identifier = scheme.normalize(identifier).map_err(|error| bad(error.to_string()))?;
+        let identifier =
+            scheme.normalize_lenient(identifier).map_err(|error| bad(error.to_string()))?;
         let key = match &self.lookup_key {
             Some(file) => keyfile::read(file)?,
             None => keyfile::read(&keys.join("lookup.key")).context(

@@ -13,17 +13,25 @@ use crate::{
 };
 
 /// Editions of the Harmonized System that the WCO has published.
-const HS_EDITIONS: [&str; 9] =
+pub(crate) const HS_EDITIONS: [&str; 9] =
     ["1988", "1992", "1996", "2002", "2007", "2012", "2017", "2022", "2028"];
 
-pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Problems) {
+/// The method of [`Scheme`] that validates operators' identifiers.
+pub(crate) type Normalize = fn(Scheme, &str) -> Result<String, IdentifierError>;
+
+pub(super) fn check(
+    record: &Place<'_>,
+    tables: &InForce<'_>,
+    normalize: Normalize,
+    problems: &mut Problems,
+) {
     let edition = record.text("hs_edition");
     if edition.is_some_and(|edition| !HS_EDITIONS.contains(&edition)) {
         let hint = format!("is not a valid HS edition; valid editions: {}", HS_EDITIONS.join(", "));
         problems.add(record.at("hs_edition"), Fault::UnknownCode, hint);
     }
     visit(record.value, &Way::Root, &mut |place| {
-        check_identifier(place, problems);
+        check_identifier(place, normalize, problems);
         check_hs(place, edition, tables, problems);
     });
 }
@@ -49,10 +57,10 @@ fn visit(value: &Value, way: &Way<'_>, call: &mut impl FnMut(&Place<'_>)) {
 }
 
 /// An object with `scheme` and `value` is an identifier.
-fn check_identifier(place: &Place<'_>, problems: &mut Problems) {
+fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Problems) {
     let (Some(scheme), Some(value)) = (place.text("scheme"), place.text("value")) else { return };
     let normalized = match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
-        (Ok(scheme), _) => scheme.normalize(value),
+        (Ok(scheme), _) => normalize(scheme, value),
         (_, Ok(scheme)) => scheme.normalize(value),
         _ => return,
     };
@@ -60,7 +68,7 @@ fn check_identifier(place: &Place<'_>, problems: &mut Problems) {
     let (code, hint) = match normalized {
         Ok(_) => return,
         Err(IdentifierError::Shape { expected, .. }) => {
-            (Fault::WrongForm, format!("{value} is not a valid {scheme}: {expected}"))
+            (Fault::WrongForm, format!("{value} is not a valid {scheme}: expected {expected}"))
         }
         Err(IdentifierError::CheckDigit { .. }) => {
             let hint = format!("{value} is not valid: wrong check digit");

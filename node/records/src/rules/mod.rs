@@ -13,9 +13,10 @@ mod reference_data;
 
 use std::collections::BTreeSet;
 
-use precinto_protocol::records::Month;
+use precinto_protocol::{aeo::Scheme, records::Month};
 use serde_json::Value;
 
+pub(crate) use self::everywhere::{HS_EDITIONS, Normalize};
 use crate::{
     RecordType,
     place::Place,
@@ -32,9 +33,10 @@ pub(crate) fn check(
     record: Place<'_>,
     tables: &InForce<'_>,
     now_ms: u64,
+    normalize: Normalize,
     problems: &mut Problems,
 ) {
-    everywhere::check(&record, tables, problems);
+    everywhere::check(&record, tables, normalize, problems);
     match record_type {
         RecordType::ControlResult => control_result::check(&record, now_ms, problems),
         RecordType::ReferenceData => reference_data::check(&record, tables, now_ms, problems),
@@ -50,7 +52,7 @@ pub(crate) fn check_declaration(
     tables: &InForce<'_>,
     problems: &mut Problems,
 ) {
-    everywhere::check(declaration, tables, problems);
+    everywhere::check(declaration, tables, Scheme::normalize_lenient, problems);
     check_unique(declaration.entries("lines"), "line", problems);
 }
 

@@ -247,7 +247,7 @@ impl Notarized {
     }
 
     /// The authorization that a member gave this number.
-    fn authorization(
+    pub(super) fn authorization(
         &self,
         member: &str,
         number: &str,

@@ -26,7 +26,7 @@ pub struct Authorization {
     pub member: String,
     /// The member's authorization number.
     pub number: String,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     pub valid_from: String,
     /// What is granted.
     #[serde(flatten)]
@@ -44,7 +44,7 @@ pub struct Terms {
     pub types: Vec<String>,
     /// What the operator does in the supply chain.
     pub roles: Vec<String>,
-    /// Last day of validity; absent if it is valid until it is ended.
+    /// Last day (UTC) of validity; absent if it is valid until it is ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.

@@ -13,15 +13,16 @@ pub struct CertifyRequest {
     pub scheme: String,
     /// The operator's identifier; spaces, hyphens, dots and slashes do not matter.
     pub identifier: String,
-    /// A number the member has never used: 1 to 24 capital letters, digits and hyphens.
+    /// A number the member has never used: 1 to 24 letters, digits and hyphens. The node stores letters in
+    /// upper case, and spaces and slashes as hyphens.
     pub number: String,
     /// `AEOC`, `AEOS` or both.
     pub types: Vec<String>,
     /// What the operator does in the supply chain (`importer`); at least one.
     pub roles: Vec<String>,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     pub valid_from: String,
-    /// Last day of validity; without one it is valid until it is ended.
+    /// Last day (UTC) of validity; without one it is valid until it is ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
@@ -48,7 +49,7 @@ pub struct AmendRequest {
     pub types: Vec<String>,
     /// What the operator does in the supply chain; at least one.
     pub roles: Vec<String>,
-    /// Last day of validity; without one it is valid until it is ended.
+    /// Last day (UTC) of validity; without one it is valid until it is ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
@@ -183,9 +184,9 @@ pub struct NewMra {
     pub roles: Vec<String>,
     /// Whether the holder's consent is needed.
     pub needs_consent: bool,
-    /// First day.
+    /// First day (UTC).
     pub valid_from: String,
-    /// Last day, if it ends by itself.
+    /// Last day (UTC), if it ends by itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Pairs that start later than the whole.
@@ -203,7 +204,7 @@ pub struct Activation {
     pub a: String,
     /// The other.
     pub b: String,
-    /// First day.
+    /// First day (UTC).
     pub from: String,
 }
 
@@ -246,10 +247,10 @@ pub struct ListFilter {
     /// Of a kind that this arrangement recognizes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mra: Option<String>,
-    /// The last day of validity comes by this day.
+    /// The last day (UTC) of validity comes by this day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_by: Option<String>,
-    /// The last day of validity is today, or comes within this many days.
+    /// The last day (UTC) of validity is today, or comes within this many days.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_within_days: Option<u32>,
     /// As of when.

@@ -20,9 +20,9 @@ pub struct SharingTerms {
     pub shares: Vec<Share>,
     /// What they may be used for.
     pub purposes: Vec<String>,
-    /// First day.
+    /// First day (UTC).
     pub valid_from: String,
-    /// Last day, if it ends by itself.
+    /// Last day (UTC), if it ends by itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// SHA-256 of the legal text.

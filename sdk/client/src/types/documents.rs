@@ -16,9 +16,9 @@ pub struct IssueRequest {
     pub document: Hash,
     /// `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or `other`.
     pub kind: String,
-    /// First day.
+    /// First day (UTC).
     pub valid_from: String,
-    /// Last day, if there is one.
+    /// Last day (UTC), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Who holds it first, if it can be handed over.
@@ -93,9 +93,9 @@ pub struct DocumentAnswer {
     /// The transaction that issued it.
     #[serde(with = "as_text")]
     pub transaction: TransactionId,
-    /// First day.
+    /// First day (UTC).
     pub valid_from: String,
-    /// Last day.
+    /// Last day (UTC).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Why it was revoked.

@@ -10,6 +10,7 @@ use alloc::{format, string::String, vec::Vec};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
+use super::spelling::{damage, is_digits, plain};
 use crate::{hash::Hash, names::named};
 
 /// A normalized identifier, at most this many characters (WCO TIN; the length is confirmed by no
@@ -36,13 +37,13 @@ named! {
         BrCnpj = 6, "br-cnpj";
         /// Chile: RUT, up to eight digits and a check character.
         ClRut = 7, "cl-rut";
-        /// Colombia: NIT, nine digits and a check digit.
+        /// Colombia: NIT, up to fifteen digits and a check digit.
         CoNit = 8, "co-nit";
         /// Costa Rica: cédula jurídica, ten digits.
         CrCedula = 9, "cr-cedula";
         /// Ecuador: RUC, thirteen digits.
         EcRuc = 10, "ec-ruc";
-        /// Guatemala: NIT, up to eight digits and a check character.
+        /// Guatemala: NIT, up to eleven digits and a check character.
         GtNit = 11, "gt-nit";
         /// Mexico: RFC, twelve or thirteen characters.
         MxRfc = 12, "mx-rfc";
@@ -92,10 +93,10 @@ impl Scheme {
             Scheme::BoNit => "6 to 12 digits",
             Scheme::BrCnpj => "12 letters or digits and 2 check digits",
             Scheme::ClRut => "up to 8 digits and a check character (0 to 9 or K)",
-            Scheme::CoNit => "9 digits and a check digit",
+            Scheme::CoNit => "6 to 15 digits and a check digit",
             Scheme::CrCedula => "10 digits",
             Scheme::EcRuc => "13 digits: province, 8 digits, branch",
-            Scheme::GtNit => "up to 8 digits and a check character (0 to 9 or K)",
+            Scheme::GtNit => "up to 11 digits and a check character (0 to 9 or K)",
             Scheme::MxRfc => "3 or 4 letters, a date YYMMDD, 3 characters",
             Scheme::PeRuc => "11 digits beginning with 10, 15, 16, 17 or 20",
             Scheme::PyRuc => "up to 8 digits and a check digit",
@@ -104,26 +105,50 @@ impl Scheme {
         }
     }
 
-    /// The one way to write an identifier: upper-case, without spaces, hyphens, dots and slashes,
-    /// with the leading zeros that belong to it.
+    /// Returns the normal form of an identifier: upper case, without spaces, dashes, dots and slashes,
+    /// with the leading zeros that belong to it. Use this method to certify an operator.
     ///
     /// # Errors
-    /// If it does not have the shape, or its check digit does not fit.
+    /// If the shape or the check digit is wrong, or if the spelling shows that the check digit was left
+    /// off or that a spreadsheet rewrote the identifier as a number.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
+        let identifier = self.normalize_lenient(text)?;
+        if self == Scheme::MxRfc && !self.check_fits(&identifier) {
+            return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
+        }
+        Ok(identifier)
+    }
+
+    /// Like [`Scheme::normalize`], but also accepts an RFC whose check digit does not fit, because
+    /// Mexico has issued such RFCs. Use this method for lookups, changes and records.
+    ///
+    /// # Errors
+    /// See [`Scheme::normalize`].
+    pub fn normalize_lenient(self, text: &str) -> Result<String, IdentifierError> {
+        match damage(self, text) {
+            Some(expected) => {
+                Err(IdentifierError::Shape { text: text.into(), scheme: self.name(), expected })
+            }
+            None => self.normalize_stored(text),
+        }
+    }
+
+    /// Like [`Scheme::normalize_lenient`], but does not examine the spelling. Use this method for
+    /// notarized data only: earlier releases accepted damaged spellings, and their records stay valid.
+    ///
+    /// # Errors
+    /// If the shape or the check digit is wrong.
+    pub fn normalize_stored(self, text: &str) -> Result<String, IdentifierError> {
         let shape = || IdentifierError::Shape {
             text: text.into(),
             scheme: self.name(),
             expected: self.expected(),
         };
-        let written = self.significant(text).ok_or_else(shape)?;
-        let identifier = match self.lacks_check_digit(text, &written) {
-            true => written,
-            false => self.with_zeros(&written),
-        };
+        let identifier = self.with_zeros(&self.significant(text).ok_or_else(shape)?);
         if !self.has_shape(&identifier) {
             return Err(shape());
         }
-        if !self.check_fits(&identifier) {
+        if self != Scheme::MxRfc && !self.check_fits(&identifier) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
         }
         Ok(identifier)
@@ -132,7 +157,7 @@ impl Scheme {
     /// Upper-case without separators; `None` if anything else is in it, or it is too long.
     fn significant(self, text: &str) -> Option<String> {
         let mut written = String::new();
-        for character in text.chars() {
+        for character in text.chars().filter_map(plain) {
             match character {
                 ' ' | '-' | '.' | '/' => continue,
                 c if c.is_ascii_alphanumeric() => written.push(c.to_ascii_uppercase()),
@@ -147,20 +172,15 @@ impl Scheme {
         Some(written)
     }
 
-    /// Whether it is a Colombian company's number without its check digit. One in eleven of these would fit a
-    /// person's shorter number, which is written with a hyphen before that digit or with a zero in front.
-    fn lacks_check_digit(self, text: &str, written: &str) -> bool {
-        let company = written.len() == 9 && written.starts_with(['8', '9']);
-        self == Scheme::CoNit && company && !text.contains('-')
-    }
-
     /// Puts back the zeros that a register of fixed length begins with, and takes away those that
     /// one of variable length does not have.
     fn with_zeros(self, written: &str) -> String {
         match self {
             // Their check digits tell whether zeros were all that was missing.
             Scheme::BrCnpj if is_digits(written) && written.len() > 2 => format!("{written:0>14}"),
-            Scheme::CoNit if is_digits(written) && written.len() > 6 => format!("{written:0>10}"),
+            Scheme::CoNit if is_digits(written) && written.len() > 6 => {
+                format!("{:0>10}", written.trim_start_matches('0'))
+            }
             Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc | Scheme::BoNit => {
                 written.trim_start_matches('0').into()
             }
@@ -179,7 +199,8 @@ impl Scheme {
             Scheme::Aeo => (1..=MAX_IDENTIFIER_CHARS).contains(&length),
             Scheme::BrCnpj => length == 14 && is_digits(&identifier[12..]),
             Scheme::ClRut | Scheme::GtNit => {
-                (2..=9).contains(&length) && {
+                let longest = if self == Scheme::GtNit { 12 } else { 9 };
+                (2..=longest).contains(&length) && {
                     let (body, check) = identifier.split_at(length - 1);
                     is_digits(body) && (is_digits(check) || check == "K")
                 }
@@ -189,7 +210,8 @@ impl Scheme {
             Scheme::Duns => length == 9,
             Scheme::ArCuit => length == 11,
             Scheme::BoNit => (6..=12).contains(&length),
-            Scheme::CoNit | Scheme::CrCedula => length == 10,
+            Scheme::CoNit => (10..=16).contains(&length),
+            Scheme::CrCedula => length == 10,
             Scheme::EcRuc => length == 13 && is_ecuadorian(identifier),
             Scheme::PeRuc => {
                 length == 11 && ["10", "15", "16", "17", "20"].contains(&&identifier[..2])
@@ -207,13 +229,16 @@ impl Scheme {
             Scheme::PeRuc => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "12345678901" },
             Scheme::ClRut => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789K0" },
             Scheme::UyRut => Check { weights: &TWO_TO_NINE, characters: "123456789-0" },
-            Scheme::GtNit => Check { weights: &TWO_TO_NINE, characters: "123456789K0" },
+            Scheme::GtNit => {
+                Check { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12], characters: "123456789K0" }
+            }
             Scheme::PyRuc => {
                 Check { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11], characters: "12345678900" }
             }
-            Scheme::CoNit => {
-                Check { weights: &[3, 7, 13, 17, 19, 23, 29, 37, 41], characters: "12345678910" }
-            }
+            Scheme::CoNit => Check {
+                weights: &[3, 7, 13, 17, 19, 23, 29, 37, 41, 43, 47, 53, 59, 67, 71],
+                characters: "12345678910",
+            },
             Scheme::MxRfc => {
                 return rfc_check(identifier);
             }
@@ -293,10 +318,6 @@ fn is_rfc(identifier: &str) -> bool {
 fn is_ecuadorian(ruc: &str) -> bool {
     let province: u32 = ruc[..2].parse().unwrap_or(0);
     ((1..=24).contains(&province) || province == 30) && &ruc[10..] != "000"
-}
-
-fn is_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Begins with two letters (ISO 3166-1; which ones exist is not checked: `XI` and `EU` are used).

@@ -29,6 +29,7 @@ pub mod identifier;
 pub mod mra;
 pub mod pending;
 pub mod query;
+pub(crate) mod spelling;
 pub mod standing;
 
 pub use authorization::{
@@ -42,6 +43,7 @@ pub use identifier::{Scheme, lookup_tag};
 pub use mra::{AcceptMra, LeaveMra, Mra, MraTerms, PairActivation, ProposeMra};
 pub use pending::{Decide, PendingAction, Person};
 pub use query::{AsOf, StandingAuthorization};
+pub use spelling::{normalize_number, parse_types};
 pub use standing::{Moment, Standing, standing};
 
 /// Name of the contract.

@@ -5,7 +5,10 @@
 use alloc::string::String;
 
 use crate::{
-    aeo::identifier::{IdentifierError, tag},
+    aeo::{
+        identifier::{IdentifierError, tag},
+        spelling::plain,
+    },
     hash::Hash,
     names::named,
 };
@@ -46,7 +49,8 @@ impl ConsignmentScheme {
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let (scheme, expected) = (self.name(), self.expected());
         // One more than the longest, so that a longer one is refused.
-        let significant = text.chars().filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);
+        let significant =
+            text.chars().filter_map(plain).filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);
         let identifier: String = significant.map(|c| c.to_ascii_uppercase()).collect();
         if !self.has_shape(&identifier) {
             return Err(IdentifierError::Shape { text: text.into(), scheme, expected });

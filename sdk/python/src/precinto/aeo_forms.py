@@ -27,9 +27,9 @@ class ListQuestion(TypedDict, total=False):
     mra: str
     """Of a kind that this arrangement recognizes."""
     ends_within_days: int
-    """Its last day comes within so many days."""
+    """Its last day (UTC) comes within so many days."""
     ends_by: date
-    """Its last day comes by this day."""
+    """Its last day (UTC) comes by this day."""
     effective: When
     known: When
     cursor: str
@@ -57,17 +57,22 @@ class Certification:
     scheme: str
     identifier: str
     number: str
-    """1 to 24 capital letters, digits and hyphens, never used by the member before."""
+    """1 to 24 letters, digits and hyphens, never used by the member before. The node stores letters in
+    upper case, and spaces and slashes as hyphens."""
     types: Sequence[str]
     roles: Sequence[str]
     valid_from: date
+    """First day (UTC) of validity."""
     valid_until: date | None = None
+    """Last day (UTC) of validity."""
     consent: bool
     """Whether the holder consents to benefits abroad."""
     publish: bool = False
     """Whether the member's law publishes the identifier."""
     record: str | None = None
     """Commitment of the private record."""
+    accept_irregular_rfc: bool | None = None
+    """Whether to accept a Mexican RFC whose check digit does not fit; most are typing errors."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -146,7 +146,7 @@ class Authorization:
     roles: tuple[Role, ...]
     valid_from: date
     valid_until: date | None
-    """Last day; without one it is valid until it is ended."""
+    """Last day (UTC); without one it is valid until it is ended."""
     consent: bool
     """Whether the holder consents to benefits abroad."""
     status: AeoStatus

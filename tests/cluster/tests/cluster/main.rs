@@ -20,6 +20,7 @@ mod events;
 mod exchange;
 mod fsck;
 mod hostile_partners;
+mod identifiers;
 mod import;
 mod inputs;
 mod liars;

@@ -40,7 +40,7 @@ pub(crate) struct AuthorizationAnswer {
     member: String,
     /// The member's authorization number.
     number: String,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date)]
     valid_from: String,
     #[serde(flatten)]
@@ -72,7 +72,7 @@ struct TermsAnswer {
     types: Vec<String>,
     /// The operator's roles in the supply chain.
     roles: Vec<String>,
-    /// Last day of validity; absent if the authorization has no end date.
+    /// Last day (UTC) of validity; absent if the authorization has no end date.
     #[schema(format = Date)]
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
@@ -328,10 +328,10 @@ pub(crate) struct MraAnswer {
     roles: Vec<String>,
     /// Whether benefits require the consent of the authorization's holder.
     needs_consent: bool,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date)]
     valid_from: String,
-    /// Last day of validity; absent if the arrangement has no end date.
+    /// Last day (UTC) of validity; absent if the arrangement has no end date.
     #[schema(format = Date)]
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
@@ -355,7 +355,7 @@ struct ActivationAnswer {
     a: String,
     /// Member id of the other party.
     b: String,
-    /// First day on which the arrangement applies between the two parties.
+    /// First day (UTC) on which the arrangement applies between the two parties.
     #[schema(format = Date)]
     from: String,
 }

@@ -91,7 +91,9 @@ pub(crate) async fn run(
         let accepted = submit_good_rows(&*node, officer, rows).await?;
         let settled = settle_each(&*node, accepted, limit).await.into_iter().map(|view| {
             let view = view?;
-            ApiError::of_transaction(&view).map_or(Ok(view), Err)
+            ApiError::of_transaction(&view)
+                .map(ApiError::explain_older_contract)
+                .map_or(Ok(view), Err)
         });
         settled.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
     };

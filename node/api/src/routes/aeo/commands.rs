@@ -129,7 +129,7 @@ pub(in crate::routes) async fn run(
     let settled = settle_each(node, vec![accepted], limit).await.pop();
     let view = settled.ok_or_else(miscounted)??;
     match ApiError::of_transaction(&view) {
-        Some(refused) => Err(refused),
+        Some(refused) => Err(refused.explain_older_contract()),
         None => Ok(view.into()),
     }
 }

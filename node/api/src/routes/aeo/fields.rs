@@ -4,7 +4,10 @@
 use std::{collections::BTreeSet, str::FromStr};
 
 use precinto_protocol::{
-    aeo::{AeoType, Date, MAX_NUMBER_BYTES, PublicIdentifier, Scheme, SupplyChainRole},
+    aeo::{
+        AeoType, Date, MAX_NUMBER_BYTES, PublicIdentifier, Scheme, SupplyChainRole,
+        normalize_number, parse_types,
+    },
     hash::Hash,
     names::UnknownName,
 };
@@ -64,7 +67,7 @@ impl Operator {
     ) -> Result<Operator, Wrong> {
         let scheme: Scheme = named("scheme", &bounded("scheme", scheme)?.to_ascii_lowercase())?;
         let identifier = scheme
-            .normalize(bounded("identifier", identifier)?)
+            .normalize_lenient(bounded("identifier", identifier)?)
             .map_err(|error| Wrong::new("identifier", error.to_string()))?;
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
@@ -75,6 +78,17 @@ impl Operator {
         }
         let tag = node.lookup_tag(scheme, &identifier);
         Ok(Operator { scheme, identifier, tag })
+    }
+
+    /// Refuses an RFC whose check digit does not fit: most such RFCs are typing errors.
+    pub(super) fn check_regular(&self) -> Result<(), Wrong> {
+        self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
+            let option = "--accept-irregular-rfc (in the API: accept_irregular_rfc)";
+            Wrong::new(
+                "identifier",
+                format!("{error}; if the RFC was issued like this, specify {option}"),
+            )
+        })
     }
 
     /// The identifier in clear, if it is to be published.
@@ -107,9 +121,13 @@ pub(super) fn optional<T: FromStr<Err = UnknownName>>(
     text.map(|text| named(name, text)).transpose()
 }
 
-/// One or more types, sorted.
+/// One or more types, sorted. `AEOF` stands for both.
 pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, Wrong> {
-    set("types", names)
+    let expand = |name: &String| match parse_types(name) {
+        Some(types) => types.iter().map(ToString::to_string).collect(),
+        None => vec![name.clone()],
+    };
+    set("types", &names.iter().flat_map(expand).collect::<Vec<String>>())
 }
 
 /// One or more roles, sorted.
@@ -129,16 +147,14 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     Ok(set.into_iter().collect())
 }
 
-/// An authorization number.
+/// An authorization number, normalized.
 pub(in crate::routes) fn number(text: &str) -> Result<String, Wrong> {
-    let text = bounded("number", text)?;
-    let allowed = |b: u8| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'-';
-    if (1..=MAX_NUMBER_BYTES).contains(&text.len()) && text.bytes().all(allowed) {
-        return Ok(text.to_owned());
-    }
-    let rule =
-        format!("{text:?} must have 1 to {MAX_NUMBER_BYTES} capital letters, digits and hyphens");
-    Err(Wrong::new("number", rule))
+    normalize_number(bounded("number", text)?).ok_or_else(|| {
+        let rule = format!(
+            "{text:?} must have 1 to {MAX_NUMBER_BYTES} letters, digits, hyphens, spaces and slashes"
+        );
+        Wrong::new("number", rule)
+    })
 }
 
 /// A calendar date.

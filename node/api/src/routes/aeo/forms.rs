@@ -36,20 +36,24 @@ pub(crate) struct CertifyForm {
     /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
-    /// An authorization number that the member has never used: 1 to 24 capital letters, digits and
-    /// hyphens.
+    /// Whether to accept a Mexican RFC whose check digit does not fit. Such RFCs have been issued, but
+    /// most are typing errors.
+    #[serde(default)]
+    accept_irregular_rfc: bool,
+    /// An authorization number that the member has never used: 1 to 24 letters, digits and hyphens.
+    /// Letters are stored in upper case, and spaces and slashes as hyphens.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
+    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both (`AEOF`).
     #[schema(example = json!(["AEOC"]))]
     types: Vec<String>,
     /// The operator's roles in the supply chain.
     #[schema(example = json!(["importer", "exporter"]))]
     roles: Vec<String>,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day of validity. If absent, the authorization has no end date.
+    /// Last day (UTC) of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2028-12-31")]
     valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.
@@ -67,6 +71,9 @@ impl CertifyForm {
     /// The call of `certify`.
     pub(super) fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
         let operator = Operator::read(node, &self.scheme, &self.identifier)?;
+        if !self.accept_irregular_rfc {
+            operator.check_regular()?;
+        }
         let valid_from = fields::date("valid_from", &self.valid_from)?;
         let written = Written {
             types: self.types,
@@ -99,13 +106,13 @@ pub(crate) struct AmendForm {
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both.
+    /// AEO types: `AEOC` (customs simplifications), `AEOS` (security and safety), or both (`AEOF`).
     #[schema(example = json!(["AEOC", "AEOS"]))]
     types: Vec<String>,
     /// The operator's roles in the supply chain.
     #[schema(example = json!(["importer", "exporter"]))]
     roles: Vec<String>,
-    /// Last day of validity. If absent, the authorization has no end date.
+    /// Last day (UTC) of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2030-12-31")]
     valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.

@@ -176,6 +176,7 @@ async fn history(
     part: NumberHistoryParams,
 ) -> Result<HistoryAnswer, ApiError> {
     let known_ms = times::known(part.known.as_deref())?;
+    let number = precinto_protocol::aeo::normalize_number(&number).unwrap_or(number);
     let query = HistoryQuery { operator, member, number, from: part.from };
     let (found, as_of): (Vec<RecordLogEntry>, _) =
         ask(node, "history", &query, part.consistency).await?;

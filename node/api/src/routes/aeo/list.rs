@@ -64,10 +64,10 @@ pub(crate) struct ListParams {
     role: Option<String>,
     /// Only authorizations of a kind that this mutual recognition arrangement recognizes.
     mra: Option<String>,
-    /// Only authorizations whose last day of validity is on or before this date.
+    /// Only authorizations whose last day (UTC) of validity is on or before this date.
     #[param(format = Date)]
     ends_by: Option<String>,
-    /// Only authorizations whose last day of validity is the effective date of the query, or at most
+    /// Only authorizations whose last day (UTC) of validity is the effective date of the query, or at most
     /// this number of days later. Cannot be combined with `ends_by`.
     ends_within_days: Option<u32>,
     /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time

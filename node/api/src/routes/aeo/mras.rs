@@ -59,10 +59,10 @@ pub(crate) struct MraForm {
     /// Whether benefits require the consent of the authorization's holder.
     #[serde(default)]
     needs_consent: bool,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day of validity; absent if the arrangement has no end date.
+    /// Last day (UTC) of validity; absent if the arrangement has no end date.
     #[schema(format = Date)]
     valid_until: Option<String>,
     /// Pairs of parties for which the arrangement starts later than `valid_from`.
@@ -80,7 +80,7 @@ pub(crate) struct ActivationForm {
     a: String,
     /// Member id of the other party.
     b: String,
-    /// First day on which the arrangement applies between the two parties.
+    /// First day (UTC) on which the arrangement applies between the two parties.
     #[schema(format = Date, example = "2026-07-01")]
     from: String,
 }

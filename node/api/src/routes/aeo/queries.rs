@@ -239,10 +239,10 @@ pub(super) fn aeo_now(at: AsOf) -> precinto_protocol::aeo::AsOf {
 /// The authorization of a number, or the problem that there is none.
 pub(super) async fn by_number(
     node: &dyn NodePort,
-    query: NumberQuery,
+    mut query: NumberQuery,
     consistency: ConsistencyParam,
 ) -> Result<(StandingAuthorization, AsOf), ApiError> {
-    fields::number(&query.number).map_err(Wrong::parameter)?;
+    query.number = fields::number(&query.number).map_err(Wrong::parameter)?;
     let (found, at): (Option<StandingAuthorization>, _) =
         ask(node, "number", &query, consistency).await?;
     let found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;

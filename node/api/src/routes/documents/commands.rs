@@ -39,10 +39,10 @@ pub(crate) struct IssueForm {
     /// `other`.
     #[schema(example = "certificate-of-origin")]
     kind: String,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     #[schema(format = Date, example = "2026-01-01")]
     valid_from: String,
-    /// Last day of validity, if any.
+    /// Last day (UTC) of validity, if any.
     #[schema(format = Date)]
     valid_until: Option<String>,
     /// The first holder, if the document is a transferable title.

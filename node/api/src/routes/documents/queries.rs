@@ -65,9 +65,9 @@ pub(crate) struct DocumentView {
     issued_ms: u64,
     /// Id of the transaction that issued the document.
     transaction: String,
-    /// First day of validity.
+    /// First day (UTC) of validity.
     valid_from: String,
-    /// Last day of validity, if any.
+    /// Last day (UTC) of validity, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// Reason for the revocation, if the document was revoked.

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use precinto_protocol::{identity::Role, records::WithdrawalReason};
-use precinto_records::{Problem as Fault, RecordType};
+use precinto_records::{Problem as Fault, RecordType, with_normal_number};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, authors, completion::complete, read_id, read_type};
+use super::{answers::FaultAnswer, authors, completion::completed, read_id, read_type};
 use crate::{
     auth::Caller,
     clock::now_ms,
@@ -37,7 +37,8 @@ pub(crate) struct FileParams {
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
     /// `true`, for control results only: fill in `entered` (now) and `author.pseudonym` (the caller's)
-    /// where a document omits them. Repeating a request that omits `entered` files a new version.
+    /// where a document omits them, and `hs_edition` where it has no HS code. Repeating the request
+    /// changes nothing.
     #[serde(default)]
     complete: bool,
 }
@@ -158,11 +159,17 @@ pub(crate) async fn file(
     let now =
         jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default().to_string();
     let pseudonym = hex::encode(officer.pseudonym);
-    let documents = form.records.iter().map(|it| match params.complete {
-        true => complete(it.get(), &now, &pseudonym),
-        false => it.get().to_owned(),
-    });
-    let documents: Vec<String> = documents.collect();
+    let (member, mut documents) = (node.member(), Vec::with_capacity(form.records.len()));
+    for document in &form.records {
+        let document = document.get();
+        documents.push(match record_type {
+            RecordType::Aeo => with_normal_number(document),
+            _ if params.complete => {
+                completed(&*keeper, &member, document, (&now, &pseudonym)).await?
+            }
+            _ => document.to_owned(),
+        });
+    }
     let results = if form.mode == BatchMode::Check {
         let good = || FilingAnswer { outcome: "good", ..Default::default() };
         let checked = keeper.check(record_type, documents).await.into_iter();

@@ -12,7 +12,7 @@ use precinto_protocol::{
     agreements::RecordRef,
     records::{Category, ConsignmentScheme, Finding},
 };
-use precinto_records::{Terms, contract};
+use precinto_records::{RecordType, Terms, contract};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -114,10 +114,14 @@ pub(crate) async fn find(
     caller: Caller,
     reading: Reading,
     ApiPath(record_type): ApiPath<String>,
-    ApiQuery(params): ApiQuery<FindParams>,
+    ApiQuery(mut params): ApiQuery<FindParams>,
 ) -> Result<Json<FoundAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
+    if record_type == RecordType::Aeo {
+        let normal = params.reference.as_deref().and_then(precinto_protocol::aeo::normalize_number);
+        params.reference = normal.or(params.reference);
+    }
     let (mut terms, operator) = (params.terms()?, params.operator()?);
     let tag = operator.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
     let asked = json!({
@@ -185,7 +189,7 @@ impl FindParams {
     fn operator(&self) -> Result<Option<(Scheme, String)>, ApiError> {
         let Some((scheme, identifier)) = self.identifier() else { return Ok(None) };
         let Ok(scheme) = scheme.parse::<Scheme>() else { return Ok(None) };
-        let identifier = scheme.normalize(identifier);
+        let identifier = scheme.normalize_lenient(identifier);
         let identifier = identifier.map_err(|error| ApiError::parameter("identifier", error))?;
         Ok(Some((scheme, identifier)))
     }

@@ -25,7 +25,7 @@ pub(super) fn open(
             if schema.record_type != wanted.record_type {
                 return Err(INVALID_RECORD);
             }
-            let record = checker.check(schema, text.as_bytes(), now_ms);
+            let record = checker.check_notarized(schema, text.as_bytes(), now_ms);
             (record.map_err(|_| INVALID_RECORD)?, Opening::Secret(secret), text)
         }
         Proven::Part(part) => {

@@ -11,7 +11,7 @@ use precinto_protocol::{
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
 };
-use precinto_records::{Facts, Problem, Record, RecordType, Stated};
+use precinto_records::{Facts, Fault, Problem, Record, RecordType, Stated};
 use sha2::Sha256;
 
 use super::{Parts, contract_of, internal};
@@ -90,18 +90,20 @@ impl Parts {
             (Err(error), _) | (_, Err(error)) => return refuse_all(error),
         };
         let (checker, now_ms) = (self.checker(), wall_clock_ms());
-        let check = |it: &String| checker.check(schema, it.as_bytes(), now_ms);
-        let checked: Vec<Result<Record, Vec<Problem>>> = documents.iter().map(check).collect();
+        let check = |it: &String| {
+            let record = checker.check(schema, it.as_bytes(), now_ms).map_err(Unfiled::Invalid)?;
+            self.check_operator(&record).map(|()| record)
+        };
+        let checked: Vec<Result<Record, Unfiled>> = documents.iter().map(check).collect();
         if filer.strict && checked.iter().any(Result::is_err) {
-            let refused = |it: Result<Record, _>| {
-                Err(it.map_or_else(Unfiled::Invalid, |_| Unfiled::OthersInvalid))
-            };
+            let refused =
+                |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
             return checked.into_iter().map(refused).collect();
         }
         let _deciding = self.approval.contains(&record_type).then(|| self.deciding());
         let mut news = News::default();
         let drafts = checked.into_iter().zip(documents).map(|(record, document)| {
-            let record = record.map_err(Unfiled::Invalid)?;
+            let record = record?;
             let draft = self.draft_one((&record, document), filer.officer, &ledger, &mut news);
             draft.map_err(Unfiled::Refused)
         });
@@ -110,6 +112,28 @@ impl Parts {
             Ok(()) => drafts,
             Err(error) => refuse_all(error),
         }
+    }
+
+    /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A record
+    /// whose authorization does not exist yet passes.
+    pub(super) fn check_operator(&self, record: &Record) -> Result<(), Unfiled> {
+        let is_aeo = record.schema().record_type == RecordType::Aeo;
+        let Some(number) = record.reference().filter(|_| is_aeo) else { return Ok(()) };
+        let granted = self.ledger().and_then(|it| it.authorization(&self.node.member(), number));
+        let Some(granted) = granted.map_err(Unfiled::Refused)? else { return Ok(()) };
+        let mut identifiers = record.operator_identifiers().into_iter();
+        if identifiers
+            .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == granted.operator)
+        {
+            return Ok(());
+        }
+        let published = granted.terms.identifier.map(|it| format!(" ({} {})", it.scheme, it.value));
+        let hint = format!(
+            "must include the identifier to which authorization {number} was granted{}: check the number and the identifiers",
+            published.unwrap_or_default()
+        );
+        let problem = Problem { pointer: "/identifiers".into(), code: Fault::Contradiction, hint };
+        Err(Unfiled::Invalid(vec![problem]))
     }
 
     fn draft_one(

@@ -155,7 +155,12 @@ impl RecordsPort for Keeper {
             // If the ledger cannot be read, filing says so.
             let schema = parts.schema(record_type).unwrap_or(Schema::newest(record_type));
             let checker = parts.checker();
-            let check = |it: &String| checker.check(schema, it.as_bytes(), now_ms).map(drop);
+            let check = |it: &String| -> Checked {
+                match parts.check_operator(&checker.check(schema, it.as_bytes(), now_ms)?) {
+                    Err(Unfiled::Invalid(problems)) => Err(problems),
+                    _ => Ok(()),
+                }
+            };
             documents.iter().map(check).collect()
         }))
     }

@@ -204,6 +204,6 @@ fn details(
 
 fn identifier(written: &Value) -> Option<PublicIdentifier> {
     let scheme: Scheme = written["scheme"].as_str()?.parse().ok()?;
-    let value = scheme.normalize(written["value"].as_str()?).ok()?;
+    let value = scheme.normalize_stored(written["value"].as_str()?).ok()?;
     Some(PublicIdentifier { scheme: scheme.name().into(), value })
 }

@@ -1,0 +1,115 @@
+//! Changes to a document before validation: omitted fields of a control result, and the spelling of an
+//! authorization number.
+//!
+//! The changes are made in the text, so that validation sees everything else as the author wrote it.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::aeo::normalize_number;
+use serde_json::{Value, value::RawValue};
+
+use crate::rules::HS_EDITIONS;
+
+/// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if the
+/// result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
+pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
+    let mut completed =
+        with_replaced(document, "author", |it| Some(with_default(it, "pseudonym", pseudonym)));
+    if let Some(edition) = default_edition(document) {
+        completed = with_default(&completed, "hs_edition", edition);
+    }
+    with_default(&completed, "entered", entered)
+}
+
+/// Rewrites the `/number` of an `aeo` record to the normal form that the ledger uses.
+pub fn with_normal_number(document: &str) -> String {
+    with_replaced(document, "number", |json| {
+        let written: String = serde_json::from_str(json).ok()?;
+        normalize_number(&written).filter(|it| *it != written).map(|it| format!("\"{it}\""))
+    })
+}
+
+/// Returns the HS edition in force at the time of the control, unless the result has an HS code: only
+/// the author knows the edition of a code.
+fn default_edition(document: &str) -> Option<&'static str> {
+    let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
+    let year = result["controlled"].as_str()?.get(..4)?;
+    HS_EDITIONS.into_iter().rfind(|edition| *edition <= year)
+}
+
+fn has_hs(value: &Value) -> bool {
+    match value {
+        Value::Object(fields) => fields.contains_key("hs") || fields.values().any(has_hs),
+        Value::Array(entries) => entries.iter().any(has_hs),
+        _ => false,
+    }
+}
+
+/// Replaces the JSON text of an object's field, if the field exists and `replace` returns a text.
+fn with_replaced(object: &str, name: &str, replace: impl FnOnce(&str) -> Option<String>) -> String {
+    let mut replaced = object.to_owned();
+    if let Some(old) = fields(object).and_then(|it| it.get(name).map(|it| it.get()))
+        && let Some(new) = replace(old)
+    {
+        // `old` is a slice of `object`.
+        let start = old.as_ptr().addr() - object.as_ptr().addr();
+        replaced.replace_range(start..start + old.len(), &new);
+    }
+    replaced
+}
+
+fn fields(object: &str) -> Option<BTreeMap<String, &RawValue>> {
+    serde_json::from_str(object).ok()
+}
+
+/// Adds a string field to a JSON object that lacks it. Any other text stays unchanged.
+fn with_default(object: &str, name: &str, value: &str) -> String {
+    match fields(object) {
+        Some(fields) if !fields.contains_key(name) => {
+            let comma = if fields.is_empty() { "" } else { "," };
+            object.replacen('{', &format!(r#"{{"{name}":"{value}"{comma}"#), 1)
+        }
+        _ => object.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_number_is_rewritten() {
+        assert_eq!(
+            with_normal_number(r#"{"a":1.0, "number": "de 1/2"}"#),
+            r#"{"a":1.0, "number": "DE-1-2"}"#
+        );
+        for unchanged in [r#"{"number":"A_1"}"#, r#"{"number":1}"#, "{"] {
+            assert_eq!(with_normal_number(unchanged), unchanged);
+        }
+    }
+
+    #[test]
+    fn only_omitted_fields_are_added() {
+        for (document, expected) in [
+            ("{}", r#"{"entered":"T"}"#),
+            (
+                r#"{"a":1.50, "author": {"method":"é"}}"#,
+                r#"{"entered":"T","a":1.50, "author": {"pseudonym":"P","method":"é"}}"#,
+            ),
+            (r#"{"entered":1,"author":{ }}"#, r#"{"entered":1,"author":{"pseudonym":"P" }}"#),
+            (r#"{"author":{"pseudonym":0}}"#, r#"{"entered":"T","author":{"pseudonym":0}}"#),
+            (r#"{"entered":null,"author":[{}]}"#, r#"{"entered":null,"author":[{}]}"#),
+            ("[{}]", "[{}]"),
+            (
+                r#"{"controlled":"2021-12-31"}"#,
+                r#"{"entered":"T","hs_edition":"2017","controlled":"2021-12-31"}"#,
+            ),
+            (
+                r#"{"controlled":"2026","lines":[{"hs":"08"}]}"#,
+                r#"{"entered":"T","controlled":"2026","lines":[{"hs":"08"}]}"#,
+            ),
+        ] {
+            assert_eq!(complete(document, "T", "P"), expected);
+        }
+    }
+}

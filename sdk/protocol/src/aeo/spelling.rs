@@ -1,0 +1,223 @@
+//! Spellings of identifiers, authorization numbers and types in documents and spreadsheets.
+
+use alloc::{string::String, vec::Vec};
+
+use super::{AeoType, MAX_NUMBER_BYTES, Scheme};
+
+/// Returns the ASCII equivalent of a pasted dash or space, and `None` for an invisible character.
+pub(crate) fn plain(character: char) -> Option<char> {
+    match character {
+        '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}' => Some('-'),
+        '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{205f}' | '\u{3000}' => Some(' '),
+        '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2060}' | '\u{feff}' => None,
+        other => Some(other),
+    }
+}
+
+/// Returns an authorization number as the ledger stores it: in upper case, with one hyphen for each
+/// run of spaces, slashes and pasted dashes. A stored number is its own normal form.
+///
+/// Returns `None` unless the result has 1 to [`MAX_NUMBER_BYTES`] letters, digits and hyphens.
+pub fn normalize_number(text: &str) -> Option<String> {
+    // A CSV export puts an apostrophe before a leading hyphen, which a spreadsheet takes for a formula.
+    let text = text.strip_prefix('\'').filter(|rest| rest.starts_with('-')).unwrap_or(text);
+    let mut number = String::new();
+    // Whether the current run of separators has more than ASCII hyphens, and thus becomes one hyphen.
+    let mut merging = false;
+    for written in text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars() {
+        match plain(written) {
+            None => {}
+            Some(character) if character.is_ascii_alphanumeric() => {
+                merging = false;
+                number.push(character.to_ascii_uppercase());
+            }
+            Some('-' | ' ' | '/') => {
+                merging |= written != '-';
+                if merging {
+                    number.truncate(number.trim_end_matches('-').len());
+                }
+                number.push('-');
+            }
+            Some(_) => return None,
+        }
+    }
+    (1..=MAX_NUMBER_BYTES).contains(&number.len()).then_some(number)
+}
+
+/// Returns the types that `AEOC`, `AEOS` or `AEOF` (both) stands for, in any letter case.
+pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
+    const NAMES: [(&str, &[AeoType]); 3] =
+        [("AEOC", &[AeoType::C]), ("AEOS", &[AeoType::S]), ("AEOF", &[AeoType::C, AeoType::S])];
+    NAMES.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, types)| types)
+}
+
+/// Detects a spelling that could become another operator's identifier when its separators are
+/// removed. Returns the text that follows "expected" in the error.
+pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
+    let text: String = text.chars().filter_map(plain).collect();
+    let text = text.trim();
+    if is_scientific(text) {
+        Some(
+            "all digits, but a spreadsheet rounded the value to scientific notation (format the column as text)",
+        )
+    } else if lacks_check_digit(scheme, text) {
+        Some("the check digit after a hyphen, but the check digit is missing")
+    } else if has_zero_decimals(text) {
+        Some("no decimals, but a spreadsheet added them (format the column as text)")
+    } else {
+        None
+    }
+}
+
+/// Whether the text is like `7.77E11`, `7,77E+11` or `7E+11`. `7E11` can be an identifier.
+fn is_scientific(text: &str) -> bool {
+    let Some((mantissa, exponent)) = text.split_once(['E', 'e']) else { return false };
+    let signed = exponent.strip_prefix('+');
+    is_digits(signed.unwrap_or(exponent))
+        && match mantissa.split_once(['.', ',']) {
+            Some((unit, fraction)) => unit.len() == 1 && is_digits(unit) && is_digits(fraction),
+            None => signed.is_some() && is_digits(mantissa),
+        }
+}
+
+/// Whether the text is like `1027770011.0`. In `123.000` the point separates thousands.
+fn has_zero_decimals(text: &str) -> bool {
+    text.split_once(['.', ',']).is_some_and(|(whole, fraction)| {
+        let is_grouped = whole.len() <= 3 && fraction.len() == 3;
+        is_digits(whole)
+            && is_digits(fraction)
+            && !is_grouped
+            && fraction.bytes().all(|it| it == b'0')
+    })
+}
+
+/// Whether the layout shows that the check digit was left off. In registers of variable length, the
+/// last digit of one such number in eleven would pass as the check digit of a shorter number.
+fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
+    let groups: Vec<&str> = text.split([' ', '-', '.', '/']).filter(|it| !it.is_empty()).collect();
+    let Some((first, others)) = groups.split_first() else { return false };
+    if !groups.iter().all(|it| is_digits(it)) {
+        return false;
+    }
+    let digits: usize = groups.iter().map(|it| it.len()).sum();
+    let thousands = first.len() <= 3 && !others.is_empty() && others.iter().all(|it| it.len() == 3);
+    let open_end = text.ends_with('-');
+    match scheme {
+        Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc => open_end || (thousands && digits <= 8),
+        Scheme::CoNit => {
+            // A company's number has nine digits and begins with 8 or 9. A person's shorter number is
+            // written with a hyphen before the check digit, or with a zero in front.
+            let company = first.starts_with(['8', '9']);
+            open_end
+                || (company && digits == 9 && !text.contains('-'))
+                || (thousands && digits <= if company { 9 } else { 10 })
+        }
+        // The root alone, or the root and the branch.
+        Scheme::BrCnpj => {
+            (thousands && digits <= 8)
+                || (digits <= 12 && others.last().is_some_and(|it| it.len() == 4))
+        }
+        _ => false,
+    }
+}
+
+pub(super) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::string::ToString;
+
+    use super::*;
+
+    #[test]
+    fn numbers_have_one_normal_form() {
+        for (written, normal) in [
+            ("DE AEOF 177001", "DE-AEOF-177001"),
+            ("GB AEOC/00777/21", "GB-AEOC-00777-21"),
+            ("\u{a0}uy \u{2013} oec\u{200b} - 1 ", "UY-OEC-1"),
+            ("A--B-", "A--B-"),
+            ("'-A1", "-A1"),
+        ] {
+            assert_eq!(normalize_number(written).as_deref(), Some(normal), "{written}");
+            assert_eq!(normalize_number(normal).as_deref(), Some(normal));
+        }
+        for refused in ["", " ", "A_1", "'A1", "Ñ1", "7.77E11", &"A".repeat(25)] {
+            assert_eq!(normalize_number(refused), None, "{refused}");
+        }
+    }
+
+    #[test]
+    fn aeof_is_both_types() {
+        assert_eq!(parse_types("aeof"), Some(&[AeoType::C, AeoType::S][..]));
+        assert_eq!(parse_types("AeoS"), Some(&[AeoType::S][..]));
+        assert_eq!(parse_types("AEO"), None);
+    }
+
+    #[test]
+    fn damaged_identifiers_are_refused_with_the_cause() {
+        for (scheme, text, cause) in [
+            (Scheme::ClRut, "76.777.128", "is missing"),
+            (Scheme::ClRut, "76\u{a0}777\u{a0}128", "is missing"),
+            (Scheme::ClRut, "76777128-", "is missing"),
+            (Scheme::PyRuc, "80.009.735", "is missing"),
+            (Scheme::GtNit, "3.952.550", "is missing"),
+            (Scheme::CoNit, "1.017.770.001", "is missing"),
+            (Scheme::CoNit, "890903938", "is missing"),
+            (Scheme::BrCnpj, "11.222.333/0001", "is missing"),
+            (Scheme::BoNit, "1027770011.0", "decimals"),
+            (Scheme::BoNit, "1027770011,00", "decimals"),
+            (Scheme::Duns, "15048378.0", "decimals"),
+            (Scheme::Aeo, "7.77E11", "scientific notation"),
+            (Scheme::BoNit, "7,77E+11", "scientific notation"),
+            (Scheme::UyRut, "2e+11", "scientific notation"),
+        ] {
+            for refused in [scheme.normalize(text), scheme.normalize_lenient(text)] {
+                let error = refused.unwrap_err().to_string();
+                assert!(error.contains(cause), "{error}");
+            }
+        }
+    }
+
+    #[test]
+    fn identifiers_that_were_misread_stay_reachable() {
+        for (scheme, text, normal) in [
+            (Scheme::ClRut, "76.777.128", "76777128"),
+            (Scheme::BoNit, "1027770011.0", "10277700110"),
+            (Scheme::Aeo, "7.77E11", "777E11"),
+        ] {
+            assert_eq!(scheme.normalize_stored(text).as_deref(), Ok(normal));
+            assert_eq!(scheme.normalize(normal).as_deref(), Ok(normal));
+        }
+    }
+
+    #[test]
+    fn complete_identifiers_are_accepted() {
+        for (scheme, text, normal) in [
+            (Scheme::ClRut, "76.777.136\u{2013}3", "767771363"),
+            (Scheme::ClRut, "7.677.712-8", "76777128"),
+            (Scheme::ClRut, "767.771.282", "767771282"),
+            (Scheme::UyRut, "21\u{a0}403302\u{202f}0011", "214033020011"),
+            (Scheme::CoNit, "1.017.770.001-3", "10177700013"),
+            (Scheme::CoNit, "8.001.972.684", "8001972684"),
+            (Scheme::CoNit, "00800197268-4", "8001972684"),
+            (Scheme::GtNit, "123456789-K", "123456789K"),
+            (Scheme::GtNit, "12345678901-6", "123456789016"),
+            (Scheme::BoNit, "123.000", "123000"),
+        ] {
+            assert_eq!(scheme.normalize(text).as_deref(), Ok(normal), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_an_rfc_may_have_an_irregular_check_digit() {
+        assert!(Scheme::MxRfc.normalize("TLN980312KJ5").is_err());
+        assert_eq!(
+            Scheme::MxRfc.normalize_lenient("tln-980312-kj5").as_deref(),
+            Ok("TLN980312KJ5")
+        );
+        assert!(Scheme::MxRfc.normalize_lenient("TLN981312KJ5").is_err());
+        assert!(Scheme::UyRut.normalize_lenient("214033020012").is_err());
+    }
+}
