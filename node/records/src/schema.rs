@@ -49,6 +49,7 @@ impl Schema {
     /// Every schema that is known here, the versions of one type in order.
     pub const ALL: &[Schema] = &[
         schema!(Aeo, "aeo", 1, "exporter"),
+        schema!(Aeo, "aeo", 2, "exporter"),
         schema!(ControlResult, "control-result", 1, "cocaine-in-reefer"),
         schema!(ReferenceData, "reference-data", 1, "drugs-in-bananas"),
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
