@@ -56,8 +56,13 @@ pub fn table(table: &Table) {
 
 /// Prints a value as JSON, for machines.
 pub fn json<T: serde::Serialize>(value: &T) {
-    let text = serde_json::to_string_pretty(value).expect("our own types serialize");
-    line(format_args!("{text}"));
+    // Streamed, because the report of an import may list a million rows.
+    let mut out = io::BufWriter::new(io::stdout().lock());
+    let written = serde_json::to_writer_pretty(&mut out, value);
+    assert!(written.as_ref().err().is_none_or(|it| it.is_io()), "our own types serialize");
+    if written.is_err() || writeln!(out).and_then(|()| out.flush()).is_err() {
+        std::process::exit(0);
+    }
 }
 
 /// Prints the result of a command: `value` with `--json`, otherwise `text`.

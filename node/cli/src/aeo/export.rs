@@ -12,15 +12,10 @@ use precinto_client::{
     Client, Consistency,
     types::{ListFilter, StandingAuthorization},
 };
+use precinto_import::aeo::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH};
 
 use super::list::Pages;
-use crate::{
-    exit::Failure,
-    identity::known_member,
-    import::row::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH},
-    output,
-    progress::Progress,
-};
+use crate::{exit::Failure, identity::known_member, output, progress::Progress};
 
 /// Authorizations of one page: the most that the interface gives.
 const PAGE: u32 = 100;

@@ -2,19 +2,26 @@
 
 use std::{
     collections::BTreeSet,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use futures::{StreamExt, stream};
 use precinto_client::{Client, ClientError, Problem};
-use precinto_protocol::hash::Hash;
+use precinto_import::{
+    RowError,
+    aeo::{Ledger, Row, Verdict, missing},
+};
+use precinto_protocol::{
+    aeo::{Date, Standing},
+    hash::Hash,
+};
 
 use super::{
     Options,
-    difference::{Ledger, Verdict, missing},
     ledger::{self, Write},
-    report::{Report, print_errors},
-    row::{Row, RowError},
+    names::Names,
+    report::{Report, Understood, print_errors},
 };
 use crate::{output, progress::Progress};
 
@@ -26,20 +33,21 @@ const IN_FLIGHT: usize = 4;
 
 /// Looks at the ledger in a row without a row being done, after which an import gives up. With the
 /// pauses between them as long as an election may take.
-const MAX_STALLED: u32 = 8;
+pub(super) const MAX_STALLED: u32 = 8;
 
 /// Pause before another look.
-const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// Codes that say that the ledger has, or may have, what a row wants: an earlier run that was killed
 /// wrote it after this one had read the ledger.
 const PERHAPS_DONE: [&str; 3] = ["number-taken", "nothing-to-amend", "duplicate"];
 
 /// An import of rows that are as they must be.
-pub struct Import<'a> {
+pub struct Import {
     client: Client,
     member: String,
-    rows: &'a [Row],
+    today: Date,
+    rows: Arc<Vec<Row>>,
     /// Lookup tag of each row's identifier.
     tags: Vec<Option<Hash>>,
 }
@@ -52,12 +60,12 @@ enum Fate {
     Refused(Box<Problem>),
 }
 
-impl<'a> Import<'a> {
+impl Import {
     /// An import of `rows` at the node of `client`, for its member.
-    pub async fn new(client: Client, rows: &'a [Row]) -> Result<Import<'a>, ClientError> {
-        let member = client.status().await?.member;
-        let tags = ledger::tags(&client, rows).await?;
-        Ok(Import { client, member, rows, tags })
+    pub async fn new(client: Client, rows: Arc<Vec<Row>>) -> Result<Import, ClientError> {
+        let (member, today) = ledger::member_and_today(&client).await?;
+        let tags = ledger::tags(&client, &rows).await?;
+        Ok(Import { client, member, today, rows, tags })
     }
 
     /// Compares, and writes the difference unless that is not wanted.
@@ -69,17 +77,17 @@ impl<'a> Import<'a> {
     ) -> anyhow::Result<Report> {
         let ledger = ledger::read(&self.client, &self.member).await?;
         let mut open = Vec::new();
-        for (at, row) in self.rows.iter().enumerate() {
+        for at in 0..self.rows.len() {
             let verdict = self.verdict(at, &ledger);
             match verdict {
                 Verdict::New => open.push(at),
                 Verdict::Amend(_) if !options.no_amend => open.push(at),
                 _ => {}
             }
-            report.note(row, verdict);
+            report.note(self.understood(at, &ledger), verdict);
         }
         if options.report_missing {
-            let missing = missing(self.rows, &ledger);
+            let missing = missing(&self.rows, &ledger);
             report.missing = Some(missing.into_iter().map(str::to_owned).collect());
         }
         if talk {
@@ -88,7 +96,28 @@ impl<'a> Import<'a> {
         if !options.dry_run {
             self.write(open, ledger, &mut report, talk).await?;
         }
+        // A name is filed only for an authorization that the ledger has for this operator.
+        let named = self.rows.iter().filter(|row| row.name.is_some());
+        let failed = report.failed_lines();
+        let named: Vec<&Row> = named.filter(|row| !failed.contains(&row.line)).collect();
+        if !named.is_empty() && report.unfinished == 0 {
+            let names = Names::import(&self.client, &self.member, &named, options, talk).await;
+            report.names = Some(names);
+            report.print_names(talk);
+        }
         Ok(report)
+    }
+
+    /// Returns a row with the status that its authorization has after the import.
+    fn understood(&self, at: usize, ledger: &Ledger) -> Understood {
+        let row = &self.rows[at];
+        let standing = match ledger.get(&row.number).map(|it| it.standing) {
+            _ if row.terms.valid_until.is_some_and(|last| last < self.today) => Standing::Expired,
+            Some(standing) => standing,
+            None if self.today < row.valid_from => Standing::NotYetValid,
+            None => Standing::Valid,
+        };
+        Understood { rows: Arc::clone(&self.rows), at, standing }
     }
 
     fn verdict(&self, at: usize, ledger: &Ledger) -> Verdict {
@@ -203,7 +232,9 @@ impl<'a> Import<'a> {
                     report.done += 1;
                     progress.add(1);
                 }
-                conflict @ Verdict::Conflict { .. } => report.note(&self.rows[at], conflict),
+                conflict @ Verdict::Conflict { .. } => {
+                    report.note(self.understood(at, ledger), conflict)
+                }
             }
         }
         still

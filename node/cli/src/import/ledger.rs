@@ -3,16 +3,13 @@
 use precinto_client::{
     Client, ClientError, Consistency, Problem,
     types::{
-        AmendRequest, Asked, BatchMode, BatchRow, CertifyRequest, ItemAnswer, ListFilter,
-        StandingAuthorization, WrittenIdentifier,
+        Asked, BatchMode, BatchRow, ItemAnswer, ListFilter, StandingAuthorization,
+        WrittenIdentifier,
     },
 };
+use precinto_import::aeo::{Ledger, ListedTerms, Recorded, Row};
 use precinto_protocol::{aeo::Date, hash::Hash};
 
-use super::{
-    difference::{Ledger, Recorded},
-    row::{ListedTerms, Row},
-};
 use crate::WAIT;
 
 /// Authorizations of one page: the most that the interface gives.
@@ -29,6 +26,16 @@ pub struct Write<'a> {
     pub amends: Option<&'a Recorded>,
 }
 
+/// Returns the node's member and the node's current day (UTC).
+///
+/// # Errors
+/// If the node does not respond.
+pub async fn member_and_today(client: &Client) -> Result<(String, Date), ClientError> {
+    let node = client.status().await?;
+    let today = Date::of_ms(node.as_of.time_ms.saturating_add(node.as_of.age_ms));
+    Ok((node.member, today))
+}
+
 /// All authorizations of a member, not older than the question.
 ///
 /// # Errors
@@ -36,9 +43,8 @@ pub struct Write<'a> {
 pub async fn read(client: &Client, member: &str) -> Result<Ledger, ClientError> {
     let mut ledger = read_at(client, member, None).await?;
     for (number, last) in read_at(client, member, Some(Date::LAST)).await? {
-        let present = ledger.get_mut(&number).filter(|it| it.terms != last.terms);
-        if let Some(present) = present {
-            present.later = Some(last.terms);
+        if let Some(present) = ledger.get_mut(&number) {
+            present.expect(last);
         }
     }
     Ok(ledger)
@@ -55,7 +61,7 @@ async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Led
         let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
         for standing in &page.authorizations {
             let number = &standing.authorization.number;
-            let recorded = Recorded::of(standing).ok_or_else(|| ClientError::Unexpected {
+            let recorded = to_recorded(standing).ok_or_else(|| ClientError::Unexpected {
                 status: 200,
                 reason: format!("authorization {number} has a value that this release does not know; upgrade precinto"),
             })?;
@@ -68,29 +74,27 @@ async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Led
     }
 }
 
-impl Recorded {
-    /// An authorization as a node tells of it; `None` if it uses words that this program does not know.
-    pub fn of(standing: &StandingAuthorization) -> Option<Recorded> {
-        let authorization = &standing.authorization;
-        let terms = &authorization.terms;
-        Some(Recorded {
-            operator: authorization.operator.parse().ok()?,
-            valid_from: Date::parse(&authorization.valid_from)?,
-            terms: ListedTerms {
-                types: terms.types.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
-                roles: terms.roles.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
-                valid_until: match &terms.valid_until {
-                    Some(date) => Some(Date::parse(date)?),
-                    None => None,
-                },
-                consent: terms.consent,
-                publish: terms.identifier.is_some(),
+/// Converts an authorization of a response; `None` if it has a value that this release does not know.
+fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
+    let authorization = &standing.authorization;
+    let terms = &authorization.terms;
+    Some(Recorded {
+        operator: authorization.operator.parse().ok()?,
+        valid_from: Date::parse(&authorization.valid_from)?,
+        terms: ListedTerms {
+            types: terms.types.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+            roles: terms.roles.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+            valid_until: match &terms.valid_until {
+                Some(date) => Some(Date::parse(date)?),
+                None => None,
             },
-            later: None,
-            record: terms.record.clone(),
-            standing: standing.standing.parse().ok()?,
-        })
-    }
+            consent: terms.consent,
+            publish: terms.identifier.is_some(),
+        },
+        later: None,
+        record: terms.record.clone(),
+        standing: standing.standing.parse().ok()?,
+    })
 }
 
 /// The lookup tag of each row's identifier; none for rows without one.
@@ -134,40 +138,5 @@ pub async fn write(
 }
 
 fn request(write: &Write<'_>) -> BatchRow {
-    let Row { identifier, number, valid_from, terms, .. } = write.row;
-    let (scheme, identifier) = match identifier {
-        Some((scheme, identifier)) => (scheme.to_string(), identifier.clone()),
-        // Rows without an identifier are only compared.
-        None => Default::default(),
-    };
-    let (number, consent, publish) = (number.clone(), terms.consent, terms.publish);
-    let types = terms.types.iter().map(ToString::to_string).collect();
-    let roles = terms.roles.iter().map(ToString::to_string).collect();
-    let valid_until = terms.valid_until.map(|date| date.to_string());
-    match write.amends {
-        None => BatchRow::Certify(CertifyRequest {
-            scheme,
-            identifier,
-            number,
-            types,
-            roles,
-            valid_from: valid_from.to_string(),
-            valid_until,
-            consent,
-            publish,
-            record: None,
-        }),
-        Some(recorded) => BatchRow::Amend(AmendRequest {
-            scheme,
-            identifier,
-            number,
-            types,
-            roles,
-            valid_until,
-            consent,
-            publish,
-            record: recorded.record.clone(),
-            effective: None,
-        }),
-    }
+    serde_json::from_value(write.row.request(write.amends)).expect("a row gives a valid request")
 }

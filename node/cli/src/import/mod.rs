@@ -1,85 +1,90 @@
 //! `precinto aeo import`: a list of authorizations becomes the member's state on the ledger.
 //!
 //! # Mental model
-//! A list is read as a whole ([`list`]): a file of text with delimiters ([`delimited`]) or JSON Lines
-//! ([`json_lines`]) becomes raw rows, and each is checked ([`row`]). What is good is compared with the
-//! ledger ([`difference`]), and only the difference is written ([`apply`]). So an import that was
-//! killed is simply started again: what it had written is no difference any more.
+//! [`precinto_import::aeo`] reads and checks the whole list, and compares its rows with the member's authorizations
+//! ([`ledger`]). Only the difference is written: first the authorizations ([`apply`]), then the company names
+//! ([`names`]). An interrupted import can therefore be run again.
 
 pub mod apply;
-pub mod columns;
-pub mod days;
-pub mod delimited;
-pub mod difference;
-pub mod json_lines;
 pub mod ledger;
-pub mod list;
+pub mod names;
 pub mod report;
-pub mod row;
-pub mod status;
-pub mod text;
 
-use std::path::{Path, PathBuf};
+use std::{
+    io::BufRead,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use precinto_client::{Client, ClientError};
+use precinto_import::{
+    Mapping,
+    aeo::{List, disagreement},
+};
 
 use super::{exit::Failure, output, target::Target};
+use crate::reading::{self, Reading};
 use apply::Import;
-use days::DayOrder;
-use list::List;
 use report::Report;
 
-/// What a list looks like, as `--help` and docs/CLI.md tell it.
+/// The format of a list, for `--help` and docs/CLI.md.
 pub const HELP: &str = "\
-An import file is a text file: CSV (RFC 4180) with the columns below in any order, or JSON Lines with the same field
-names. Semicolons and tabs are detected automatically as CSV delimiters. Other CSV columns are reported and ignored.
-`aeo export` writes the format that `aeo import` reads.
+An import file is a table with the columns below in any order: CSV or TSV with any usual separator and encoding, XLSX,
+ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are
+reported and ignored; an unknown JSON field is an error. `aeo export` writes the format that `aeo import` reads.
 
   scheme       identifier scheme (register), such as uy-rut, pe-ruc, br-cnpj, eori
   identifier   identifier of the operator; spaces, hyphens, dots and slashes are ignored
-  number       authorization number: 1 to 24 capital letters, digits and hyphens; must be unique
-  types        AEOC, AEOS or AEOC+AEOS
-  roles        roles in the supply chain, separated by +, such as importer+exporter
-  valid_from   first day of validity, YYYY-MM-DD
-  valid_until  last day of validity, YYYY-MM-DD; empty if there is no end date
+  number       authorization number: 1 to 24 letters, digits and hyphens; spaces and slashes become hyphens; unique
+  types        AEOC, AEOS, or both: AEOC+AEOS or AEOF
+  roles        roles in the supply chain, separated by + , ; / or |, such as importer+exporter
+  valid_from   first day of validity (UTC), such as 2026-12-31
+  valid_until  last day of validity (UTC); empty if there is no end date
   consent      yes or no: whether the holder consents to benefits abroad
   publish      yes or no: whether the identifier is on the ledger in plaintext
+  check_digit  (optional; also dv) check digit, if the identifier is written without it
+  name         (optional) legal name of the operator; filed as its private `aeo` record
+  city         (optional) city of the registered address, filed with the name
+  country      (optional) two-letter country code of that address
   operator     (optional) lookup tag of an operator whose identifier is not in the file
   status       (optional) valid, suspended, expired, revoked, withdrawn or annulled
   status_since (optional) written by `aeo export`; ignored on import
+
+Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run to see how each row is understood.
 
 An import never changes a status. A row is invalid if its status differs from the status on the ledger, or if the row
 is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
 Any other column that looks like a status (\"Revoked on\") stops the import, unless you name it with --ignore-column.
 
 The import validates every row before writing anything. It then compares the file with the ledger and writes only the
-differences: new authorizations are granted, and changed terms are amended. An authorization is never suspended or ended
-because it is missing from the file. The import is idempotent: importing the same file again changes nothing, and you
-can run an interrupted import again.
+differences: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
+differing legal name is changed. An authorization is never suspended or ended because it is missing from the file. The
+import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again.
 ";
 
 /// How to import.
 #[derive(Debug, Default, clap::Args)]
 pub struct Options {
-    /// Compare the file with the ledger and print the differences, without changing anything
+    /// Compare the file with the ledger and print the differences as they were understood, without changing anything
     #[arg(long, visible_alias = "diff")]
     dry_run: bool,
     /// Import the valid rows even if other rows are invalid
     #[arg(long)]
     skip_bad: bool,
-    /// Do not amend authorizations whose terms differ from the file
+    /// Do not amend authorizations and company names that differ from the file
     #[arg(long)]
     no_amend: bool,
     /// Also list the authorizations that are on the ledger but not in the file
     #[arg(long)]
     report_missing: bool,
-    /// Order of day, month and year in the file's dates, if they are not written as 2026-12-31
-    #[arg(long, value_name = "ORDER", value_enum, default_value_t)]
-    days: DayOrder,
-    /// Ignore this column even though it looks like a status; may be repeated
-    #[arg(long, value_name = "NAME")]
-    ignore_column: Vec<String>,
+    /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were issued so
+    #[arg(long)]
+    accept_irregular_rfc: bool,
     /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, otherwise CSV
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
+    #[command(flatten)]
+    reading: Reading,
 }
 
 /// Checks, compares and imports a list, prints what it found and did, and fails unless all of it is on
@@ -110,15 +115,19 @@ pub async fn import(
     options: &Options,
     talk: bool,
 ) -> anyhow::Result<Report> {
-    let mut list = List::read(file, options.days, &options.ignore_column)?;
+    let mut list = read(file, &options.reading.mapping()?, options.accept_irregular_rfc)?;
     let name = file.display().to_string();
     if list.rows.iter().any(|row| row.status.is_some()) {
-        list.check_statuses(&target.client()?).await?;
+        check_statuses(&mut list, &target.client()?).await?;
     }
     if let Some(errors) = &options.errors {
         report::write_errors(errors, &list.errors)?;
     }
-    report::print_unread(&name, &list.unread);
+    let read_as = reading::describe(&list.head);
+    if talk && options.dry_run {
+        output::line(format_args!("{name}: read as {read_as}; days are UTC"));
+    }
+    report::print_unread(&name, &list);
     report::print_errors(&name, &list.errors);
     if list.bad() > 0 && !options.skip_bad {
         let (bad, all) = (list.bad(), list.bad() + list.rows.len());
@@ -126,16 +135,47 @@ pub async fn import(
         let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
-    let List { rows, errors, unread } = list;
+    let List { rows, errors, unread, columns, unaddressed, .. } = list;
     let found = Report {
         file: name,
+        read_as,
+        columns: columns.into_iter().collect(),
+        unaddressed,
         dry_run: options.dry_run,
         rows: rows.len(),
         unread,
         errors,
         ..Report::default()
     };
-    Import::new(target.client()?, &rows).await?.run(options, found, talk).await
+    let mut client = target.client()?;
+    if options.accept_irregular_rfc {
+        client = client.accepting_irregular_rfc();
+    }
+    Import::new(client, Arc::new(rows)).await?.run(options, found, talk).await
+}
+
+/// Reads and checks a list. Scripts rely on the code `failed` for a file that is not a list, and on `bad-rows` for
+/// JSON Lines with missing fields.
+fn read(file: &Path, mapping: &Mapping, accept_irregular_rfc: bool) -> anyhow::Result<List> {
+    let mut input = reading::open(file)?;
+    let has_objects = input.fill_buf().is_ok_and(|it| it.trim_ascii_start().starts_with(b"{"));
+    List::read(input, mapping, accept_irregular_rfc).map_err(|mut error| {
+        let is_of_rows = error.code == "bad-rows" || (has_objects && error.code == "bad-columns");
+        error.code = if is_of_rows { "bad-rows" } else { "failed" };
+        reading::failure(file, error)
+    })
+}
+
+/// Turns the rows whose status disagrees with the ledger into invalid rows.
+async fn check_statuses(list: &mut List, client: &Client) -> Result<(), ClientError> {
+    let (member, today) = ledger::member_and_today(client).await?;
+    let ledger = ledger::read(client, &member).await?;
+    list.rows.retain(|row| {
+        let error = disagreement(row, ledger.get(&row.number).map(|it| it.standing), today);
+        error.map(|error| list.errors.push(error)).is_none()
+    });
+    list.errors.sort_by_key(|error| error.line);
+    Ok(())
 }
 
 /// Whether all of the list is on the ledger.
@@ -143,6 +183,10 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
     let again = "run the same import again: it resumes where it stopped";
     if report.unfinished > 0 {
         let message = format!("the import of {} rows is not confirmed", report.unfinished);
+        return Err(Failure::retry("unfinished", message, again).into());
+    }
+    if let Some(names) = report.names.as_ref().filter(|it| it.unfinished > 0) {
+        let message = format!("the filing of {} company names is not confirmed", names.unfinished);
         return Err(Failure::retry("unfinished", message, again).into());
     }
     let (refused, conflicts) = (report.refused.len(), report.conflicts.len());
@@ -156,7 +200,7 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
 
 /// The first operator of a list (scheme and identifier) and its authorization's number.
 pub fn first(file: &Path) -> Option<(String, String)> {
-    let row = List::read(file, DayOrder::default(), &[]).ok()?.rows.into_iter().next()?;
+    let row = read(file, &Mapping::default(), false).ok()?.rows.into_iter().next()?;
     let (scheme, identifier) = row.identifier?;
     Some((format!("{scheme} {identifier}"), row.number))
 }

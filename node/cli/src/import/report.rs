@@ -1,24 +1,81 @@
 //! What an import found and did, for people and for machines.
 
-use std::{fmt, fs::File, io::Write, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    fs::File,
+    io::Write,
+    path::Path,
+    sync::Arc,
+};
 
 use anyhow::Context;
-use serde::Serialize;
-
-use super::{
-    difference::{Change, Verdict},
-    row::{Row, RowError},
+use precinto_import::{
+    RowError,
+    aeo::{Change, List, Row, Verdict},
 };
+use precinto_protocol::aeo::Standing;
+use serde::{Serialize, Serializer};
+
+use super::names::{Names, NotKept, Renaming};
 use crate::output;
 
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
 const MAX_SHOWN: usize = 50;
 
+/// A row as the import understood it. Its text is built only for output, because a list may have a million rows.
+#[derive(Debug)]
+pub struct Understood {
+    /// All valid rows.
+    pub rows: Arc<Vec<Row>>,
+    /// Index of the row.
+    pub at: usize,
+    /// Status of the authorization after the import.
+    pub standing: Standing,
+}
+
+impl Understood {
+    fn row(&self) -> &Row {
+        &self.rows[self.at]
+    }
+
+    fn values(&self) -> BTreeMap<&'static str, String> {
+        let mut values = self.row().understood();
+        values.insert("status", self.standing.to_string());
+        values
+    }
+}
+
+impl Serialize for Understood {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (row, understood) = (self.row(), self.values());
+        serde_json::json!({ "line": row.line, "number": row.number, "understood": understood })
+            .serialize(serializer)
+    }
+}
+
+impl fmt::Display for Understood {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let values = self.values();
+        let get = |field: &str| values.get(field).map_or("", String::as_str);
+        write!(f, "{}", get("identifier"))?;
+        if let Some(name) = values.get("name") {
+            write!(f, " {name:?}")?;
+        }
+        write!(f, ", {}, {}, from {}", get("types"), get("roles"), get("valid_from"))?;
+        match get("valid_until") {
+            "" => f.write_str(" without an end")?,
+            last => write!(f, " until {last}")?,
+        }
+        write!(f, ", consent {}, publish {}, {}", get("consent"), get("publish"), get("status"))
+    }
+}
+
 /// A row that would change an authorization.
 #[derive(Debug, Serialize)]
 pub struct Amendment {
-    line: u64,
-    number: String,
+    #[serde(flatten)]
+    row: Understood,
     changes: Vec<Change>,
 }
 
@@ -31,18 +88,15 @@ pub struct Conflict {
     hint: &'static str,
 }
 
-/// Place and number of a row.
-#[derive(Debug, Serialize)]
-pub struct Addition {
-    line: u64,
-    number: String,
-}
-
 /// What an import found and did: the document of `--json`.
 #[derive(Debug, Default, Serialize)]
 pub struct Report {
     /// The list.
     pub file: String,
+    /// Format, encoding and heading line of the file.
+    pub read_as: String,
+    /// Heading of the column that holds each field.
+    pub columns: BTreeMap<String, String>,
     /// Whether it was only compared.
     pub dry_run: bool,
     /// Rows of the list that are as they must be.
@@ -51,8 +105,10 @@ pub struct Report {
     pub errors: Vec<RowError>,
     /// Columns that were not read.
     pub unread: Vec<String>,
+    /// Lines whose city and country were not read, because they are not a complete address.
+    pub unaddressed: Vec<u64>,
     /// Rows that the ledger did not have.
-    pub new: Vec<Addition>,
+    pub new: Vec<Understood>,
     /// Rows that differed from the ledger.
     pub to_amend: Vec<Amendment>,
     /// Rows that were on the ledger as they are.
@@ -68,19 +124,55 @@ pub struct Report {
     pub refused: Vec<RowError>,
     /// Rows of which it is not known what became of them.
     pub unfinished: usize,
+    /// The company names, if the list has any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub names: Option<Names>,
 }
 
 impl Report {
     /// Notes what a row means.
-    pub fn note(&mut self, row: &Row, verdict: Verdict) {
-        let (line, number) = (row.line, row.number.clone());
+    pub fn note(&mut self, row: Understood, verdict: Verdict) {
         match verdict {
-            Verdict::New => self.new.push(Addition { line, number }),
+            Verdict::New => self.new.push(row),
             Verdict::Unchanged => self.unchanged += 1,
-            Verdict::Amend(changes) => self.to_amend.push(Amendment { line, number, changes }),
+            Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
             Verdict::Conflict { reason, hint } => {
+                let (line, number) = (row.row().line, row.row().number.clone());
                 self.conflicts.push(Conflict { line, number, reason, hint });
             }
+        }
+    }
+
+    /// Returns the lines of the rows that are in conflict or that the ledger refused.
+    pub fn failed_lines(&self) -> BTreeSet<u64> {
+        let conflicts = self.conflicts.iter().map(|it| it.line);
+        conflicts.chain(self.refused.iter().map(|it| it.line)).collect()
+    }
+
+    /// Prints the names that were not kept, and with `talk` also the other names.
+    pub fn print_names(&self, talk: bool) {
+        let (file, Some(names)) = (&self.file, &self.names) else { return };
+        for NotKept { lines, reason, hint, .. } in &names.not_kept {
+            let rows = rows_from(lines);
+            output::notice(format_args!("{file}: names not kept ({rows}): {reason}; {hint}"));
+        }
+        if !talk {
+            return;
+        }
+        let renaming = |Renaming { line, number, from, to }: &Renaming| {
+            format!("{file}:{line}: {number}: to amend: name {from:?} -> {to:?}")
+        };
+        shown(&names.to_amend, renaming, output::line);
+        let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
+        let (new, to_amend, unchanged) = (names.new, names.to_amend.len(), names.unchanged);
+        output::line(format_args!(
+            "{file}: names: {new} new, {to_amend} to amend, {unchanged} unchanged{filed}"
+        ));
+        if names.proposed > 0 {
+            let proposed = names.proposed;
+            output::line(format_args!(
+                "{proposed} names await a second person's approval: see `precinto record pending aeo`"
+            ));
         }
     }
 
@@ -89,7 +181,9 @@ impl Report {
         let file = &self.file;
         let place = |line: u64, number: &str| format!("{file}:{line}: {number}");
         if self.dry_run {
-            shown(&self.new, |it| format!("{}: new", place(it.line, &it.number)), output::line);
+            let new =
+                |it: &Understood| format!("{}: new: {it}", place(it.row().line, &it.row().number));
+            shown(&self.new, new, output::line);
         }
         let amendment = |it: &Amendment| {
             let changes = it
@@ -97,7 +191,10 @@ impl Report {
                 .iter()
                 .map(|change| format!("{} {:?} -> {:?}", change.field, change.from, change.to));
             let changes = changes.collect::<Vec<_>>().join(", ");
-            format!("{}: to amend: {changes}", place(it.line, &it.number))
+            let row = it.row.row();
+            let result =
+                if self.dry_run { format!("\n  becomes {}", it.row) } else { String::new() };
+            format!("{}: to amend: {changes}{result}", place(row.line, &row.number))
         };
         shown(&self.to_amend, amendment, output::line);
         let conflict = |it: &Conflict| {
@@ -122,10 +219,25 @@ impl Report {
     }
 }
 
-/// Prints which columns mean nothing here.
-pub fn print_unread(file: &str, columns: &[String]) {
-    if !columns.is_empty() {
-        output::notice(format_args!("{file}: ignored columns: {}", columns.join(", ")));
+/// Prints the columns and the addresses that are not read.
+pub fn print_unread(file: &str, list: &List) {
+    if !list.unread.is_empty() {
+        output::notice(format_args!("{file}: ignored columns: {}", list.unread.join(", ")));
+    }
+    if !list.unaddressed.is_empty() {
+        let rows = rows_from(&list.unaddressed);
+        output::notice(format_args!(
+            "{file}: ignored addresses ({rows}): an address needs a city and a two-letter country code, such as UY"
+        ));
+    }
+}
+
+/// Describes a group of rows by their number and their first line.
+fn rows_from(lines: &[u64]) -> String {
+    match lines {
+        [] => "no rows".into(),
+        [line] => format!("line {line}"),
+        [first, ..] => format!("{} rows, first on line {first}", lines.len()),
     }
 }
 

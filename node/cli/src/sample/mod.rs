@@ -103,8 +103,9 @@ fn refused(error: SampleError) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use precinto_import::{Mapping, aeo::List};
+
     use super::*;
-    use crate::import::{days::DayOrder, list::List};
 
     #[test]
     fn a_sample_has_a_good_list_of_operators() {
@@ -114,7 +115,8 @@ mod tests {
         let options =
             Options { seed, member, from, until, declarations: 0, control_results: 0, images: 0 };
         let operators = write(options, folder.path()).unwrap().operators;
-        let list = List::read(&folder.path().join(OPERATORS), DayOrder::default(), &[]).unwrap();
+        let file = crate::reading::open(&folder.path().join(OPERATORS)).unwrap();
+        let list = List::read(file, &Mapping::default(), false).unwrap();
         assert_eq!((list.rows.len() as u64, list.bad()), (operators, 0));
     }
 }

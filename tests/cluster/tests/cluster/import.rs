@@ -7,7 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_client::{Consistency, types::ListFilter};
+use precinto_client::{
+    Consistency,
+    types::{ListFilter, RecordFilter},
+};
 use precinto_cluster_tests::{NODES, Network, audit, eventually};
 
 use crate::commands::run;
@@ -76,7 +79,7 @@ async fn a_list_with_bad_rows_is_imported_only_without_them() {
     let refused = import(&network, &file, &["--errors", all.to_str().unwrap()]);
     let errors = String::from_utf8(refused.stderr).unwrap();
     assert_eq!(refused.status.code(), Some(1), "{errors}");
-    for (line, reason) in [(3, "2026-02-30"), (4, "AEOX"), (5, "8 fields instead of 9")] {
+    for (line, reason) in [(3, "2026-02-30"), (4, "AEOX"), (5, "the row has 8 cells")] {
         let place = format!("list.csv:{line}: ");
         let reported = errors.lines().find(|text| text.contains(&place));
         let reported = reported.unwrap_or_else(|| panic!("line {line} in {errors}"));
@@ -101,6 +104,68 @@ async fn a_list_with_bad_rows_is_imported_only_without_them() {
     let unpublished = client.aeo_find("uy-rut", "214055320018", Consistency::Local).await.unwrap();
     let authorization = &unpublished.authorizations().next().unwrap().authorization;
     assert_eq!(authorization.terms.identifier, None);
+
+    a_spreadsheet_is_understood_and_its_names_are_kept(&network).await;
+}
+
+/// Returns the version and the document of the `aeo` record of an authorization.
+async fn details(network: &Network, number: &str) -> (u32, serde_json::Value) {
+    let filter = RecordFilter { reference: Some(number.into()), ..RecordFilter::default() };
+    let found = network.client(1).find_records("aeo", &filter, None, None).await.unwrap();
+    let [kept] = &found.records[..] else { panic!("{found:?}") };
+    (kept.version, serde_json::from_str(kept.record.as_ref().unwrap().get()).unwrap())
+}
+
+async fn a_spreadsheet_is_understood_and_its_names_are_kept(network: &Network) {
+    let file = network.root().join("sheet.csv");
+    let text = "Authorized operators\n\n\
+        Razón social;Scheme;Identifier;DV;Number;Types;Roles;Valid from;Valid until;Consent;Publish;City;Country\n\
+        Cobre Austral SA;CL-RUT;60.805.000;0;CL AEOF/7;aeof;Importer, Exporter;01/02/2025;;TRUE;Yes;Talca;CL\n\
+        Fletes Norte SA;mx-rfc;SAT970701NN4;;-7;AEOS;Carrier;01/02/2025;;yes;yes;;\n";
+    std::fs::write(&file, text).unwrap();
+    let refused = import(network, &file, &["--days", "day-first"]);
+    let errors = String::from_utf8(refused.stderr).unwrap();
+    assert!(
+        errors.contains("sheet.csv:5: ") && errors.contains("--accept-irregular-rfc"),
+        "{errors}"
+    );
+
+    let run_with = |more: &[&str]| {
+        imported(
+            network,
+            &file,
+            &[&["--days", "day-first", "--accept-irregular-rfc"], more].concat(),
+        )
+    };
+    let shown = run_with(&["--dry-run"]);
+    let row = "sheet.csv:4: CL-AEOF-7: new: cl-rut 608050000 \"Cobre Austral SA\", AEOC+AEOS, importer+exporter, \
+               from 2025-02-01 without an end, consent yes, publish yes, valid";
+    assert!(shown.contains(row) && shown.contains("days are UTC"), "{shown}");
+    let report: serde_json::Value =
+        serde_json::from_str(&run_with(&["--dry-run", "--json"])).unwrap();
+    assert_eq!(report["new"][1]["understood"]["identifier"], "mx-rfc SAT970701NN4", "{report}");
+
+    let shown = run_with(&[]);
+    assert!(shown.contains("names: 2 new, 0 to amend, 0 unchanged; 2 filed"), "{shown}");
+    let shown = run(network, &["aeo", "show", "mx-rfc", "SAT970701NN4"]).stdout;
+    assert!(String::from_utf8(shown).unwrap().contains("Fletes Norte SA"));
+    let shown = run_with(&[]);
+    assert!(shown.contains("names: 0 new, 0 to amend, 2 unchanged; 0 filed"), "{shown}");
+
+    // Another legal name changes nothing else in the record.
+    let renamed = text.replace("Cobre Austral SA", "Cobre Austral SpA").replace("Talca;CL", ";");
+    std::fs::write(&file, renamed).unwrap();
+    run_with(&["--no-amend"]);
+    assert_eq!(details(network, "CL-AEOF-7").await.0, 1);
+    run_with(&[]);
+    let (version, record) = details(network, "CL-AEOF-7").await;
+    assert_eq!((version, record["names"][0]["name"].as_str()), (2, Some("Cobre Austral SpA")));
+    assert_eq!(record["addresses"][0]["city"], "Talca");
+
+    // The export has a guarded number and an irregular RFC, and needs no option.
+    export(network, &file, "csv");
+    let shown = imported(network, &file, &[]);
+    assert!(shown.contains("4 rows: 0 new, 0 to amend, 4 unchanged"), "{shown}");
 }
 
 #[tokio::test]

@@ -1,11 +1,13 @@
 //! Statuses in an import file. An import never changes a status, so a row whose status disagrees with the ledger stops it.
 
 use precinto_protocol::aeo::{Date, Standing};
+use precinto_tabular::fold;
 
-use super::row::{Row, RowError};
+use super::row::Row;
+use crate::RowError;
 
 /// The status that a row states.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Listed {
     /// Granted, and neither suspended nor ended; its dates say whether it is in force.
     Valid,
@@ -18,7 +20,7 @@ pub enum Listed {
 }
 
 /// A status as a row writes it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Status {
     /// Heading of its column.
     pub column: String,
@@ -55,19 +57,9 @@ const WORDS: [(Listed, &str); 4] = [
 ];
 
 /// Returns the words of a text in lower case and without accents.
-fn words(text: &str) -> Vec<String> {
-    let plain = |letter: char| match letter {
-        'á' | 'à' | 'â' | 'ã' => 'a',
-        'é' | 'è' | 'ê' => 'e',
-        'í' => 'i',
-        'ó' | 'ô' | 'õ' => 'o',
-        'ú' => 'u',
-        'ç' => 'c',
-        other => other,
-    };
-    let is_accent = |letter: &char| ('\u{300}'..='\u{36f}').contains(letter);
-    let text: String = text.to_lowercase().chars().filter(|it| !is_accent(it)).map(plain).collect();
-    text.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty()).map(Into::into).collect()
+pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
+    let is_letter = |it: char| it.is_alphabetic() || ('\u{300}'..='\u{36f}').contains(&it);
+    text.split(move |it: char| !is_letter(it)).filter(|it| !it.is_empty()).map(fold)
 }
 
 fn is_in(list: &str, word: &str) -> bool {
@@ -75,21 +67,31 @@ fn is_in(list: &str, word: &str) -> bool {
 }
 
 /// Whether a heading names a status, such as `Status` or `Situação do certificado`.
-pub fn is_heading(heading: &str) -> bool {
-    words(heading).iter().any(|word| is_in(HEADINGS, word) || word.contains("status"))
+pub(super) fn is_heading(heading: &str) -> bool {
+    words(heading).any(|word| is_in(HEADINGS, &word) || word.contains("status"))
 }
 
 /// Whether a heading marks or dates a status in another way than by naming it.
-pub fn is_mark(heading: &str) -> bool {
+pub(super) fn is_mark(heading: &str) -> bool {
     let marks =
-        |word: &String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, word);
-    words(heading).iter().any(marks)
+        |word: String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, &word);
+    words(heading).any(marks)
 }
 
 impl Listed {
+    /// Returns the English name of the status.
+    pub fn name(self) -> &'static str {
+        match self {
+            Listed::Valid => "valid",
+            Listed::Suspended => "suspended",
+            Listed::Expired => "expired",
+            Listed::Ended => "ended",
+        }
+    }
+
     /// Reads a status.
     pub fn read(text: &str) -> Option<Listed> {
-        let text = words(text).join(" ");
+        let text = words(text).collect::<Vec<_>>().join(" ");
         WORDS.into_iter().find(|(_, all)| all.split(',').any(|it| it == text)).map(|(it, _)| it)
     }
 }
@@ -97,7 +99,7 @@ impl Listed {
 /// Returns the error of a row whose status disagrees with its authorization on the ledger, or with a new grant.
 pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
     use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
-    let Status { column, text, listed } = row.status.as_ref()?;
+    let Status { column, text, listed } = row.status.as_deref()?;
     let is_over = row.terms.valid_until.is_some_and(|last| last < today);
     let hint = match (listed, standing) {
         (Listed::Valid, None | Some(Valid | NotYetValid | Expired))

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::{
-    aeo::{Date, Standing},
+    aeo::{Date, Standing, StandingAuthorization},
     hash::Hash,
 };
 use serde::Serialize;
@@ -28,6 +28,33 @@ pub struct Recorded {
     pub record: Option<String>,
     /// How it stands.
     pub standing: Standing,
+}
+
+impl From<&StandingAuthorization> for Recorded {
+    fn from(standing: &StandingAuthorization) -> Recorded {
+        let (authorization, terms) = (&standing.authorization, &standing.authorization.terms);
+        Recorded {
+            operator: authorization.operator,
+            valid_from: authorization.valid_from,
+            terms: ListedTerms {
+                types: terms.types.clone(),
+                roles: terms.roles.clone(),
+                valid_until: terms.valid_until,
+                consent: terms.consent,
+                publish: terms.identifier.is_some(),
+            },
+            later: None,
+            record: terms.record.map(|it| it.to_string()),
+            standing: standing.standing,
+        }
+    }
+}
+
+impl Recorded {
+    /// Records the terms of `last`, the same authorization as of [`Date::LAST`], if they differ from today's.
+    pub fn expect(&mut self, last: Recorded) {
+        self.later = Some(last.terms).filter(|it| *it != self.terms);
+    }
 }
 
 /// The member's authorizations by number.
@@ -114,7 +141,7 @@ impl Verdict {
                             authorization and grant it under a new number";
                 Verdict::conflict(reason, hint)
             }
-            _ if changes.is_empty() || recorded.later.as_ref() == Some(&row.terms) => {
+            _ if changes.is_empty() || recorded.later.as_ref() == Some(&*row.terms) => {
                 Verdict::Unchanged
             }
             Standing::Expired => {
@@ -140,7 +167,7 @@ impl Verdict {
 }
 
 /// The names of the fields that differ.
-pub fn fields(changes: &[Change]) -> String {
+fn fields(changes: &[Change]) -> String {
     changes.iter().map(|change| change.field).collect::<Vec<_>>().join(", ")
 }
 
@@ -152,7 +179,7 @@ fn changes(listed: &ListedTerms, recorded: &ListedTerms) -> Vec<Change> {
 }
 
 /// The terms as a list writes them, by column.
-pub fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
+pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
     let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
     [
         ("types", joined(&terms.types)),
@@ -181,20 +208,19 @@ pub fn missing<'a>(rows: &[Row], ledger: &'a Ledger) -> Vec<&'a str> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::*;
-    use crate::import::{
-        days::DayOrder,
-        row::tests::{GOOD, raw},
-    };
+    use crate::aeo::tests::{GOOD, row as checked};
 
     const TAG: Hash = Hash([7; 32]);
 
     fn row() -> Row {
-        Row::check(&raw(2, GOOD), DayOrder::default()).unwrap()
+        checked(GOOD)
     }
 
     fn recorded(row: &Row, standing: Standing) -> Recorded {
-        let (terms, valid_from) = (row.terms.clone(), row.valid_from);
+        let (terms, valid_from) = (ListedTerms::clone(&row.terms), row.valid_from);
         Recorded { operator: TAG, valid_from, terms, later: None, record: None, standing }
     }
 
@@ -241,7 +267,7 @@ mod tests {
         assert_eq!(reason(&row, other), "another operator has this number");
         let earlier = Recorded { valid_from: Date(0), ..valid.clone() };
         assert_eq!(reason(&row, earlier), "valid_from on the ledger is 1970-01-01");
-        row.terms.consent = false;
+        Arc::make_mut(&mut row.terms).consent = false;
         assert_eq!(reason(&row, expired), "the authorization has expired");
         row.operator = Some(Hash([9; 32]));
         assert!(reason(&row, valid).contains("different"));
@@ -250,13 +276,18 @@ mod tests {
     #[test]
     fn an_amendment_does_not_undo_a_renewal_that_is_still_to_begin() {
         let row = row();
-        let until = |day| ListedTerms { valid_until: Date::parse(day), ..row.terms.clone() };
+        let until =
+            |day| ListedTerms { valid_until: Date::parse(day), ..ListedTerms::clone(&row.terms) };
         let renewed = |later| {
             let present = recorded(&row, Standing::Valid);
             verdict(&row, Recorded { terms: until("2027-01-01"), later: Some(later), ..present })
         };
         assert!(matches!(renewed(until("2031-12-31")), Verdict::Conflict { .. }));
-        assert_eq!(renewed(row.terms.clone()), Verdict::Unchanged, "it is what the list has");
+        assert_eq!(
+            renewed(ListedTerms::clone(&row.terms)),
+            Verdict::Unchanged,
+            "it is what the list has"
+        );
     }
 
     #[test]
@@ -267,7 +298,7 @@ mod tests {
         let ledger = Ledger::from([(row.number.clone(), there)]);
         assert_eq!(Verdict::of(&row, None, &ledger), Verdict::Unchanged);
         assert!(matches!(Verdict::of(&row, None, &Ledger::new()), Verdict::Conflict { .. }));
-        row.terms.consent = false;
+        Arc::make_mut(&mut row.terms).consent = false;
         assert!(matches!(Verdict::of(&row, None, &ledger), Verdict::Conflict { .. }));
     }
 

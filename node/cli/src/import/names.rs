@@ -1,0 +1,286 @@
+//! The company names of a list, which are filed as private `aeo` records.
+//!
+//! A name that cannot be filed is reported and does not fail the import: the authorizations do not depend on it.
+
+use std::collections::HashMap;
+
+use precinto_client::{
+    Client, ClientError,
+    types::{BatchMode, Filing, RecordFilter, Status},
+};
+use precinto_import::aeo::{Row, renamed};
+use serde::Serialize;
+use serde_json::{
+    Value,
+    value::{RawValue, to_raw_value},
+};
+
+use super::{
+    Options,
+    apply::{MAX_STALLED, PAUSE},
+};
+use crate::{WAIT, progress::Progress};
+
+/// Type of the records that hold names.
+const AEO: &str = "aeo";
+
+/// Records in one page and in one filing request.
+const BATCH: usize = 100;
+
+/// The names that an import found and filed.
+#[derive(Debug, Default, Serialize)]
+pub struct Names {
+    /// Names of operators that had no `aeo` record.
+    pub new: usize,
+    /// Names that differ from the legal name in the operator's record.
+    pub to_amend: Vec<Renaming>,
+    /// Names that the operator's record already has.
+    pub unchanged: usize,
+    /// Names that were filed.
+    pub done: usize,
+    /// Names that await a second person's approval.
+    pub proposed: usize,
+    /// Names whose filing is not confirmed.
+    pub unfinished: usize,
+    /// Names that were not filed, by cause.
+    pub not_kept: Vec<NotKept>,
+}
+
+/// A name that differs from the legal name in the operator's record.
+#[derive(Debug, Serialize)]
+pub struct Renaming {
+    /// Line of the row.
+    pub line: u64,
+    /// Authorization number.
+    pub number: String,
+    /// The name in the record.
+    pub from: String,
+    /// The name in the list.
+    pub to: String,
+}
+
+/// Names that were not filed for one cause.
+#[derive(Debug, Serialize)]
+pub struct NotKept {
+    /// Lines of the rows.
+    pub lines: Vec<u64>,
+    /// The cause; the first row's, where the node's text differs by row.
+    pub reason: String,
+    /// The remedy.
+    pub hint: String,
+    #[serde(skip)]
+    cause: String,
+}
+
+/// A row whose name is to be filed, with the changed record if the operator has one.
+type Wanted<'a> = (&'a Row, Option<Value>);
+
+impl Names {
+    /// Compares the names of `rows` with the member's records, and files the difference unless this is a dry run.
+    pub async fn import(
+        client: &Client,
+        member: &str,
+        rows: &[&Row],
+        options: &Options,
+        talk: bool,
+    ) -> Names {
+        let mut names = Names::default();
+        let wanted = match names.compare(client, member, rows, options.no_amend).await {
+            Ok(wanted) => wanted,
+            Err(error) => {
+                let mut names = Names::default();
+                names.fail(rows.iter().copied(), &error);
+                return names;
+            }
+        };
+        if !options.dry_run {
+            let mut progress = Progress::new("Filing names", Some(wanted.len()), talk);
+            for batch in wanted.chunks(BATCH) {
+                if names.unfinished > 0 {
+                    names.unfinished += batch.len();
+                } else {
+                    names.file(client, batch).await;
+                }
+                progress.add(batch.len());
+            }
+        }
+        names
+    }
+
+    /// Returns the names to file, by line.
+    async fn compare<'a>(
+        &mut self,
+        client: &Client,
+        member: &str,
+        rows: &[&'a Row],
+        no_amend: bool,
+    ) -> Result<Vec<Wanted<'a>>, ClientError> {
+        let mut open: HashMap<&str, &'a Row> =
+            rows.iter().map(|&row| (row.number.as_str(), row)).collect();
+        self.skip_pending(client, &mut open).await?;
+        let sources = client.coverage(AEO, None).await?.sources;
+        let is_behind = sources.iter().any(|it| it.member == member && it.missing > 0);
+        let filter = RecordFilter { member: Some(member.to_owned()), ..RecordFilter::default() };
+        let (mut wanted, mut cursor) = (Vec::<Wanted<'a>>::new(), None::<String>);
+        loop {
+            let limit = Some(BATCH as u32);
+            let page = client.find_records(AEO, &filter, cursor.as_deref(), limit).await?;
+            for kept in &page.records {
+                let Some((row, record)) = take(&mut open, kept.record.as_deref()) else { continue };
+                let to = row.name.clone().unwrap_or_default();
+                let Some(changed) = renamed(&record, &to) else {
+                    self.unchanged += 1;
+                    continue;
+                };
+                let from = record["names"][0]["name"].as_str().unwrap_or_default().to_owned();
+                let number = row.number.clone();
+                self.to_amend.push(Renaming { line: row.line, number, from, to });
+                if !no_amend {
+                    wanted.push((row, Some(changed)));
+                }
+            }
+            cursor = page.next;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        let mut new: Vec<&'a Row> = open.into_values().collect();
+        new.sort_unstable_by_key(|row| row.line);
+        for row in new {
+            if row.identifier.is_none() {
+                let reason = "a new record needs the operator's identifier";
+                self.skip(row, reason, reason, "add scheme and identifier");
+            } else if is_behind {
+                // The missing record may be this operator's, and must not be overwritten.
+                let reason = "this node does not have all of your administration's aeo records";
+                self.skip(row, reason, reason, "import the file again later, or at another node");
+            } else {
+                self.new += 1;
+                wanted.push((row, None));
+            }
+        }
+        self.to_amend.sort_unstable_by_key(|it| it.line);
+        wanted.sort_unstable_by_key(|(row, _)| row.line);
+        Ok(wanted)
+    }
+
+    /// Removes the rows whose record has a proposal that awaits approval, which filing would replace.
+    async fn skip_pending(
+        &mut self,
+        client: &Client,
+        open: &mut HashMap<&str, &Row>,
+    ) -> Result<(), ClientError> {
+        let mut cursor: Option<String> = None;
+        loop {
+            let page = client.pending_records(AEO, cursor.as_deref()).await?;
+            for pending in &page.pending {
+                let Some((row, record)) = take(open, pending.record.as_deref()) else { continue };
+                let name = row.name.as_deref().unwrap_or_default();
+                if pending.withdrawal.is_none() && renamed(&record, name).is_none() {
+                    self.proposed += 1;
+                } else {
+                    let reason = "another change of the operator's record awaits approval";
+                    let hint = "approve or decline that change, then import the file again";
+                    self.skip(row, reason, reason, hint);
+                }
+            }
+            cursor = page.next;
+            if cursor.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Files a batch. Filing is idempotent, so unconfirmed records are sent again.
+    async fn file(&mut self, client: &Client, batch: &[Wanted<'_>]) {
+        let mut open: Vec<&Wanted<'_>> = batch.iter().collect();
+        for _ in 0..=MAX_STALLED {
+            let documents: Vec<Box<RawValue>> = open.iter().map(|it| document(it)).collect();
+            match client.file_records(AEO, &documents, BatchMode::SkipBad, Some(WAIT)).await {
+                Ok(answer) => {
+                    let mut results = answer.results.into_iter();
+                    open.retain(|(row, _)| !results.next().is_some_and(|it| self.settle(row, &it)));
+                }
+                Err(error) if error.retryable() => {}
+                Err(error) => return self.fail(open.iter().map(|(row, _)| *row), &error),
+            }
+            if open.is_empty() {
+                return;
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+        self.unfinished += open.len();
+    }
+
+    /// Counts the outcome of a filing. Returns whether the outcome is final.
+    fn settle(&mut self, row: &Row, filing: &Filing) -> bool {
+        let is_committed =
+            filing.transaction.as_ref().is_some_and(|it| it.status == Status::Committed);
+        if let Some(fault) = filing.faults.first() {
+            let (reason, hint) = if fault.pointer == "/addresses" {
+                let reason =
+                    "this network files records under the schema aeo/1, which requires an address";
+                (reason.to_owned(), "add the columns city and country, such as Salto and UY")
+            } else {
+                (
+                    format!("{}: {}", fault.pointer, fault.hint),
+                    "correct the file and import it again",
+                )
+            };
+            self.skip(row, &fault.pointer, &reason, hint);
+        } else if let Some(problem) = filing.error.as_ref().filter(|it| !it.retryable) {
+            self.skip(row, &problem.code, &problem.detail, &problem.hint);
+        } else if filing.outcome == "proposed" {
+            self.proposed += 1;
+        } else if filing.outcome == "unchanged" || is_committed {
+            self.done += 1;
+        } else {
+            return false;
+        }
+        true
+    }
+
+    /// Counts the rows of a request that failed as a whole.
+    fn fail<'a>(&mut self, rows: impl Iterator<Item = &'a Row>, error: &ClientError) {
+        if error.retryable() {
+            self.unfinished += rows.count();
+            return;
+        }
+        let (reason, hint) = match error {
+            ClientError::Problem(problem) => (problem.detail.clone(), problem.hint.as_str()),
+            other => (other.to_string(), "import the file again"),
+        };
+        for row in rows {
+            self.skip(row, &reason, &reason, hint);
+        }
+    }
+
+    /// Records that a row's name is not filed. Rows with the same `cause` are reported together.
+    fn skip(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
+        match self.not_kept.iter_mut().find(|it| it.cause == cause) {
+            Some(known) => known.lines.push(row.line),
+            None => self.not_kept.push(NotKept {
+                lines: vec![row.line],
+                reason: reason.into(),
+                hint: hint.into(),
+                cause: cause.into(),
+            }),
+        }
+    }
+}
+
+/// Removes and returns the row that has the number of an `aeo` record, with the parsed record.
+fn take<'a>(
+    open: &mut HashMap<&str, &'a Row>,
+    record: Option<&RawValue>,
+) -> Option<(&'a Row, Value)> {
+    let record: Value = serde_json::from_str(record?.get()).ok()?;
+    let row = open.remove(record["number"].as_str()?)?;
+    Some((row, record))
+}
+
+fn document((row, changed): &Wanted<'_>) -> Box<RawValue> {
+    let record = changed.clone().or_else(|| row.details());
+    to_raw_value(&record.expect("wanted rows have a name and an identifier"))
+        .expect("JSON serializes")
+}

@@ -1,0 +1,370 @@
+//! The checks that turn the cells of a row into a [`Row`].
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use precinto_protocol::{
+    aeo::{
+        AeoType, Date, IdentifierError, MAX_NUMBER_BYTES, Scheme, SupplyChainRole,
+        normalize_number, parse_types,
+    },
+    hash::Hash,
+};
+use precinto_tabular::{Cell, Misread, Spelling, fold};
+
+use super::{
+    columns::{Columns, OPERATOR, suggestion},
+    details::Address,
+    row::{ListedTerms, Row},
+    status::{Listed, Status},
+};
+use crate::RowError;
+
+/// Hint for a value that a spreadsheet converted.
+const AS_TEXT: &str =
+    "a spreadsheet changed the value: format the column as text and enter the value again";
+
+/// Digits that a spreadsheet stores exactly.
+const MAX_EXACT_DIGITS: usize = 15;
+
+/// Checks the rows of one file.
+pub(super) struct Checker {
+    pub(super) columns: Columns,
+    spelling: Spelling,
+    accept_irregular_rfc: bool,
+    terms: BTreeSet<Arc<ListedTerms>>,
+    statuses: BTreeSet<Arc<Status>>,
+    addresses: BTreeSet<Arc<Address>>,
+    /// Lines of the valid rows with a name whose city and country are not a complete address.
+    pub(super) unaddressed: Vec<u64>,
+}
+
+impl Checker {
+    pub(super) fn new(columns: Columns, spelling: Spelling, accept_irregular_rfc: bool) -> Checker {
+        Checker {
+            columns,
+            spelling,
+            accept_irregular_rfc,
+            terms: BTreeSet::new(),
+            statuses: BTreeSet::new(),
+            addresses: BTreeSet::new(),
+            unaddressed: Vec::new(),
+        }
+    }
+
+    /// Checks every field of a row, and returns the row or all its errors.
+    pub(super) fn check(&mut self, line: u64, cells: &[Cell]) -> Result<Row, Vec<RowError>> {
+        let mut fields = Fields { checker: self, line, cells, errors: Vec::new() };
+        let operator = fields.operator();
+        let identifier = fields.identifier(operator.is_some());
+        let (number, types, roles) = (fields.number(), fields.types(), fields.roles());
+        let valid_from = fields.date("valid_from");
+        let valid_until = fields.valid_until(valid_from);
+        let (consent, publish) = (fields.boolean("consent"), fields.boolean("publish"));
+        let status = fields.status();
+        let (name, city) = (fields.words("name"), fields.words("city"));
+        let country = fields.words("country").map(|it| it.to_ascii_uppercase());
+        if !fields.errors.is_empty() {
+            return Err(fields.errors);
+        }
+        let is_code = |it: &str| it.len() == 2 && it.bytes().all(|it| it.is_ascii_uppercase());
+        let address = match (city, country) {
+            _ if name.is_none() => None,
+            (None, None) => None,
+            (Some(city), Some(country)) if is_code(&country) => Some(Address { city, country }),
+            _ => {
+                self.unaddressed.push(line);
+                None
+            }
+        };
+        let is_irregular = |(scheme, it): &(Scheme, String)| scheme.normalize(it).is_err();
+        let read = || {
+            let (consent, publish, valid_until) = (consent?, publish?, valid_until?);
+            let terms = ListedTerms { types: types?, roles: roles?, valid_until, consent, publish };
+            Some(Row {
+                line,
+                accepts_irregular_rfc: self.accept_irregular_rfc
+                    && identifier.as_ref().is_some_and(is_irregular),
+                identifier,
+                operator,
+                number: number?,
+                valid_from: valid_from?,
+                terms: shared(&mut self.terms, terms),
+                status: status.map(|it| shared(&mut self.statuses, it)),
+                name,
+                address: address.map(|it| shared(&mut self.addresses, it)),
+            })
+        };
+        Ok(read().expect("a field that cannot be read is an error"))
+    }
+}
+
+/// Returns the one copy of a value that all rows share.
+fn shared<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
+    if let Some(found) = known.get(&value) {
+        return Arc::clone(found);
+    }
+    let value = Arc::new(value);
+    known.insert(Arc::clone(&value));
+    value
+}
+
+/// The fields of a row that is being checked.
+struct Fields<'a> {
+    checker: &'a Checker,
+    line: u64,
+    cells: &'a [Cell],
+    errors: Vec<RowError>,
+}
+
+impl<'a> Fields<'a> {
+    /// Returns the first cell of a field that is not empty.
+    fn get(&self, field: &str) -> Option<&'a Cell> {
+        let cells = self.cells;
+        self.checker.columns.places(field).map(|at| &cells[at]).find(|it| !it.is_empty())
+    }
+
+    fn heading(&self, field: &str) -> Option<&'a str> {
+        let columns: &'a Columns = &self.checker.columns;
+        columns.places(field).next().map(|at| columns.binding.fields[at].column.as_str())
+    }
+
+    /// Records an error of a field's value.
+    fn wrong<T>(&mut self, field: &str, reason: &str, hint: &str) -> Option<T> {
+        let value = self.get(field).map_or("", Cell::text);
+        self.wrong_part(field, value, reason, hint)
+    }
+
+    fn wrong_part<T>(&mut self, field: &str, value: &str, reason: &str, hint: &str) -> Option<T> {
+        // The error has the field's name, unless the file calls the column something else.
+        let is_other = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
+        let column = self.heading(field).filter(is_other).unwrap_or(field);
+        let misread = Misread { reason: reason.into(), hint: hint.into() };
+        self.errors.push(RowError::of_cell(self.line, column, value, misread));
+        None
+    }
+
+    fn required(&mut self, field: &str, hint: &str) -> Option<&'a Cell> {
+        self.get(field).or_else(|| self.wrong(field, "is empty", hint))
+    }
+
+    /// Returns a text with single spaces between its words.
+    fn words(&self, field: &str) -> Option<String> {
+        self.get(field).map(|it| it.text().split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded number.
+    fn code(&mut self, field: &str, hint: &str) -> Option<&'a str> {
+        match self.required(field, hint)? {
+            Cell::Text(text) => Some(text.as_str()),
+            Cell::Number(text) if is_digits(text) && text.len() <= MAX_EXACT_DIGITS => {
+                Some(text.as_str())
+            }
+            _ => self.wrong(field, "is not stored as text", AS_TEXT),
+        }
+    }
+
+    fn status(&mut self) -> Option<Status> {
+        let (column, text) = (self.heading("status")?, self.get("status").map_or("", Cell::text));
+        if text.is_empty() && self.checker.columns.is_json {
+            return None;
+        }
+        let Some(listed) = Listed::read(text) else {
+            let hint = format!(
+                "write valid, suspended, expired or revoked; if the column is not a status, use --ignore-column {column:?}"
+            );
+            return self.wrong("status", "is not a known status", &hint);
+        };
+        Some(Status { column: column.into(), text: text.into(), listed })
+    }
+
+    fn operator(&mut self) -> Option<Hash> {
+        let tag = self.get(OPERATOR)?.text().to_ascii_lowercase().parse::<Hash>().ok();
+        let hint =
+            "leave it empty, or write 64 hex digits; a company name belongs in the column name";
+        tag.or_else(|| self.wrong(OPERATOR, "is not a valid lookup tag", hint))
+    }
+
+    /// Reads the identifier. A row with a lookup tag may have an irregular RFC, as an export does: the comparison
+    /// with the ledger checks the identifier against the tag.
+    fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
+        if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
+            return None;
+        }
+        let scheme = self.required("scheme", "write the identifier's scheme, such as uy-rut");
+        let scheme =
+            scheme.and_then(|it| self.named("scheme", it.text(), Scheme::ALL, Scheme::name));
+        let written = self.code("identifier", "write the operator's identifier")?;
+        let scheme = scheme?;
+        let is_number = matches!(self.get("identifier"), Some(Cell::Number(_)));
+        if is_number && scheme == Scheme::Aeo {
+            // This scheme has neither a fixed length nor a check digit that would reveal lost zeros.
+            return self.wrong("identifier", "is a number, which has no leading zeros", AS_TEXT);
+        }
+        let whole = self.with_check_digit(scheme, written)?;
+        let normalized = match self.checker.accept_irregular_rfc || has_tag {
+            true => scheme.normalize_lenient(&whole),
+            false => scheme.normalize(&whole),
+        };
+        let error = match normalized {
+            Ok(identifier) => return Some((scheme, identifier)),
+            Err(error) => error.to_string(),
+        };
+        let hint = if scheme.normalize_lenient(&whole).is_ok() {
+            "check the RFC; if it was issued like this, use --accept-irregular-rfc"
+        } else if is_number || written.contains("E+") || written.contains("e+") {
+            AS_TEXT
+        } else {
+            "correct the identifier; the import never guesses one"
+        };
+        let reason = error.strip_prefix(&format!("{whole:?} ")).unwrap_or(&error);
+        self.wrong_part("identifier", &whole, reason, hint)
+    }
+
+    /// Returns the identifier with the check digit that a separate column holds.
+    fn with_check_digit(&mut self, scheme: Scheme, written: &str) -> Option<String> {
+        const FIELD: &str = "check_digit";
+        if self.heading(FIELD).is_none() {
+            return Some(written.into());
+        }
+        let is_dash = |it: char| matches!(it, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}');
+        let suffix = written.rsplit_once(is_dash).map(|(_, it)| it.trim());
+        let Some(digit) = self.get(FIELD).map(|it| without_point(it.text())) else {
+            // In these schemes, a number without its check digit can be another taxpayer's complete number.
+            let schemes = [Scheme::ClRut, Scheme::CoNit, Scheme::GtNit, Scheme::PyRuc];
+            if schemes.contains(&scheme) && suffix.is_none() {
+                return self.wrong(FIELD, "is empty", "write the identifier's check digit");
+            }
+            return Some(written.into());
+        };
+        let width: usize = if scheme == Scheme::BrCnpj { 2 } else { 1 };
+        if digit.len() > width || !digit.bytes().all(|it| it.is_ascii_alphanumeric()) {
+            let hint = "write the check digit alone; if the column holds something else, use --ignore-column";
+            return self.wrong(FIELD, "is not a check digit", hint);
+        }
+        let digit = format!("{digit:0>width$}");
+        match suffix.filter(|it| it.len() == width) {
+            Some(own) if own.eq_ignore_ascii_case(&digit) => Some(written.into()),
+            Some(_) => {
+                let hint = "correct the identifier or the check digit";
+                self.wrong(FIELD, "differs from the check digit in the identifier", hint)
+            }
+            None => {
+                let whole = format!("{}-{digit}", without_point(written));
+                // An identifier of full length already ends with its check digit.
+                let is_complete = written.to_uppercase().ends_with(&digit.to_uppercase())
+                    && matches!(scheme.normalize(&whole), Err(IdentifierError::Shape { .. }));
+                Some(if is_complete { written.into() } else { whole })
+            }
+        }
+    }
+
+    fn number(&mut self) -> Option<String> {
+        let written = self.code("number", "write the authorization number")?;
+        normalize_number(written).or_else(|| {
+            let hint = format!(
+                "write 1 to {MAX_NUMBER_BYTES} letters and digits, with hyphens, spaces or slashes between them"
+            );
+            self.wrong("number", "is not a valid authorization number", &hint)
+        })
+    }
+
+    /// Returns the value of an enumeration with this name.
+    fn named<T: Copy>(
+        &mut self,
+        field: &str,
+        written: &str,
+        all: &[T],
+        name: fn(T) -> &'static str,
+    ) -> Option<T> {
+        let exact = all.iter().find(|it| name(**it) == written);
+        let found = exact.or_else(|| {
+            let folded = fold(written);
+            all.iter().find(|it| name(**it).chars().filter(|it| *it != '-').eq(folded.chars()))
+        });
+        found.copied().or_else(|| {
+            let names: Vec<&str> = all.iter().map(|it| name(*it)).collect();
+            self.wrong_part(field, written, "is unknown", &suggestion(written, &names))
+        })
+    }
+
+    /// Returns the sorted union of the values that `read` finds for each name of a set.
+    fn set<T: Ord>(
+        &mut self,
+        field: &str,
+        mut read: impl FnMut(&mut Self, &str) -> Option<Vec<T>>,
+    ) -> Option<Vec<T>> {
+        let (cells, checker) = (self.cells, self.checker);
+        let texts = checker.columns.places(field).map(|at| cells[at].text());
+        let names = texts.flat_map(|it| it.split(['+', ',', ';', '/', '|', '\n'])).map(str::trim);
+        let mut set = Vec::new();
+        for name in names.filter(|it| !it.is_empty()) {
+            set.extend(read(self, name)?);
+        }
+        if set.is_empty() {
+            return self.wrong(field, "is empty", "write one or more names, separated by +");
+        }
+        set.sort_unstable();
+        set.dedup();
+        Some(set)
+    }
+
+    fn types(&mut self) -> Option<Vec<AeoType>> {
+        self.set("types", |fields, name| {
+            let types = parse_types(&fold(name).to_uppercase()).map(<[AeoType]>::to_vec);
+            types.or_else(|| {
+                fields.wrong_part("types", name, "is unknown", "write AEOC, AEOS or AEOF")
+            })
+        })
+    }
+
+    fn roles(&mut self) -> Option<Vec<SupplyChainRole>> {
+        self.set("roles", |fields, name| {
+            let role = fields.named("roles", name, SupplyChainRole::ALL, SupplyChainRole::name);
+            role.map(|it| vec![it])
+        })
+    }
+
+    fn date(&mut self, field: &str) -> Option<Date> {
+        let cell = self.required(field, "write a date as YYYY-MM-DD")?;
+        match self.checker.spelling.date(cell) {
+            Ok(day) => Date::parse(&day).or_else(|| {
+                let hint = format!("write a date from {} to {}", Date(0), Date::LAST);
+                self.wrong(field, "is out of range", &hint)
+            }),
+            Err(Misread { reason, hint }) => self.wrong(field, &reason, &hint),
+        }
+    }
+
+    /// Returns `Some(None)` if the authorization has no last day.
+    fn valid_until(&mut self, valid_from: Option<Date>) -> Option<Option<Date>> {
+        if self.get("valid_until").is_none() {
+            return Some(None);
+        }
+        let until = self.date("valid_until")?;
+        if valid_from.is_some_and(|from| until < from) {
+            let hint = "the last day of validity must not be before the first day";
+            return self.wrong("valid_until", "is before valid_from", hint);
+        }
+        Some(Some(until))
+    }
+
+    fn boolean(&mut self, field: &str) -> Option<bool> {
+        let cell = self.required(field, "write yes or no")?;
+        match self.checker.spelling.boolean(cell) {
+            Ok(value) => Some(value),
+            Err(Misread { reason, hint }) => self.wrong(field, &reason, &hint),
+        }
+    }
+}
+
+fn is_digits(text: &str) -> bool {
+    text.bytes().all(|it| it.is_ascii_digit())
+}
+
+/// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. In `805.000` the point separates thousands.
+fn without_point(text: &str) -> &str {
+    match text.split_once(['.', ',']) {
+        Some((whole, "0" | "00")) if is_digits(whole) => whole,
+        _ => text,
+    }
+}

@@ -1,0 +1,21 @@
+//! Lists of authorizations: their columns, the checks of each row, and the comparison with the ledger.
+//!
+//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. The caller supplies the member's
+//! authorizations as a [`Ledger`]; [`Verdict::of`] and [`disagreement`] then say what each row means for the ledger.
+
+mod cells;
+mod columns;
+mod details;
+mod difference;
+mod list;
+mod row;
+mod status;
+#[cfg(test)]
+mod tests;
+
+pub use columns::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields};
+pub use details::{Address, renamed};
+pub use difference::{Change, Ledger, Recorded, Verdict, missing};
+pub use list::List;
+pub use row::{ListedTerms, Row};
+pub use status::{Listed, Status, disagreement};

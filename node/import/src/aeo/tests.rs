@@ -1,0 +1,238 @@
+//! Lists as people save them, and the values that they must give.
+
+use std::io::Cursor;
+
+use precinto_protocol::{
+    aeo::{AeoType, Date, Scheme, SupplyChainRole},
+    hash::Hash,
+};
+use precinto_tabular::DayOrder;
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::*;
+use crate::{Error, Mapping};
+
+pub(super) const GOOD: &str =
+    "uy-rut,21 100001 001-2,UY-1,AEOS+AEOC,exporter+importer,2026-01-01,,yes,no";
+
+fn read_with(text: &str, mapping: &Mapping) -> Result<List, Error> {
+    List::read(Cursor::new(text.as_bytes()), mapping, false)
+}
+
+fn read(text: &str) -> Result<List, Error> {
+    read_with(text, &Mapping::default())
+}
+
+/// Returns a CSV file with the usual columns, `more` columns, and these rows.
+fn csv(more: &str, rows: &str) -> String {
+    format!("{}{more}\n{rows}\n", COLUMNS.join(","))
+}
+
+fn only_row(text: &str) -> Row {
+    let list = read(text).unwrap();
+    assert_eq!((list.errors, list.rows.len()), (Vec::new(), 1), "{text}");
+    list.rows.into_iter().next().unwrap()
+}
+
+pub(super) fn row(text: &str) -> Row {
+    only_row(&csv("", text))
+}
+
+/// Returns the identifier that a row with a column `DV` gives, or the reason of its error.
+fn identifier(scheme: &str, written: &str, digit: &str) -> Result<String, String> {
+    let row = format!("{scheme},{written},N-1,AEOS,importer,2026-01-01,,yes,yes,{digit}");
+    let mut list = read(&csv(",DV", &row)).unwrap();
+    match list.rows.pop() {
+        Some(row) => Ok(row.identifier.unwrap().1),
+        None => Err(list.errors.remove(0).reason),
+    }
+}
+
+#[test]
+fn every_spelling_of_a_row_gives_the_same_values() {
+    let clean = row(GOOD);
+    assert_eq!(clean.identifier, Some((Scheme::UyRut, "211000010012".to_owned())));
+    assert_eq!(clean.terms.types, [AeoType::C, AeoType::S]);
+    assert_eq!(clean.terms.roles, [SupplyChainRole::Importer, SupplyChainRole::Exporter]);
+    assert_eq!(
+        (clean.terms.valid_until, clean.terms.consent, clean.terms.publish),
+        (None, true, false)
+    );
+    for text in [
+        csv("", "UY-RUT,211000010012,uy 1,aeof,Importer / EXPORTER,2026-01-01 00:00:00,,TRUE,No"),
+        csv("", "uy rut,211000010012,UY/1,\"AEO-C, AEO-S\",importer|exporter,2026/1/1,,Sí,0"),
+        "Operadores\nSituación al 30/11\n\nEsquema;Identificador;Número de certificado;Tipo;Rol;Válido desde;\
+         Válido hasta;Consentimiento;Publicar\nuy-rut;211000010012;UY-1;AEOF;importer,exporter;2026-01-01;;yes;no\n"
+            .to_owned(),
+        json!({
+            "scheme": "uy-rut", "identifier": 211_000_010_012_u64, "number": "UY-1", "types": ["AEOC", "AEOS"],
+            "roles": ["importer", "exporter"], "valid_from": "2026-01-01", "consent": true, "publish": "no",
+            "status_since": "2026-01-01T00:00:00Z",
+        })
+        .to_string(),
+    ] {
+        assert_eq!(only_row(&text).understood(), clean.understood(), "{text}");
+    }
+}
+
+#[test]
+fn the_order_of_day_and_month_is_never_guessed() {
+    let text = csv("", &GOOD.replace("2026-01-01", "04/05/2026"));
+    assert!(read(&text).unwrap().errors[0].hint.contains("--days"));
+    let mapping = Mapping { days: Some(DayOrder::DayFirst), ..Mapping::default() };
+    assert_eq!(read_with(&text, &mapping).unwrap().rows[0].valid_from.to_string(), "2026-05-04");
+}
+
+#[test]
+fn every_wrong_field_is_reported_with_a_hint() {
+    let list = read(&csv("", "rut,1,UY#1,AEOX,,2026-02-30,never,maybe,perhaps")).unwrap();
+    let fields: Vec<&str> = list.errors.iter().map(|it| it.field.as_str()).collect();
+    let expected: Vec<&str> = COLUMNS.into_iter().filter(|it| *it != "identifier").collect();
+    assert_eq!((fields, list.bad()), (expected, 1));
+    assert!(list.errors.iter().all(|it| it.line == 2 && !it.hint.is_empty()));
+    assert_eq!(list.errors[0].hint, "did you mean \"cl-rut\" or \"uy-rut\"?");
+    let list =
+        read(&csv("", "uy-rut,2.11E+11,N,AEOC,importer,2026-01-01,2025-12-31,yes,no")).unwrap();
+    assert!(list.errors[0].hint.contains("spreadsheet"), "{:?}", list.errors);
+    assert_eq!(list.errors[1].reason, "is before valid_from");
+}
+
+#[test]
+fn a_separate_check_digit_is_part_of_the_identifier() {
+    assert_eq!(identifier("cl-rut", "60.805.000", "0").unwrap(), "608050000");
+    assert_eq!(identifier("cl-rut", "10000013.0", "k").unwrap(), "10000013K");
+    assert_eq!(identifier("cl-rut", "10.000.013-K", "k").unwrap(), "10000013K");
+    assert_eq!(identifier("br-cnpj", "11.222.333/0001", "81").unwrap(), "11222333000181");
+    assert_eq!(identifier("uy-rut", "211000010012", "2").unwrap(), "211000010012");
+    assert_eq!(identifier("duns", "150483782", "").unwrap(), "150483782");
+    assert_eq!(identifier("cl-rut", "608050000", "").unwrap_err(), "is empty");
+    assert!(identifier("cl-rut", "60805000", "1").unwrap_err().contains("check digit"));
+    assert!(identifier("cl-rut", "60805000-0", "1").unwrap_err().contains("differs"));
+}
+
+#[test]
+fn a_number_never_becomes_another_identifier() {
+    assert_ne!(identifier("bo-nit", "1020304050.0", ""), Ok("10203040500".to_owned()));
+    for (scheme, number) in
+        [("aeo", json!(42)), ("duns", json!(50_483_782)), ("bo-nit", json!(1_020_304.5))]
+    {
+        let object = json!({
+            "scheme": scheme, "identifier": number, "number": "N-1", "types": "AEOC", "roles": "importer",
+            "valid_from": "2026-01-01", "consent": true, "publish": true,
+        });
+        let list = read(&object.to_string()).unwrap();
+        assert!(list.rows.is_empty() && list.errors[0].hint.contains("as text"), "{list:?}");
+    }
+}
+
+#[test]
+fn an_irregular_rfc_needs_the_option_or_its_lookup_tag() {
+    let written = "mx-rfc,SAT970701NN4,MX-1,AEOS,carrier,2026-01-01,,yes,yes";
+    let text = csv("", written);
+    assert!(read(&text).unwrap().errors[0].hint.contains("--accept-irregular-rfc"));
+    let list = List::read(Cursor::new(text), &Mapping::default(), true).unwrap();
+    let request = list.rows[0].request(None);
+    assert_eq!(request["identifier"], "SAT970701NN4");
+    assert_eq!(request["accept_irregular_rfc"], true);
+    let exported = only_row(&csv(",operator", &format!("{written},{}", Hash([7; 32]))));
+    assert_eq!(exported.request(None).get("accept_irregular_rfc"), None);
+}
+
+#[test]
+fn a_lookup_tag_can_replace_the_identifier() {
+    let rest = "N-1,AEOS,importer,2026-01-01,,yes,no";
+    let row = only_row(&csv(",operator", &format!(",,{rest},{}", Hash([7; 32]))));
+    assert_eq!((row.identifier, row.operator), (None, Some(Hash([7; 32]))));
+    assert_eq!(read(&csv(",operator", &format!(",,{rest},"))).unwrap().errors.len(), 2);
+}
+
+#[test]
+fn numbers_that_normalize_alike_are_duplicates() {
+    let list = read(&csv("", &format!("{GOOD}\n{}", GOOD.replace("UY-1", "uy 1")))).unwrap();
+    assert_eq!((list.rows.len(), list.errors[0].line), (1, 3));
+    assert_eq!(list.errors[0].reason, "is already used on line 2");
+    assert_eq!(row(&GOOD.replace("UY-1", "'-A1")).number, "-A1");
+}
+
+#[test]
+fn problems_of_columns_are_reported_once() {
+    let text = csv("", GOOD).replace("scheme", "shceme").replace("publish", "other");
+    let error = read(&text).unwrap_err();
+    assert_eq!(error.code, "bad-columns");
+    assert!(error.message.contains("missing columns: scheme, publish"), "{error}");
+    assert!(error.message.contains("\"shceme\" is unknown: did you mean \"scheme\"?"), "{error}");
+    for (heading, value) in [("Revoked on", "2026-01-01"), ("Notes", "suspended")] {
+        let text = csv(&format!(",{heading}"), &format!("{GOOD},{value}"));
+        assert!(read(&text).unwrap_err().message.contains(heading));
+        let mapping = Mapping { ignore: vec![heading.into()], ..Mapping::default() };
+        assert_eq!(read_with(&text, &mapping).unwrap().unread, [heading]);
+    }
+    assert!(read(&csv("", "")).is_err(), "no rows");
+    assert!(read(&csv(",company", &format!("{GOOD},\"Open\n{GOOD},Closed"))).is_err());
+}
+
+#[test]
+fn a_misspelt_json_field_does_not_remove_the_end_date() {
+    let object = json!({
+        "scheme": "duns", "identifier": "150483782", "number": "N-1", "types": "AEOC", "roles": "importer",
+        "valid_from": "2026-01-01", "valid_untill": "2027-01-01", "consent": true, "publish": true,
+    });
+    let list = read(&object.to_string()).unwrap();
+    assert!(list.rows.is_empty() && list.errors[0].hint.contains("\"valid_until\""), "{list:?}");
+}
+
+#[test]
+fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
+    let text =
+        csv(",Empresa,Name,Ciudad,País", &format!("{GOOD},Group,Lanas  del Sur SA,Salto,uy"));
+    let record = only_row(&text).details().unwrap();
+    let expected = json!({
+        "number": "UY-1",
+        "names": [{ "kind": "legal", "name": "Lanas del Sur SA" }],
+        "addresses": [{ "kind": "registered", "city": "Salto", "country": "UY" }],
+        "identifiers": [{ "scheme": "uy-rut", "value": "211000010012" }],
+    });
+    assert_eq!(record, expected);
+    assert_eq!(renamed(&record, "Lanas del Sur SA"), None);
+    let changed = renamed(&record, "Lanas SA").unwrap();
+    assert_eq!(changed["names"][0]["name"], "Lanas SA");
+    assert_eq!(changed["addresses"], record["addresses"]);
+
+    let list = read(&text.replace(",uy\n", ",Uruguay\n")).unwrap();
+    assert_eq!((list.unread, list.unaddressed), (vec!["Empresa".to_owned()], vec![2]));
+    assert_eq!(list.rows[0].details().unwrap().get("addresses"), None);
+    assert_eq!(row(GOOD).details(), None);
+}
+
+proptest! {
+    /// The terms that an export writes are read back unchanged, with each separator and with quotes.
+    #[test]
+    fn written_terms_are_read_back(
+        types in prop::sample::subsequence(AeoType::ALL, 1..=2),
+        roles in prop::sample::subsequence(SupplyChainRole::ALL, 1..=15),
+        (from, days) in (0u32..40_000, prop::option::of(0u32..4_000)),
+        (consent, publish) in any::<(bool, bool)>(),
+        (separator, end) in (prop::sample::select(vec![",", ";", "\t"]), "\r?\n"),
+    ) {
+        let valid_until = days.map(|days| Date(from + days));
+        let terms = ListedTerms { types, roles, valid_until, consent, publish };
+        let from = Date(from).to_string();
+        let [types, roles, until, consent, publish] = difference::texts(&terms).map(|(_, text)| text);
+        let cells = ["duns", "15-048-3782", "N-1", &types, &roles, &from, &until, &consent, &publish];
+        let text = [COLUMNS, cells].map(|line| line.map(|it| format!("\"{it}\"")).join(separator));
+        let row = only_row(&text.join(&end));
+        prop_assert_eq!(&*row.terms, &terms);
+        prop_assert_eq!(row.valid_from.to_string(), from);
+    }
+
+    /// No text causes a panic, and every error names a line of the text.
+    #[test]
+    fn any_text_gets_a_result(rows in "[\"a,;\\n{}:é0-9-]{0,200}") {
+        let text = csv("", &rows);
+        if let Ok(list) = read(&text) {
+            let lines = text.lines().count() as u64;
+            prop_assert!(list.errors.iter().all(|error| (2..=lines).contains(&error.line)));
+        }
+    }
+}
