@@ -29,6 +29,8 @@ pub const UNSUPPORTED_MEDIA_TYPE: &str = "unsupported-media-type";
 pub const BODY_TOO_LARGE: &str = "body-too-large";
 /// More transactions or rows than one request may carry.
 pub const TOO_MANY_ITEMS: &str = "too-many-items";
+/// An uploaded file cannot be read as a table.
+pub const BAD_FILE: &str = "bad-file";
 /// No bearer token, or one that is nobody's.
 pub const UNAUTHORIZED: &str = "unauthorized";
 /// A request with a session cookie comes from another origin.
@@ -172,6 +174,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(UNSUPPORTED_MEDIA_TYPE, 415, "Unsupported media type", "Set Content-Type to one that the endpoint takes (see /v1/openapi.json)."),
     info(BODY_TOO_LARGE, 413, "Body too large", "Split the request into smaller ones."),
     info(TOO_MANY_ITEMS, 413, "Too many items", "Send at most 1000 items in one request."),
+    info(BAD_FILE, 422, "Unreadable file", "Save the table as CSV or XLSX, with one row of headings, and try again."),
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),
     info(CROSS_ORIGIN, 403, "Cross-origin request", "Open the explorer at this node's own address. A reverse proxy must forward the Host header unchanged. Applications use a bearer token instead of the cookie."),
     info(ROLE_REQUIRED, 403, "Role required", "Ask this node's operator for the role named in the detail, or use another account."),

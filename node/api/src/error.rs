@@ -64,6 +64,11 @@ impl ApiError {
         ApiError::new(codes::ROLE_REQUIRED, detail)
     }
 
+    /// Replaces the default hint of the code.
+    pub(crate) fn with_hint(self, hint: impl Into<String>) -> ApiError {
+        ApiError { hint: Some(hint.into()).filter(|it: &String| !it.is_empty()), ..self }
+    }
+
     /// The same, of the kind that passes.
     pub(crate) fn retryable(self) -> ApiError {
         ApiError { retryable: true, ..self }

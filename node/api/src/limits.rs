@@ -8,6 +8,24 @@ pub const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
 /// The body of a login, in bytes: whoever sends it is not known yet.
 pub const MAX_LOGIN_BYTES: usize = 4 * 1024;
 
+/// A file whose import is previewed, in bytes. The CLI reads larger files.
+pub const MAX_IMPORT_BYTES: usize = 32 * 1024 * 1024;
+
+/// The body of a preview, in bytes: the file in base64, and a mapping.
+pub const MAX_IMPORT_BODY_BYTES: usize = MAX_IMPORT_BYTES.div_ceil(3) * 4 + 1024 * 1024;
+
+/// Rows of a previewed list or table of records: a compressed workbook can hold millions.
+pub const MAX_PREVIEW_ROWS: u64 = 200_000;
+
+/// Documents and errors in the response of a preview, in bytes.
+pub const MAX_PREVIEW_BYTES: usize = 128 * 1024 * 1024;
+
+/// Concurrent previews of a channel: each takes a core, and memory for its file and its response.
+pub const MAX_PREVIEWS: usize = 2;
+
+/// How long a further preview waits before it is refused with `overloaded`.
+pub const PREVIEW_WAIT: Duration = Duration::from_secs(10);
+
 /// Transactions or rows in one request: half a block, so that one request cannot fill one.
 pub const MAX_BATCH: usize = 1_000;
 

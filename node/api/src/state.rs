@@ -11,7 +11,7 @@ use crate::{
     analytics::AnalyticsPort,
     audit::Trail,
     channels::FurtherChannels,
-    limits::{MAX_EVENT_STREAMS, MAX_REQUESTS, MAX_STRANGERS},
+    limits::{MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
     metrics::HttpMetrics,
     port::NodePort,
     reading::FilesRead,
@@ -75,6 +75,7 @@ pub(crate) struct Shared {
     pub(crate) requests: Semaphore,
     pub(crate) strangers: Arc<Semaphore>,
     pub(crate) event_streams: Arc<Semaphore>,
+    pub(crate) previews: Arc<Semaphore>,
 }
 
 impl AppState {
@@ -97,6 +98,7 @@ impl AppState {
             requests: Semaphore::new(MAX_REQUESTS),
             strangers: Arc::new(Semaphore::new(MAX_STRANGERS)),
             event_streams: Arc::new(Semaphore::new(MAX_EVENT_STREAMS)),
+            previews: Arc::new(Semaphore::new(MAX_PREVIEWS)),
         }))
     }
 }

@@ -133,10 +133,10 @@ def test_a_table_is_filed_whole_or_not_at_all(
         status = main([*arguments, *node])
         return status, *capsys.readouterr()
 
-    write(["100630"] * 300 + ["1006"])
+    write(["100630"] * 300 + ["10063"])
     status, shown, problems = run("import", "control-result", str(table))
     assert (status, shown) == (1, f"{table}: 301 rows, 1 invalid; nothing was filed\n")
-    assert problems.startswith('row 302, lines/0/hs: "1006"')
+    assert problems.startswith('row 302, lines/0/hs: "10063" has 5 digits')
     write(["100630"] * 301)
     assert run("import", "control-result", str(table))[:2] == (
         0,

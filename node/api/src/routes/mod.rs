@@ -15,6 +15,7 @@ mod exchange;
 mod files;
 mod health;
 mod identities;
+mod imports;
 mod ledger;
 mod network;
 mod receipts;
@@ -49,7 +50,7 @@ use crate::{
     auth::{require_account, require_metrics_access},
     codes,
     error::ApiError,
-    limits::{MAX_BODY_BYTES, MAX_LOGIN_BYTES},
+    limits::{MAX_BODY_BYTES, MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
     middleware::{bound, bound_strangers, observe},
     reading::require_reading,
     state::{ApiConfig, AppState},
@@ -127,6 +128,14 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(copy::blocks))
         .routes(routes!(audit::reads))
         .routes(routes!(audit::accounts))
+        .merge(import_routes())
+}
+
+/// Routes that take a whole file.
+fn import_routes() -> OpenApiRouter<AppState> {
+    OpenApiRouter::<AppState>::default()
+        .routes(routes!(imports::preview))
+        .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 
 /// Routes that need the token of an account.

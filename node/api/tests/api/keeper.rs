@@ -190,8 +190,10 @@ impl RecordsPort for FakeKeeper {
         question: RecordQuestion,
     ) -> PortFuture<'_, RecordsFound> {
         let wanted = question.terms.into_sorted();
-        let fits = |(record, _): &&(Record, KeptRecord)| {
-            let has = record.terms().into_sorted();
+        let fits = |(record, kept): &&(Record, KeptRecord)| {
+            let mut has = record.terms();
+            has.member(&kept.version.member);
+            let has = has.into_sorted();
             record.schema().record_type == record_type
                 && (question.from_ms..=question.until_ms).contains(&record.time_ms())
                 && wanted.iter().all(|term| has.contains(term))

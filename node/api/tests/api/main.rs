@@ -19,6 +19,7 @@ mod errors;
 mod events;
 mod fake;
 mod hardening;
+mod imports;
 mod keeper;
 mod openapi;
 mod problems;

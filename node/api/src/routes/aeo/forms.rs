@@ -286,7 +286,10 @@ pub(crate) enum BatchRow {
 }
 
 /// The call of a row. Each row is read by itself, so that a malformed one is that row's error.
-pub(super) async fn read_row(node: &dyn NodePort, row: Value) -> Result<OfficerCall, ApiError> {
+pub(in crate::routes) async fn read_row(
+    node: &dyn NodePort,
+    row: Value,
+) -> Result<OfficerCall, ApiError> {
     let Value::Object(mut row) = row else {
         return Err(Wrong::new("row", "expected an object").into());
     };

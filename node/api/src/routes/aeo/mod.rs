@@ -18,4 +18,5 @@ pub(super) mod tags;
 mod times;
 
 pub(super) use answers::{AeoPayload, IdentifierAnswer};
+pub(super) use forms::read_row;
 pub use times::read_time;

@@ -56,7 +56,7 @@ pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {
 }
 
 /// Who files records of a type: the first role is the usual one.
-fn authors(record_type: RecordType) -> &'static [Role] {
+pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
     match record_type {
         RecordType::ReferenceData => &[Role::Annotator, Role::Officer],
         RecordType::Aeo | RecordType::ReferenceTable | RecordType::Document => &[Role::Officer],

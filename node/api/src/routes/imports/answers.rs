@@ -1,0 +1,251 @@
+//! The response of a preview, and the bound on its size.
+
+use std::collections::BTreeMap;
+
+use precinto_import::{Error, RowError};
+use precinto_tabular::Head;
+use serde::Serialize;
+use serde_json::{
+    Value,
+    value::{RawValue, to_raw_value},
+};
+use utoipa::ToSchema;
+
+use crate::{codes, error::ApiError, limits::MAX_PREVIEW_BYTES};
+
+/// The hint for a file that exceeds a limit of previews.
+pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import` or `precinto table publish`, which read larger files.";
+
+/// Bytes that the names of an error's fields take in the response, approximately.
+const ERROR_FRAME: usize = 64;
+
+/// A table as the node understood it.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportPreviewAnswer {
+    /// Format of the file, for people.
+    #[schema(example = "CSV (semicolons)")]
+    format: String,
+    /// Character encoding of a text file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encoding: Option<String>,
+    /// The sheet of a workbook that was read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sheet: Option<String>,
+    /// Line of the headings, from 1.
+    heading_line: u64,
+    /// The columns of the file.
+    pub(super) columns: Vec<ImportColumnAnswer>,
+    /// The fields of this kind of import.
+    fields: Vec<ImportFieldAnswer>,
+    /// Headings of the columns that are not read.
+    pub(super) unread: Vec<String>,
+    /// Present if the columns do not fit. There are no rows then: map the columns and try again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) problem: Option<ImportProblemAnswer>,
+    /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad rows.
+    pub(super) rows: Vec<ImportRowAnswer>,
+    /// Number of rows in the file.
+    pub(super) total_rows: u64,
+    /// For a reference table: SHA-256 of the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) digest: Option<String>,
+}
+
+/// A column of the file.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportColumnAnswer {
+    /// Heading of the column.
+    pub(super) heading: String,
+    /// The start of up to three different values; empty for a reference table.
+    pub(super) samples: Vec<String>,
+}
+
+/// A field that a column can fill.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportFieldAnswer {
+    /// Name of the field, as a mapping writes it.
+    name: String,
+    /// Whether the file or the mapping must supply the field.
+    required: bool,
+    /// Heading of the column that fills the field; absent if there is none, or a constant fills it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    column: Option<String>,
+}
+
+/// The reason why the columns do not fit.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportProblemAnswer {
+    /// Machine-readable error code.
+    #[schema(example = "bad-columns")]
+    code: &'static str,
+    /// All problems with the columns.
+    detail: String,
+    /// Suggested action.
+    hint: String,
+}
+
+/// One row, or the adjacent rows that form one record.
+#[derive(Default, Serialize, ToSchema)]
+pub(crate) struct ImportRowAnswer {
+    /// Lines of the file, from 1.
+    pub(super) lines: Vec<u64>,
+    /// The errors. A row with errors has neither `request` nor `document`.
+    pub(super) errors: Vec<ImportErrorAnswer>,
+    /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) verdict: Option<&'static str>,
+    /// For authorizations: the differences from the ledger, for people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) change: Option<String>,
+    /// For authorizations: the row of `POST /v1/aeo/authorizations/batch` that makes the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub(super) request: Option<Box<RawValue>>,
+    /// For authorizations and reference tables: the values as they were understood, by name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) understood: Option<BTreeMap<String, String>>,
+    /// The record to file. For authorizations: the `aeo` record, unless it already has the row's name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub(super) document: Option<Box<RawValue>>,
+}
+
+/// An error in a row.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportErrorAnswer {
+    /// Line of the file, from 1.
+    line: u64,
+    /// Heading of the column; empty if the error concerns the whole row.
+    field: String,
+    /// The start of the cell's text; empty if `reason` describes the value.
+    value: String,
+    /// The cause.
+    reason: String,
+    /// Suggested action; empty if `reason` includes it.
+    hint: String,
+    /// Code of the validation error, if the schema or a rule of records refuses the value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<&'static str>,
+}
+
+impl ImportPreviewAnswer {
+    /// Returns a preview without rows and samples.
+    pub(super) fn new(head: &Head) -> ImportPreviewAnswer {
+        let column =
+            |heading: &String| ImportColumnAnswer { heading: heading.clone(), samples: Vec::new() };
+        ImportPreviewAnswer {
+            format: head.format.to_string(),
+            encoding: head.encoding.map(str::to_owned),
+            sheet: head.sheet.clone(),
+            heading_line: head.line,
+            columns: head.headings.iter().map(column).collect(),
+            fields: Vec::new(),
+            unread: Vec::new(),
+            problem: None,
+            rows: Vec::new(),
+            total_rows: 0,
+            digest: None,
+        }
+    }
+
+    /// Lists the `known` fields, then further list entries among the `bound` fields, each with its column.
+    pub(super) fn set_fields(&mut self, known: Vec<(String, bool)>, bound: Vec<(String, String)>) {
+        let field = |(name, required)| ImportFieldAnswer { name, required, column: None };
+        self.fields = known.into_iter().map(field).collect();
+        for (name, heading) in bound {
+            let column = Some(heading).filter(|it| self.columns.iter().any(|c| c.heading == *it));
+            match self.fields.iter_mut().find(|it| it.name == name) {
+                Some(known) => known.column = column,
+                None => self.fields.push(ImportFieldAnswer { name, required: false, column }),
+            }
+        }
+    }
+}
+
+impl From<Error> for ImportProblemAnswer {
+    fn from(error: Error) -> ImportProblemAnswer {
+        ImportProblemAnswer { code: error.code, detail: error.message, hint: error.hint }
+    }
+}
+
+impl ImportRowAnswer {
+    pub(super) fn refused(lines: Vec<u64>, errors: Vec<RowError>) -> ImportRowAnswer {
+        let errors = errors.into_iter().map(ImportErrorAnswer::from).collect();
+        ImportRowAnswer { lines, errors, ..ImportRowAnswer::default() }
+    }
+
+    /// Returns one row for each line of errors that are sorted by line.
+    pub(super) fn of_errors(errors: &[RowError]) -> impl Iterator<Item = ImportRowAnswer> {
+        let rows = errors.chunk_by(|one, next| one.line == next.line);
+        rows.map(|errors| ImportRowAnswer::refused(vec![errors[0].line], errors.to_vec()))
+    }
+
+    /// Adds an error, after which the row cannot be imported.
+    pub(super) fn refuse(&mut self, error: impl Into<ImportErrorAnswer>) {
+        self.errors.push(error.into());
+        (self.request, self.document) = (None, None);
+    }
+
+    fn bytes(&self) -> usize {
+        let documents = self.request.iter().chain(&self.document).map(|it| it.get().len());
+        let understood = self.understood.iter().flatten().map(|(name, it)| name.len() + it.len());
+        let errors = self.errors.iter().map(|it| {
+            ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len()
+        });
+        documents.chain(understood).chain(errors).sum()
+    }
+}
+
+impl ImportErrorAnswer {
+    /// Returns the error for a validation error of a document, at a line and a column.
+    pub(super) fn of_fault(
+        (line, field): (u64, String),
+        fault: precinto_records::Problem,
+    ) -> ImportErrorAnswer {
+        let (value, hint, code) = (String::new(), String::new(), Some(fault.code.code()));
+        ImportErrorAnswer { line, field, value, reason: fault.hint, hint, code }
+    }
+}
+
+impl From<RowError> for ImportErrorAnswer {
+    fn from(error: RowError) -> ImportErrorAnswer {
+        let RowError { line, field, value, reason, hint } = error;
+        ImportErrorAnswer { line, field, value, reason, hint, code: None }
+    }
+}
+
+/// The rows of a response, whose size is bounded.
+#[derive(Default)]
+pub(super) struct Rows {
+    rows: Vec<ImportRowAnswer>,
+    bytes: usize,
+}
+
+impl Rows {
+    pub(super) fn push(&mut self, row: ImportRowAnswer) -> Result<(), ApiError> {
+        self.bytes += row.bytes();
+        if self.bytes > MAX_PREVIEW_BYTES {
+            return Err(too_much(&format!(
+                "{} MiB of records and errors",
+                MAX_PREVIEW_BYTES >> 20
+            )));
+        }
+        self.rows.push(row);
+        Ok(())
+    }
+
+    pub(super) fn into_sorted(mut self) -> Vec<ImportRowAnswer> {
+        self.rows.sort_by_key(|row| row.lines.first().copied());
+        self.rows
+    }
+}
+
+pub(super) fn too_much(limit: &str) -> ApiError {
+    let detail = format!("a node reads at most {limit}");
+    ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI)
+}
+
+/// Returns a value as JSON text, which takes far less memory.
+pub(super) fn raw(value: &Value) -> Box<RawValue> {
+    to_raw_value(value).expect("a JSON value can be encoded")
+}

@@ -1,0 +1,146 @@
+//! Previews of lists of authorizations: each row is compared with the ledger.
+
+use std::io::Cursor;
+
+use precinto_import::{
+    Mapping, RowError,
+    aeo::{self, Ledger, List, Recorded, Row, Verdict, disagreement},
+};
+use precinto_protocol::aeo::{AsOf, Date, StandingAuthorization, query::NumberQuery};
+use tokio::task::yield_now;
+
+use super::{
+    Slot,
+    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    names::Names,
+    survey::Survey,
+};
+use crate::{
+    error::ApiError,
+    model::ConsistencyParam,
+    port::NodePort,
+    routes::aeo::{queries::ask, read_row},
+    state::AppState,
+};
+
+pub(super) async fn preview(
+    state: &AppState,
+    slot: &Slot,
+    file: Vec<u8>,
+    mapping: Mapping,
+    accept_irregular_rfc: bool,
+) -> Result<ImportPreviewAnswer, ApiError> {
+    let (mut answer, good, mut rows) =
+        slot.run(move || read(&file, &mapping, accept_irregular_rfc)).await?;
+    let names = match good.iter().any(|row| row.name.is_some()) {
+        true => Some(Names::read(state).await?),
+        false => None,
+    };
+    // After one linearizable read, this node's state is at least as new as the request.
+    let mut consistency = ConsistencyParam::Linearizable;
+    for row in &good {
+        let mut compared = compare(&*state.node, row, consistency).await?;
+        consistency = ConsistencyParam::Local;
+        if let Some(names) = names.as_ref().filter(|_| compared.errors.is_empty()) {
+            names.add(row, &mut compared).await?;
+        }
+        rows.push(compared)?;
+        // Queries run on this thread, which also serves other requests.
+        yield_now().await;
+    }
+    answer.rows = rows.into_sorted();
+    Ok(answer)
+}
+
+/// Returns the preview without rows, the valid rows, and the responses for the invalid rows.
+fn read(
+    file: &[u8],
+    mapping: &Mapping,
+    accept_irregular_rfc: bool,
+) -> Result<(ImportPreviewAnswer, Vec<Row>, Rows), ApiError> {
+    let (survey, mut bad) = (Survey::read(file, mapping, aeo::field)?, Rows::default());
+    let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
+        Ok(list) => list,
+        Err(error) => {
+            let answer = survey.refused(error, mapping, aeo::fields(), aeo::field)?;
+            return Ok((answer, Vec::new(), bad));
+        }
+    };
+    let mut answer = survey.answer(&list.head);
+    answer.set_fields(aeo::fields(), list.columns);
+    answer.unread = list.unread;
+    ImportRowAnswer::of_errors(&list.errors).try_for_each(|row| bad.push(row))?;
+    Ok((answer, list.rows, bad))
+}
+
+async fn compare(
+    node: &dyn NodePort,
+    row: &Row,
+    consistency: ConsistencyParam,
+) -> Result<ImportRowAnswer, ApiError> {
+    let (ledger, today) = recorded(node, &row.number, consistency).await?;
+    let recorded = ledger.get(&row.number);
+    let understood = row.understood().into_iter().map(|(name, it)| (name.to_owned(), it));
+    let mut answer = ImportRowAnswer {
+        lines: vec![row.line],
+        verdict: Some("conflict"),
+        understood: Some(understood.collect()),
+        ..ImportRowAnswer::default()
+    };
+    if let Some(error) = disagreement(row, recorded.map(|it| it.standing), today) {
+        answer.refuse(error);
+        return Ok(answer);
+    }
+    let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
+    let verdict = match Verdict::of(row, tag, &ledger) {
+        Verdict::New => "new",
+        Verdict::Amend(changes) => {
+            let changes =
+                changes.iter().map(|it| format!("{}: {:?} to {:?}", it.field, it.from, it.to));
+            answer.change = Some(changes.collect::<Vec<_>>().join("; "));
+            "amend"
+        }
+        Verdict::Unchanged => {
+            answer.verdict = Some("unchanged");
+            return Ok(answer);
+        }
+        Verdict::Conflict { reason, hint } => {
+            answer.refuse(RowError::of_row(row.line, reason, hint));
+            return Ok(answer);
+        }
+    };
+    let request = row.request(recorded);
+    answer.request = Some(raw(&request));
+    // The batch route also checks the channel's parameters, such as the length of a TIN.
+    match read_row(node, request).await {
+        Ok(_) => answer.verdict = Some(verdict),
+        Err(error) => {
+            let problem = error.problem();
+            answer.refuse(RowError::of_row(row.line, problem.detail, "correct the row"));
+        }
+    }
+    Ok(answer)
+}
+
+/// Returns a ledger with the member's authorization of this number, if there is one, and the ledger's day.
+async fn recorded(
+    node: &dyn NodePort,
+    number: &str,
+    consistency: ConsistencyParam,
+) -> Result<(Ledger, Date), ApiError> {
+    let mut query = NumberQuery { member: node.member(), number: number.into(), as_of: None };
+    let (present, at): (Option<StandingAuthorization>, _) =
+        ask(node, "number", &query, consistency).await?;
+    let mut ledger = Ledger::new();
+    if let Some(present) = present {
+        let mut recorded = Recorded::from(&present);
+        query.as_of = Some(AsOf { effective_ms: Date::LAST.end_ms(), recorded_ms: u64::MAX });
+        let (last, _): (Option<StandingAuthorization>, _) =
+            ask(node, "number", &query, ConsistencyParam::Local).await?;
+        if let Some(last) = last {
+            recorded.expect(Recorded::from(&last));
+        }
+        ledger.insert(query.number, recorded);
+    }
+    Ok((ledger, Date::of_ms(at.time_ms)))
+}

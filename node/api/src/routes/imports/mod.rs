@@ -1,0 +1,185 @@
+//! Previews of imports: the node reads an uploaded table as the CLI would, and changes nothing.
+
+mod answers;
+mod authorizations;
+mod names;
+mod records;
+mod survey;
+mod table;
+
+use std::sync::Arc;
+
+use axum::{
+    extract::{FromRequest, Request, State},
+    http::header,
+    response::{IntoResponse, Response},
+};
+use base64ct::{Base64, Encoding};
+use precinto_import::{Error, Mapping};
+use precinto_protocol::identity::Role;
+use precinto_records::{FILED, RecordType};
+use serde::Deserialize;
+use serde_json::json;
+use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
+use utoipa::ToSchema;
+
+use self::{answers::ImportPreviewAnswer, table::ImportTableForm};
+use super::records::authors;
+use crate::{
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiJson, ApiPath},
+    limits::{MAX_IMPORT_BYTES, PREVIEW_WAIT},
+    reading::Reading,
+    state::AppState,
+};
+
+/// A file to preview.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ImportForm {
+    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, ODS, JSON or JSON Lines.
+    #[schema(example = "Y29kZQpVWU1WRAo=")]
+    file: String,
+    /// Reading options and the source of each field, with the keys of a mapping file (docs/IMPORT.md).
+    /// A reference table takes no mapping.
+    #[schema(value_type = Option<Object>)]
+    mapping: Option<Mapping>,
+    /// For `authorizations`: accept Mexican RFCs whose check digit does not fit.
+    #[serde(default)]
+    accept_irregular_rfc: bool,
+    /// Required for `table`: the version as which the file would be published.
+    table: Option<ImportTableForm>,
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Authorizations,
+    Records(RecordType),
+    Table,
+}
+
+impl Kind {
+    fn read(text: &str) -> Result<Kind, ApiError> {
+        match (text, FILED.into_iter().find(|it| it.name() == text)) {
+            ("authorizations", _) => Ok(Kind::Authorizations),
+            ("table", _) => Ok(Kind::Table),
+            (_, Some(record_type)) => Ok(Kind::Records(record_type)),
+            _ => {
+                let known = FILED.map(RecordType::name).join(", ");
+                let rule = format!("{text:?} is not one of authorizations, table, {known}");
+                Err(ApiError::parameter("kind", rule))
+            }
+        }
+    }
+
+    /// Refuses a caller who may not make this import.
+    fn check_role(self, caller: &Caller) -> Result<(), ApiError> {
+        let roles: &[Role] = match self {
+            Kind::Authorizations => &[Role::Officer],
+            Kind::Records(record_type) => authors(record_type),
+            // Supervisors publish the tables that are common to all members.
+            Kind::Table => &[Role::Officer, Role::Supervisor],
+        };
+        let role = roles.iter().find(|role| caller.roles().contains(role));
+        caller.require(*role.unwrap_or(&roles[0]))
+    }
+}
+
+/// The right to run one preview.
+struct Slot(Arc<OwnedSemaphorePermit>);
+
+impl Slot {
+    async fn take(state: &AppState) -> Result<Slot, ApiError> {
+        match timeout(PREVIEW_WAIT, state.previews.clone().acquire_owned()).await {
+            Ok(Ok(permit)) => Ok(Slot(Arc::new(permit))),
+            _ => {
+                let detail = "the node is reading other files";
+                Err(ApiError::new(codes::OVERLOADED, detail).retryable())
+            }
+        }
+    }
+
+    /// Runs work on a blocking thread. The slot stays taken until the work ends, even if the request
+    /// ends first.
+    async fn run<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let permit = self.0.clone();
+        let done = spawn_blocking(move || {
+            let _held = permit;
+            work()
+        });
+        // The parsers of workbooks are libraries, which may panic on a damaged file.
+        done.await.unwrap_or_else(|error| {
+            tracing::error!(%error, "failed to read an uploaded file");
+            Err(ApiError::new(codes::BAD_FILE, "failed to read the file, which may be damaged"))
+        })
+    }
+}
+
+impl From<Error> for ApiError {
+    fn from(error: Error) -> ApiError {
+        ApiError::new(codes::BAD_FILE, error.to_string()).with_hint(error.hint)
+    }
+}
+
+/// Reads a table and reports what an import would do.
+///
+/// The request changes nothing. To import, send each row's `request` to the batch of authorizations, and
+/// file each `document`; control results are filed with `complete=true`. The caller needs the role that
+/// the import needs. An unreadable file is refused with `bad-file`, and a file with more than 200,000
+/// rows or 128 MiB of results with `too-many-items`.
+#[utoipa::path(
+    post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
+    params(("kind" = String, Path, description = "`authorizations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
+    request_body = ImportForm,
+    responses(
+        (status = 200, description = "The columns and rows as the node understood them", body = ImportPreviewAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn preview(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiPath(name): ApiPath<String>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    // The role and the slot come before the body, which is large.
+    let kind = Kind::read(&name)?;
+    kind.check_role(&caller)?;
+    let slot = Slot::take(&state).await?;
+    let ApiJson(form) = ApiJson::<ImportForm>::from_request(request, &state).await?;
+    let ImportForm { file, mapping, accept_irregular_rfc, table } = form;
+    let mapping = mapping.unwrap_or_default();
+    let file = slot.run(move || decode(&file)).await?;
+    let asked = json!({ "kind": name, "bytes": file.len() });
+    let answer = match kind {
+        Kind::Authorizations => {
+            authorizations::preview(&state, &slot, file, mapping, accept_irregular_rfc).await?
+        }
+        Kind::Records(record_type) => {
+            records::preview(&state, &slot, file, mapping, record_type).await?
+        }
+        Kind::Table => slot.run(move || table::preview(&file, &mapping, table)).await?,
+    };
+    reading.record(asked, None, answer.rows.len())?;
+    let encode = move || Ok(serde_json::to_vec(&answer).expect("a preview has only text as keys"));
+    let body = slot.run(encode).await?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
+}
+
+fn decode(text: &str) -> Result<Vec<u8>, ApiError> {
+    let file = Base64::decode_vec(text).map_err(|_| ApiError::field("file", "is not base64"))?;
+    if file.len() > MAX_IMPORT_BYTES {
+        let detail = format!("the file exceeds {} MiB", MAX_IMPORT_BYTES >> 20);
+        return Err(ApiError::new(codes::BODY_TOO_LARGE, detail).with_hint(answers::USE_CLI));
+    }
+    if file.is_empty() {
+        return Err(ApiError::new(codes::BAD_FILE, "the file is empty"));
+    }
+    Ok(file)
+}

@@ -1,0 +1,94 @@
+//! The first pass over a file: headings, sample values and the number of rows.
+
+use std::io::Cursor;
+
+use precinto_import::{Error, Mapping};
+use precinto_tabular::{Head, Row};
+
+use super::answers::{ImportPreviewAnswer, too_much};
+use crate::{error::ApiError, limits::MAX_PREVIEW_ROWS};
+
+/// Number of sample values of a column.
+const SAMPLES: usize = 3;
+
+/// Characters of a sample value.
+const SAMPLE_LENGTH: usize = 60;
+
+/// The outline of a file, which is available even if the columns do not fit.
+pub(super) struct Survey {
+    head: Head,
+    samples: Vec<Vec<String>>,
+    rows: u64,
+}
+
+impl Survey {
+    /// Reads a file, and refuses too many rows before an import keeps them in memory. `field` returns the
+    /// field that a heading names.
+    pub(super) fn read(
+        file: &[u8],
+        mapping: &Mapping,
+        field: impl Fn(&str) -> Option<String>,
+    ) -> Result<Survey, ApiError> {
+        precinto_tabular::read::<Survey, ApiError>(
+            Cursor::new(file),
+            &mapping.options()?,
+            |heading| mapping.is_known(heading, &field),
+            |head| Ok(Survey { samples: vec![Vec::new(); head.headings.len()], head, rows: 0 }),
+            |survey, row| survey.add(&row),
+        )
+    }
+
+    fn add(&mut self, row: &Row) -> Result<(), ApiError> {
+        self.rows += 1;
+        if self.rows > MAX_PREVIEW_ROWS {
+            return Err(too_much(&format!("{MAX_PREVIEW_ROWS} rows")));
+        }
+        for (samples, cell) in self.samples.iter_mut().zip(&row.cells) {
+            if samples.len() < SAMPLES && !cell.is_empty() {
+                let sample: String = cell.text().chars().take(SAMPLE_LENGTH).collect();
+                if !samples.contains(&sample) {
+                    samples.push(sample);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a preview without rows, for the headings that the import found.
+    pub(super) fn answer(self, head: &Head) -> ImportPreviewAnswer {
+        let mut answer = ImportPreviewAnswer::new(head);
+        answer.total_rows = self.rows;
+        if head.headings == self.head.headings {
+            for (column, samples) in answer.columns.iter_mut().zip(self.samples) {
+                column.samples = samples;
+            }
+        }
+        answer
+    }
+
+    /// Returns the preview of a file that the import refused, if a mapping can remove the cause.
+    pub(super) fn refused(
+        self,
+        error: Error,
+        mapping: &Mapping,
+        known: Vec<(String, bool)>,
+        field: impl Fn(&str) -> Option<String>,
+    ) -> Result<ImportPreviewAnswer, ApiError> {
+        if error.code != "bad-columns" {
+            return Err(error.into());
+        }
+        let head = self.head.clone();
+        let mut answer = self.answer(&head);
+        let mut bound = Vec::new();
+        // The columns that do match spare the user some of the mapping.
+        if let Ok(binding) = mapping.bind(&head, field) {
+            bound.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
+            answer
+                .unread
+                .extend(binding.unread.into_iter().map(|it| it.1).filter(|it| !it.is_empty()));
+        }
+        answer.set_fields(known, bound);
+        answer.problem = Some(error.into());
+        Ok(answer)
+    }
+}

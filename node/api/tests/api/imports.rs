@@ -1,0 +1,209 @@
+//! Previews of imports.
+
+use std::{convert::Infallible, time::Duration};
+
+use axum::{
+    body::{Body, Bytes},
+    http::{Method, header},
+};
+use base64ct::{Base64, Encoding};
+use precinto_api::limits::{MAX_BODY_BYTES, MAX_PREVIEW_ROWS, MAX_PREVIEWS};
+use precinto_protocol::{aeo::StandingAuthorization, hash::sha256};
+use serde_json::{Value, json};
+use tokio::{sync::mpsc, time::timeout};
+use tower::ServiceExt;
+
+use crate::{
+    aeo_queries::authorization,
+    audit::trail,
+    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, request},
+};
+
+const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
+const RESULTS: &str = "reference;kind;controlled;direction;transport_mode;hs_edition;selection/reason;\
+                       controls/0;result;author/method;lines/0/line;lines/0/hs;lines/0/net_mass\n";
+const LIST: &str = "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish";
+
+fn form(file: &str) -> Value {
+    json!({ "file": Base64::encode_string(file.as_bytes()) })
+}
+
+async fn preview(api: &Api, kind: &str, form: Value) -> Answer {
+    api.post(&format!("/v1/imports/{kind}"), form).await
+}
+
+fn result(reference: &str, line: u32, hs: &str, mass: &str) -> String {
+    format!(
+        "{reference};control;2026-03-14T09:30:00Z;import;1;2022;random;10;A2;documents;{line};{hs};{mass}\n"
+    )
+}
+
+/// Returns the preview of one authorization, with one further column.
+async fn listed(api: &Api, number: &str, until: &str, (heading, cell): (&str, &str)) -> Value {
+    let row = format!("uy-rut,21 403302 0011,{number},AEOC,importer,2026-01-01,{until},yes,no");
+    let file = format!("{LIST},{heading}\n{row},{cell}\n");
+    let answer = preview(api, "authorizations", form(&file)).await.json();
+    assert_eq!(answer["total_rows"], 1, "{answer}");
+    answer["rows"][0].clone()
+}
+
+#[tokio::test]
+async fn every_bad_record_is_marked_and_the_others_can_be_filed() {
+    let api = api();
+    let rows = [
+        result("SECRET-1", 1, "100630", "310"),
+        result("SECRET-1", 2, "640399", "12"),
+        result("B", 1, "100630", "5"),
+        result("C", 1, "100630", "24.000"),
+        result("B", 2, "100630", "5"),
+        result("D", 1, "100630", "5").replace("2026-03-14", "2999-03-14"),
+    ];
+    let file = format!("{RESULTS}{}", rows.concat());
+    let answer = preview(&api, "control-result", form(&file)).await.json();
+    assert_eq!(
+        (&answer["total_rows"], &answer["heading_line"]),
+        (&json!(6), &json!(1)),
+        "{answer}"
+    );
+    assert_eq!(answer["columns"][0]["samples"], json!(["SECRET-1", "B", "C"]));
+    let rows = answer["rows"].as_array().unwrap();
+    let lines: Vec<_> = rows.iter().map(|it| &it["lines"]).collect();
+    assert_eq!(json!(lines), json!([[2, 3], [4], [5], [6], [7]]));
+    for bad in &rows[1..] {
+        assert!(bad["errors"][0].is_object() && bad["document"].is_null(), "{bad}");
+    }
+    assert_eq!(rows[2]["errors"][0]["field"], "lines/0/net_mass");
+    let faults = rows[4]["errors"].as_array().unwrap();
+    assert!(faults.iter().all(|it| it["line"] == 7 && it["code"].is_string()), "{faults:?}");
+
+    let line = &trail(&api, "reads", "account=olga", 1).await[0];
+    assert_eq!(line["asked"], json!({ "kind": "control-result", "bytes": file.len() }));
+    assert_eq!(api.get("/v1/records/control-result").await.json()["records"], json!([]));
+    let records = json!({ "records": [rows[0]["document"]] });
+    let filed = api.post("/v1/records/control-result?complete=true", records).await.json();
+    assert_eq!(filed["good"], 1, "{filed}");
+    assert_eq!(rows[0]["document"]["lines"][1]["hs"], "640399");
+}
+
+#[tokio::test]
+async fn columns_that_do_not_fit_come_with_samples_and_can_be_mapped() {
+    let api = api();
+    let file = RESULTS.replace("reference", "Acta") + &result("A-1", 1, "100630", "24.000");
+    let answer = preview(&api, "control-result", form(&file)).await.json();
+    assert_eq!((&answer["problem"]["code"], &answer["rows"]), (&json!("bad-columns"), &json!([])));
+    assert_eq!(answer["columns"][0], json!({ "heading": "Acta", "samples": ["A-1"] }));
+    let fields = answer["fields"].as_array().unwrap();
+    assert!(fields.contains(&json!({ "name": "reference", "required": true })));
+    assert!(fields.contains(&json!({ "name": "kind", "required": true, "column": "kind" })));
+
+    let mut mapped = form(&file);
+    mapped["mapping"] = json!({ "decimal": "comma", "fields": { "reference": "Acta" } });
+    let answer = preview(&api, "control-result", mapped).await.json();
+    let document = &answer["rows"][0]["document"];
+    assert_eq!(document["reference"], "A-1", "{answer}");
+    assert_eq!(document["lines"][0]["net_mass"], "24000");
+}
+
+#[tokio::test]
+async fn authorizations_are_compared_with_the_ledger() {
+    let api = api();
+    api.node.answer("number", &None::<StandingAuthorization>);
+    let new = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
+    assert_eq!(new["verdict"], "new", "{new}");
+    assert_eq!(new["understood"]["identifier"], "uy-rut 214033020011");
+    let batch = json!({ "rows": [new["request"]] });
+    assert_eq!(api.post("/v1/aeo/authorizations/batch", batch).await.json()["accepted"], 1);
+
+    api.node.answer("number", &Some(authorization("UY-1", "2028-12-31")));
+    let same = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
+    assert_eq!((&same["verdict"], same.get("request")), (&json!("unchanged"), None));
+    let longer = listed(&api, "UY-1", "2030-12-31", ("status", "valid")).await;
+    assert_eq!(
+        (&longer["verdict"], &longer["request"]["action"]),
+        (&json!("amend"), &json!("amend"))
+    );
+    assert_eq!(longer["change"], r#"valid_until: "2028-12-31" to "2030-12-31""#);
+    let suspended = listed(&api, "UY-1", "2030-12-31", ("status", "suspended")).await;
+    assert_eq!((&suspended["verdict"], suspended.get("request")), (&json!("conflict"), None));
+    assert_eq!(suspended["errors"][0]["field"], "status");
+}
+
+#[tokio::test]
+async fn a_changed_name_keeps_the_other_fields_of_the_record() {
+    let api = api();
+    let mut record: Value = serde_json::from_str(EXPORTER).unwrap();
+    (record["number"], record["names"][0]["name"]) = (json!("UY-1"), json!("Arrozal SA"));
+    api.node.answer("number", &Some(authorization("UY-1", "2028-12-31")));
+    let first =
+        listed(&api, "UY-1", "2028-12-31", ("name,city,country", "Arrozal SA,Salto,UY")).await;
+    assert_eq!(first["document"]["names"][0]["name"], "Arrozal SA", "{first}");
+    let filed = api.post("/v1/records/aeo", json!({ "records": [record] })).await.json();
+    assert_eq!(filed["good"], 1, "{filed}");
+    let same = listed(&api, "UY-1", "2028-12-31", ("name", "Arrozal SA")).await;
+    assert_eq!(same.get("document"), None);
+    let other = listed(&api, "UY-1", "2028-12-31", ("name", "Molino SA")).await;
+    record["names"][0]["name"] = json!("Molino SA");
+    assert_eq!(other["document"], record);
+}
+
+#[tokio::test]
+async fn a_reference_table_has_its_digest_and_its_bad_rows() {
+    let api = api();
+    let file = "code\n100630\nrice 12\n";
+    preview(&api, "table", form(file)).await.problem(400, "invalid-field");
+    let mut table = form(file);
+    table["table"] = json!({ "kind": "nomenclature", "name": "hs", "label": "2022" });
+    let answer = api.post_as(SUPERVISOR, "/v1/imports/table", table).await.json();
+    assert_eq!(answer["digest"], sha256(&[file.as_bytes()]).to_hex(), "{answer}");
+    assert_eq!(answer["rows"][0]["understood"], json!({ "code": "100630" }));
+    assert_eq!(answer["rows"][1]["errors"][0]["line"], 3);
+}
+
+#[tokio::test]
+async fn wrong_roles_and_bad_files_are_refused() {
+    let api = api();
+    for (token, kind) in [(AUDITOR, "table"), (ADMIN, "aeo"), (SUPERVISOR, "authorizations")] {
+        let path = format!("/v1/imports/{kind}");
+        api.post_bytes(token, &path, "text/plain", Vec::new()).await.problem(403, "role-required");
+    }
+    preview(&api, "model", form("a")).await.problem(400, "invalid-parameter");
+    preview(&api, "aeo", json!({ "file": "?" })).await.problem(400, "invalid-field");
+    for file in ["", "%PDF-1.7\n\0\0", "PK\x03\x04\0\0", "{\"number\": ]"] {
+        preview(&api, "authorizations", form(file)).await.problem(422, "bad-file");
+    }
+}
+
+#[tokio::test]
+async fn a_file_may_exceed_other_bodies_but_not_the_limit_of_rows() {
+    let api = api();
+    let file =
+        format!("number,name\n{}", "UY-OEA-1,Arrozal\n".repeat(MAX_PREVIEW_ROWS as usize + 1));
+    let form = form(&file);
+    assert!(form["file"].as_str().unwrap().len() > MAX_BODY_BYTES);
+    let refused = preview(&api, "authorizations", form).await;
+    refused.problem(413, "too-many-items");
+    assert!(refused.json()["hint"].as_str().unwrap().contains("precinto aeo import"));
+}
+
+#[tokio::test]
+async fn a_further_preview_waits_for_a_slot() {
+    let api = api();
+    let (started, mut uploading) = mpsc::unbounded_channel();
+    let mut uploads = Vec::new();
+    for _ in 0..MAX_PREVIEWS {
+        let started = started.clone();
+        let endless = futures::stream::once(async move {
+            started.send(()).unwrap();
+            std::future::pending::<Result<Bytes, Infallible>>().await
+        });
+        let upload = request(Method::POST, "/v1/imports/aeo", OFFICER)
+            .header(header::CONTENT_TYPE, "application/json");
+        let upload = upload.body(Body::from_stream(endless)).unwrap();
+        uploads.push(tokio::spawn(api.router.clone().oneshot(upload)));
+        uploading.recv().await.unwrap();
+    }
+    let mut further = Box::pin(preview(&api, "aeo", form("")));
+    assert!(timeout(Duration::from_millis(100), &mut further).await.is_err());
+    uploads[0].abort();
+    further.await.problem(422, "bad-file");
+}
