@@ -72,3 +72,35 @@ def test_codes_of_one_edition_are_found_in_another(network: Network, tmp_path: P
         assert found == {"852580": ("852581", "852589"), "0305.10": (), "100630": ("100630",)}
         back = client.tables.correlate(["852589"], since=2022, to=2017, table=table)
         assert back == {"852589": ("852580",)}
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "label", "text", "error"),
+    [
+        ("hs", "nomenclature", "2022", "code,text\n10121,a\n80390,b\n100630,c\n", "lines 2, 3;.*bad-codes"),
+        ("hs", "nomenclature", "current", "code,text\n080390,a\n", "does not name one edition.*bad-file"),
+        ("places", "codes", "1", "code,name\nCL VAP,a\nMVD,b\n", "line 3;.*'MVD'.*bad-codes"),
+        ("changes", "correlation", "1", "from,to\n30510,30910\n", "line 2;.*bad-codes"),
+        ("ports", "codes", "1", "code,name\n1,a\n2,b,c\n", "line 3;.*bad-rows"),
+    ],
+)
+def test_a_bad_table_is_not_published(
+    network: Network, tmp_path: Path, *, name: str, kind: str, label: str, text: str, error: str
+) -> None:
+    file = tmp_path / "table.csv"
+    file.write_text(text)
+    with network.client(1) as client:
+        with pytest.raises(PrecintoError, match=error):
+            client.tables.publish(file, name=name, kind=kind, label=label, effective=date(2022, 1, 1))
+        assert name not in [it.name for it in client.tables.find()]
+
+
+def test_a_table_from_a_spreadsheet_is_published_and_read(network: Network, tmp_path: Path) -> None:
+    file = tmp_path / "posts.csv"
+    file.write_bytes("Puestos\r\n\r\nCódigo;Nombre\r\n003;Paysandú\r\n;\r\n".encode("cp1252"))
+    with network.client(1) as client:
+        tables = client.tables
+        tables.publish(file, name="posts", kind="codes", label="1", effective=date(2022, 1, 1))
+        assert tables.in_force("uy-dna", "posts").rows == 1
+        frame = tables.frame("uy-dna", "posts", encoding="cp1252")
+        assert frame.to_dict("list") == {"Código": ["003"], "Nombre": ["Paysandú"]}

@@ -14,11 +14,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from precinto.aeo_forms import When, to_form, to_parameter
+from precinto.correlation import Correlation
 from precinto.decode import read, unexpected
 from precinto.delimited import separator_of
 from precinto.errors import PrecintoError
 from precinto.records.client import Records
+from precinto.records.preview import MAX_FILE_BYTES, request_preview
 from precinto.records.types import Record
+from precinto.table_text import Line, fold, name_lines, read_lines
 from precinto.transport import Transport
 from precinto.types import Transaction
 from precinto.waiting import wait_query
@@ -34,6 +37,7 @@ COMMON = "common"
 """The owner of tables that all members share."""
 
 _TABLES = ("v1", "tables")
+_MAX_TITLES = 10
 
 
 class TableKind(StrEnum):
@@ -127,14 +131,31 @@ class Tables:
         return content
 
     def frame(
-        self, owner: str, name: str, *, day: date | None = None, known: When | None = None
+        self,
+        owner: str,
+        name: str,
+        *,
+        day: date | None = None,
+        known: When | None = None,
+        encoding: str = "utf-8",
     ) -> pd.DataFrame:
-        """Its rows as a data frame. All columns are text: codes have leading zeros."""
+        """Returns the rows of a CSV table as a data frame. All columns are text: codes have leading zeros.
+
+        Title rows are skipped, and a byte order mark overrides `encoding`. Raises `bad-file` for another
+        format or encoding, and `bad-rows` for rows with more cells than headings.
+        """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 
-        content = self.read(owner, name, day=day, known=known)
-        separator = separator_of(content.decode("utf-8-sig"))
-        return pd.read_csv(io.BytesIO(content), sep=separator, dtype="string", keep_default_na=False)
+        head, rows = read_lines(self.read(owner, name, day=day, known=known), encoding, _is_heading)
+        width = len(head.cells)
+        if wide := [it.number for it in rows if it.width > width]:
+            detail = f"the table has more cells than the headings on line {head.number}: {name_lines(wide)}"
+            raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
+        # pandas names the columns whose headings are empty or repeated.
+        text = io.StringIO()
+        csv.writer(text).writerows(it.cells[:width] for it in (head, *rows))
+        text.seek(0)
+        return pd.read_csv(text, dtype="string", keep_default_na=False)
 
     def correlate(
         self, codes: Iterable[str], *, since: int, to: int, table: tuple[str, str] | None = None
@@ -142,17 +163,13 @@ class Tables:
         """What codes of one edition of the Harmonized System are in another, such as 2017 and 2022.
 
         The `table` (`common/hs-2017-2022` if absent) lists every code that changed; others stay as they
-        are. A code that ended became none.
+        are. A code that ended became none. The table must be CSV (`bad-file`). A code is never returned as
+        unchanged if the code (`bad-code`) or a line of the table (`bad-codes`) was not understood.
         """
         older, newer = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older}-{newer}")
-        source, target = ("from", "to") if since == older else ("to", "from")
-        changed: dict[str, set[str]] = {}
-        text = self.read(owner, name).decode("utf-8-sig")
-        for row in csv.DictReader(io.StringIO(text), delimiter=separator_of(text)):
-            became = changed.setdefault(_plain(row[source]), set())
-            became |= {_plain(row[target])} - {""}
-        return {code: tuple(sorted(changed.get(_plain(code), {_plain(code)}))) for code in codes}
+        correlation = Correlation(self.read(owner, name), backwards=since != older)
+        return {code: correlation.of(code) for code in codes}
 
     def prove(self, owner: str, name: str) -> bytes:
         """A proof bundle of all that was published and withdrawn of a table: see `precinto.verify`."""
@@ -170,15 +187,19 @@ class Tables:
         common: bool = False,
         wait: float | None = WAIT,
     ) -> Transaction:
-        """Publishes a CSV file as a version of a table, and stores it at the node.
+        """Publishes a file as a version of a table, and stores it at the node.
 
         Of the node's member (role `officer`), or `common` to all (role `supervisor`, and another member
-        agrees).
+        agrees). The node first checks a file of up to 32 MiB as `precinto table publish` does (`bad-file`,
+        `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 8103445, is not checked
+        and must be UTF-8 CSV.
         """
         content = file.read_bytes()
+        rows = self._check(content, {"kind": kind, "name": name, "label": label})
+        if rows is None:
+            text = content.decode("utf-8-sig")
+            rows = sum(1 for _ in csv.reader(io.StringIO(text), delimiter=separator_of(text))) - 1
         digest = self._attach(content)
-        text = content.decode("utf-8-sig")
-        rows = sum(1 for _ in csv.reader(io.StringIO(text), delimiter=separator_of(text))) - 1
         form = {
             "name": name,
             "kind": kind,
@@ -199,6 +220,23 @@ class Tables:
         form = {"name": name, "number": number, "reason": reason, "common": common}
         answer = self._transport.post(*_TABLES, "withdraw", form=form, query=wait_query(wait))
         return read(Transaction, answer)
+
+    def _check(self, content: bytes, table: dict[str, str]) -> int | None:
+        """Has the node check a file. Returns the number of rows; `None` if the node cannot check it."""
+        if len(content) > MAX_FILE_BYTES:
+            return None
+        try:
+            preview = request_preview(self._transport, "table", content, table=table)
+        except PrecintoError as error:
+            if error.code in ("unknown-path", "body-too-large"):
+                return None
+            raise
+        if errors := [error for row in preview.rows for error in row.errors]:
+            first, lines = errors[0], name_lines(sorted({it.line for it in errors}))
+            cause = f"{first.field} {first.value!r} {first.reason}" if first.field else first.reason
+            detail = f"the table has errors on {lines}; the first: {cause}"
+            raise PrecintoError("bad-codes" if first.field else "bad-rows", detail, first.hint)
+        return preview.total_rows
 
     def _attach(self, content: bytes) -> str:
         digest = hashlib.sha256(content).hexdigest()
@@ -231,6 +269,8 @@ class Tables:
             query["cursor"] = page["next"]
 
 
-def _plain(code: str) -> str:
-    """A code without points."""
-    return code.replace(".", "").strip()
+def _is_heading(row: Line, above: list[Line]) -> bool:
+    """Whether a row names a code column, and the rows above it are narrower or set apart."""
+    is_apart = bool(above) and above[-1].last + 1 < row.number and len(above) <= _MAX_TITLES
+    has_codes = any(fold(it) in ("code", "codigo", "from") for it in row.cells)
+    return has_codes and (is_apart or all(it.width < row.width for it in above))

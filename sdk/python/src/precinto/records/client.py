@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import warnings
 from collections import deque
@@ -13,9 +12,8 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
-from precinto.errors import PrecintoError
 from precinto.records.arrival import ARRIVAL_WAIT, IncompleteError, still_to_come, wait_for_arrival
-from precinto.records.preview import Preview
+from precinto.records.preview import Preview, request_preview
 from precinto.records.sharing import AccessReport, Coverage, Holder
 from precinto.records.types import ControlResult, Filing, Listing, Pending, Record, RecordQuestion, Version
 from precinto.transport import Transport
@@ -34,8 +32,6 @@ REQUESTS = 4
 """Under way at once: while documents are ordered, the next ones are checked."""
 MAX_BATCH_BYTES = 3 << 20
 """A node reads requests of 4 MiB, and a document has at most one of them."""
-PROBE_ABOVE = 16 << 10
-"""Size of a file, in bytes, above which an empty request precedes the upload."""
 WAIT = 30.0
 """Seconds a request waits until what it files is committed."""
 
@@ -175,17 +171,7 @@ class Records(Generic[R]):
         `mapping` has the keys of a mapping file. File the documents of control results with
         `file_each(..., complete=True)`.
         """
-        path = ("v1", "imports", self._path[-1])
-        if len(content) > PROBE_ABOVE:
-            # A node that refuses the path or the role closes the connection during a long upload, and its
-            # response would be lost.
-            try:
-                self._transport.post(*path, form={"file": ""}, repeatable=True)
-            except PrecintoError as error:
-                if error.code != "bad-file":
-                    raise
-        form = {"file": base64.b64encode(content).decode(), "mapping": dict(mapping or {})}
-        return read(Preview, self._transport.post(*path, form=form, repeatable=True))
+        return request_preview(self._transport, self._path[-1], content, mapping=dict(mapping or {}))
 
     def file(
         self,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import math
 from dataclasses import dataclass
@@ -10,10 +11,15 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
+from precinto.decode import read
+from precinto.errors import PrecintoError
 from precinto.records.tables import TableError, is_parquet, plain_number, read_cells
+from precinto.transport import Transport
 
 MAX_FILE_BYTES = 32 << 20
 """Size of the largest file that a node reads."""
+PROBE_ABOVE = 16 << 10
+"""Size of a file, in bytes, above which an empty request precedes the upload."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -77,6 +83,21 @@ class Preview:
     problem: ColumnsProblem | None
     rows: tuple[PreviewRow, ...]
     total_rows: int
+
+
+def request_preview(transport: Transport, kind: str, content: bytes, **fields: object) -> Preview:
+    """Has the node read a file as an import of this `kind`. `fields` are added to the request body."""
+    path = ("v1", "imports", kind)
+    if len(content) > PROBE_ABOVE:
+        # A node that refuses the path or the role closes the connection during a long upload, and its
+        # response would be lost.
+        try:
+            transport.post(*path, form={"file": ""}, repeatable=True)
+        except PrecintoError as error:
+            if error.code != "bad-file":
+                raise
+    form = {"file": base64.b64encode(content).decode(), **fields}
+    return read(Preview, transport.post(*path, form=form, repeatable=True))
 
 
 def upload(path: Path) -> bytes | None:

@@ -1,0 +1,91 @@
+"""Correlation tables of the Harmonized System, read by the rules of `precinto table correlate`."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+
+from precinto.errors import PrecintoError
+from precinto.table_text import fold, name_lines, read_lines
+
+_SUBHEADING = 6
+_MAX_DIGITS = 12
+_REPUBLISH = "Publish a corrected version; `precinto table publish --dry-run` shows the errors."
+
+
+class Correlation:
+    """A correlation table, read from the column `from` to the column `to`, or `backwards`."""
+
+    def __init__(self, content: bytes, *, backwards: bool) -> None:
+        # Codes are ASCII, so a wrong encoding garbles only the other columns.
+        encoding = "latin-1"
+        with suppress(UnicodeDecodeError):
+            content.decode()
+            encoding = "utf-8"
+        head, rows = read_lines(content, encoding, lambda it, _: {"from", "to"} <= set(map(fold, it.cells)))
+        columns = [_column(head.cells, name) for name in (("to", "from") if backwards else ("from", "to"))]
+        self._became: dict[str, set[str]] = {}
+        self._unread: list[int] = []
+        for row in rows:
+            fits = row.width <= head.width <= len(row.cells)
+            # Excel keeps the leading zero of ="0305.10".
+            cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[at].strip()) for at in columns)
+            old, new = (it and _digits(it) for it in cells) if fits else (None, None)
+            if old is None or new is None:
+                self._unread.append(row.number)
+            elif old or new:
+                self._became.setdefault(old, set()).update({new} - {""})
+        if not self._became and not self._unread:
+            raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH)
+        self._became.pop("", None)
+        self._parents = {it[:end]: it for it in self._became for end in range(2, len(it))}
+
+    def of(self, text: str) -> tuple[str, ...]:
+        """Returns the codes that replace a code: none if it ended, and the code if it did not change."""
+        code = _digits(text)
+        if code is None:
+            hint = "Write one code with all its zeros, such as 0803, 080390 or 0803.90.00."
+            raise PrecintoError("bad-code", f"{text!r} is not an HS code, or has lost a zero", hint)
+        if code in self._became:
+            return tuple(sorted(self._became[code]))
+        shorter = (code[:end] for end in range(2, len(code)) if code[:end] in self._became)
+        if listed := self._parents.get(code) or next(shorter, None):
+            detail = f"{code} is not listed, but the table lists {listed} as changed"
+            hint = f"Write codes with {len(listed)} digits, as the table does."
+            raise PrecintoError("bad-code", detail, hint)
+        if self._unread:
+            detail = f"{code} may have changed: cannot read {name_lines(self._unread)} of the table"
+            raise PrecintoError("bad-codes", detail, _REPUBLISH)
+        return (code,)
+
+
+def _column(headings: list[str], name: str) -> int:
+    found = [at for at, it in enumerate(headings) if it.strip() == name]
+    found = found or [at for at, it in enumerate(headings) if fold(it) == name]
+    if len(found) != 1:
+        detail = f"the table needs exactly one column {name!r}; its headings start with {headings[:10]}"
+        raise PrecintoError("no-codes", detail, _REPUBLISH)
+    return found[0]
+
+
+def _digits(text: str) -> str | None:
+    """Returns the digits of a code; `None` if it is malformed or may have lost a zero."""
+    text = text.strip().lower().removeprefix("ex")
+    groups = re.findall(r"[^-.\s]+", text)
+    code = "".join(groups)
+    if not (code.isascii() and code.isdigit() and len(code) <= _MAX_DIGITS):
+        return None
+    # A hyphen may precede the national digits (0803.90-1000); elsewhere it marks a range.
+    is_range = "-" in text and sum(map(str.isdigit, text.partition("-")[0])) < _SUBHEADING
+    if is_range or (len(code) > 10 and any(len(it) >= 4 for it in groups[1:])):  # noqa: PLR2004
+        return None
+    # The first six digits come in pairs. National digits need not, but then only a separator or a
+    # leading zero shows that no zero was lost.
+    start = 0
+    for group in groups:
+        end = start + len(group)
+        is_anchored = end > _SUBHEADING and (start > 0 or code.startswith("0"))
+        if start < _SUBHEADING and end % 2 and not is_anchored:
+            return None
+        start = end
+    return code

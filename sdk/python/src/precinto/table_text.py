@@ -1,0 +1,111 @@
+"""Reads the file of a published reference table as delimited text, and refuses other formats."""
+
+from __future__ import annotations
+
+import codecs
+import csv
+import io
+import re
+import unicodedata
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
+from statistics import median_high
+from typing import NamedTuple
+
+from precinto.errors import PrecintoError
+
+_SAMPLE_ROWS = 100
+_MAX_NAMED = 10
+_SAVE = "Publish the table as CSV, or get its file with `tables.read`."
+_OTHER_FORMATS = {
+    r"PK\x03\x04": "an XLSX or ODS workbook",
+    r'\s*(\{\s*["}]|\[\s*([\[\]{"]|[-\w.]+\s*(,|\]\s*\Z)))': "JSON",
+    r"\s*<([?!]|.*</)": "XML or HTML",
+    r"%PDF-|.*[\0-\x08]": "not text",
+}
+
+
+class Line(NamedTuple):
+    """A non-empty row, and the numbers of its first and last line."""
+
+    number: int
+    last: int
+    cells: list[str]
+
+    @property
+    def width(self) -> int:
+        """Number of cells up to the last one with a value."""
+        return max((at for at, cell in enumerate(self.cells, 1) if cell.strip()), default=0)
+
+
+def fold(heading: str) -> str:
+    """Returns the letters and digits of a heading, in lower case and without accents."""
+    return "".join(filter(str.isalnum, unicodedata.normalize("NFKD", heading).lower()))
+
+
+def name_lines(numbers: list[int]) -> str:
+    """Names the first of these lines: "line 2", "lines 2, 3"."""
+    more = " and others" if len(numbers) > _MAX_NAMED else ""
+    return ("lines " if len(numbers) > 1 else "line ") + ", ".join(map(str, numbers[:_MAX_NAMED])) + more
+
+
+def read_lines(
+    content: bytes, encoding: str, is_heading: Callable[[Line, list[Line]], bool]
+) -> tuple[Line, list[Line]]:
+    """Returns the heading row and the rows below it.
+
+    A byte order mark overrides `encoding`. `is_heading` gets a row and the rows above it. If it accepts
+    no row, the headings are in the first row that is wider than half of the median row.
+    """
+    lines = list(io.StringIO(_decode(content, encoding), newline=""))
+    layouts = []
+    declared = re.match(r'"?sep=([^\w\r\n"])', "".join(lines[:1]), re.IGNORECASE)
+    if declared:
+        lines[0] = "\n"
+    for separator in declared[1] if declared else ",;\t|":
+        sample = list(islice(_split(lines, separator), _SAMPLE_ROWS))
+        if not sample:
+            raise PrecintoError("bad-file", "the table is empty", _SAVE)
+        known = next((it for at, it in enumerate(sample) if is_heading(it, sample[:at])), None)
+        median = median_high(it.width for it in sample)
+        head = known or next(it for it in sample if it.width * 2 > median)
+        alike = sum(head.width > 1 and len(it.cells) == len(head.cells) for it in sample)
+        layouts.append(((known is not None, alike, head.width), separator, head))
+    _, separator, head = max(layouts, key=lambda it: it[0])
+    rows = [it for it in _split(lines, separator) if it.number >= head.number]
+    for row in rows:
+        if row.last > row.number:
+            # A stray quote would hide the lines that follow it.
+            list(_split(lines[row.number - 1 : row.last], separator, first=row.number, strict=True))
+    return head, [it for it in rows if it.cells != head.cells]
+
+
+def _decode(content: bytes, encoding: str) -> str:
+    if content.startswith(codecs.BOM_UTF8):
+        encoding = "utf-8-sig"
+    elif content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        encoding = "utf-16"
+    elif content[:8:2] == bytes(4) or content[1:8:2] == bytes(4):
+        encoding = "utf-16-le" if content[0] else "utf-16-be"
+    start = content[:4096].decode(encoding, "replace")
+    for pattern, name in _OTHER_FORMATS.items():
+        if re.match(pattern, start, re.DOTALL):
+            raise PrecintoError("bad-file", f"the table is {name}, and the SDK reads only CSV", _SAVE)
+    try:
+        return content.decode(encoding).rstrip("\x1a")
+    except UnicodeDecodeError:
+        hint = 'Pass the encoding to `tables.frame`, such as encoding="cp1252", or publish UTF-8.'
+        raise PrecintoError("bad-file", f"the table is not valid {encoding}", hint) from None
+
+
+def _split(lines: Iterable[str], separator: str, *, first: int = 1, strict: bool = False) -> Iterator[Line]:
+    reader = csv.reader(lines, delimiter=separator, strict=strict)
+    number = first
+    try:
+        for cells in reader:
+            if any(map(str.strip, cells)):
+                yield Line(number, first + reader.line_num - 1, cells)
+            number = first + reader.line_num
+    except csv.Error as error:
+        detail = f"cannot read line {number} of the table: {error}"
+        raise PrecintoError("bad-file", detail, "Close or remove the quote, and publish again.") from None
