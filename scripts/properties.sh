@@ -12,6 +12,6 @@ first="${2:-$(date +%s)}"
 for ((seed = first; seed < first + ${1:-10}; seed++)); do
   echo "properties: PROPTEST_RNG_SEED=$seed (to repeat: make properties ROUNDS=1 SEED=$seed)"
   export PROPTEST_RNG_SEED=$seed
-  cargo test --quiet --workspace --lib --test={replica,execution,vm,checkpoint,commitment,core,log,state}
+  cargo test --quiet --workspace --lib --test={reading,replica,execution,vm,checkpoint,commitment,core,log,state}
   cargo test --quiet --workspace --manifest-path contracts/Cargo.toml model::
 done

@@ -2,26 +2,11 @@
 
 use std::path::Path;
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 use precinto_client::types::KeptRecord;
-use precinto_records::MAX_RECORD_BYTES;
-use serde_json::value::RawValue;
+use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
 
-use crate::{
-    exit::Failure,
-    import::text::{self, Format},
-    input,
-};
-
-/// A file, in bytes: it is read whole, so that everything wrong with it is known before anything is filed. A
-/// million ordinary records.
-const MAX_FILE_BYTES: usize = 2 * 1024 * 1024 * 1024;
-
-/// Longest line, in bytes. A shorter line that exceeds a record's limit is reported as one bad record.
-const MAX_LINE_BYTES: usize = 64 * 1024 * 1024;
-
-/// What Parquet files begin with.
-const PARQUET: &[u8] = b"PAR1";
+use crate::{exit::Failure, input, reading};
 
 /// A document, and the line on which it begins.
 pub(crate) struct Document {
@@ -29,31 +14,23 @@ pub(crate) struct Document {
     pub(crate) text: String,
 }
 
-/// Reads the documents of `file`: one that may span lines, or one on each line.
+/// Reads the documents of `file`: one that may span lines, an array of documents, or one on each line.
+///
+/// The file is read whole, so that all its errors are known before anything is filed.
 ///
 /// # Errors
-/// If it cannot be read, is a table, or holds none.
+/// If the file cannot be read, is a table, has a syntax error outside JSON Lines, or holds no documents.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
-    let table = || {
-        let hint =
-            "file the rows of a table with `python -m precinto.records import` (docs/RECORDS.md)";
-        Failure::failed("is-a-table", format!("{name} is a table, not JSON"), hint)
-    };
-    let bytes = input::lines(file, MAX_FILE_BYTES, MAX_LINE_BYTES)?;
-    ensure!(!bytes.starts_with(PARQUET), table());
-    let text = text::decode(bytes).with_context(|| format!("cannot read {name}"))?;
-    let format = Format::of(&text).with_context(|| format!("cannot read {name}"))?;
-    ensure!(format == Format::JsonLines || text.trim().is_empty(), table());
-    let one = text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(&text).is_ok();
-    let documents: Vec<Document> = if one {
-        vec![Document { line: 1, text: text.trim().into() }]
-    } else {
-        let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
-        lines.map(|(at, line)| Document { line: at + 1, text: line.trim().into() }).collect()
-    };
+    let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
+    let documents = json_documents(&bytes).map_err(|error| match error.code {
+        "is-a-table" => {
+            Failure::failed(error.code, format!("{name} is a table, not JSON"), error.hint).into()
+        }
+        _ => reading::failure(file, error),
+    })?;
     ensure!(!documents.is_empty(), "{name} contains no documents");
-    Ok(documents)
+    Ok(documents.into_iter().map(|(line, text)| Document { line: line as usize, text }).collect())
 }
 
 /// The document of a record.

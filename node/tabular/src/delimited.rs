@@ -1,0 +1,214 @@
+//! Delimited text: RFC 4180 with any separator and line end.
+//!
+//! The `csv` crate accepts an unclosed quote and text after a closing quote, either of which hides rows.
+
+use crate::{
+    Cell, Error, Format, Head, MAX_COLUMNS, MAX_ROW_BYTES, Options, Row, formula,
+    grid::{Headings, Line, Sample},
+    table::trim,
+    text::{Source, Text, is_line_end},
+};
+
+/// Separators that are detected, in order of preference.
+const SEPARATORS: [u8; 4] = *b",;\t|";
+
+pub(crate) fn read<S, E: From<Error>>(
+    source: &mut Source<'_>,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+    start: impl FnOnce(Head) -> Result<S, E>,
+    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+) -> Result<S, E> {
+    let (separator, Headings { line, names, .. }) = layout(source, options, is_known)?;
+    let (format, encoding) = (Format::Delimited(separator), Some(source.encoding.name()));
+    let mut state = start(Head { format, encoding, sheet: None, line, headings: names.clone() })?;
+    let mut parser = Parser::new(source, separator, line)?;
+    parser.next()?;
+    while let Some(line) = parser.next()? {
+        if let Some(fitted) = line.into_row(&names, false) {
+            row(&mut state, fitted)?;
+        }
+    }
+    Ok(state)
+}
+
+/// Chooses the separator that gives the most known headings, and then the most regular table.
+fn layout(
+    source: &mut Source<'_>,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+) -> Result<(u8, Headings), Error> {
+    if options.separator.is_some_and(|it| !is_separator(it)) {
+        let message = "the separator must be an ASCII character other than a letter, digit, quote or line end";
+        return Err(Error::new(
+            "bad-option",
+            message,
+            "pass a separator such as `;` with --separator",
+        ));
+    }
+    let declared = declared(source)?;
+    let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
+    let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);
+    let score = |it: &Headings| (it.known, it.alike, it.names.len());
+    let (mut best, mut failure) = (None::<(u8, Headings)>, None);
+    for separator in candidates {
+        let mut parser = Parser::new(source, separator, first_line)?;
+        let mut sample = Sample::new(options.heading_row);
+        // An error ends the sample. If the separator is the right one, the error returns when the rows are read.
+        let stopped = loop {
+            match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
+                Ok(true) => {}
+                other => break other.err(),
+            }
+        };
+        match sample.headings(is_known) {
+            Ok(found) if best.as_ref().is_none_or(|it| score(&found) > score(&it.1)) => {
+                best = Some((separator, found));
+            }
+            Ok(_) => {}
+            Err(error) => failure = failure.or(stopped).or(Some(error)),
+        }
+    }
+    match (best, failure) {
+        // With the wrong separator, an unreadable heading row looks like a single unknown heading.
+        (Some((_, found)), Some(error)) if found.known == 0 && found.alike == 0 => Err(error),
+        (Some(best), _) => Ok(best),
+        (None, failure) => Err(failure.unwrap_or_else(Error::empty)),
+    }
+}
+
+fn is_separator(byte: u8) -> bool {
+    byte.is_ascii() && !byte.is_ascii_alphanumeric() && byte != b'"' && !is_line_end(byte)
+}
+
+/// Returns the separator that Excel's first line `sep=;` declares.
+fn declared(source: &mut Source<'_>) -> Result<Option<u8>, Error> {
+    let mut line = Vec::new();
+    source.text()?.until(&mut line, MAX_ROW_BYTES, is_line_end)?;
+    line.retain(|it| *it != b'"');
+    line.make_ascii_lowercase();
+    Ok(match line.strip_prefix(b"sep=") {
+        Some([separator, rest @ ..])
+            if is_separator(*separator) && rest.iter().all(|it| is_separator(*it)) =>
+        {
+            Some(*separator)
+        }
+        _ => None,
+    })
+}
+
+struct Parser<'a> {
+    text: Text<'a>,
+    separator: u8,
+    field: Vec<u8>,
+}
+
+impl<'a> Parser<'a> {
+    /// Starts at `first_line`. The lines above are skipped without regard to quotes.
+    fn new(
+        source: &'a mut Source<'_>,
+        separator: u8,
+        first_line: u64,
+    ) -> Result<Parser<'a>, Error> {
+        let mut text = source.text()?;
+        while text.line() < first_line && text.peek()?.is_some() {
+            text.consume(1);
+        }
+        Ok(Parser { text, separator, field: Vec::new() })
+    }
+
+    /// Returns the next line that has a value.
+    fn next(&mut self) -> Result<Option<Line>, Error> {
+        while let Some(byte) = self.text.peek()? {
+            if is_line_end(byte) {
+                self.text.consume(1);
+                continue;
+            }
+            let (number, start) = (self.text.line(), self.text.offset());
+            let mut cells = Vec::new();
+            loop {
+                self.read_field()?;
+                if self.text.offset() - start > MAX_ROW_BYTES as u64 {
+                    return Err(Error::long_row(number, MAX_ROW_BYTES));
+                }
+                let cell = cell(&String::from_utf8_lossy(&self.field));
+                if cells.len() < MAX_COLUMNS {
+                    cells.push(cell);
+                } else if !cell.is_empty() {
+                    return Err(Error::wide_row(number));
+                }
+                if !self.text.eat(self.separator)? {
+                    break;
+                }
+            }
+            let line = Line { number, cells };
+            if line.width() > 0 {
+                return Ok(Some(line));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads into `field`, up to the next separator or line end.
+    fn read_field(&mut self) -> Result<(), Error> {
+        let Parser { text, field, separator } = self;
+        let ends = |it: u8| it == *separator || is_line_end(it);
+        field.clear();
+        let first =
+            text.until(field, MAX_ROW_BYTES, |it| ends(it) || !matches!(it, b' ' | b'\t'))?;
+        if first != Some(b'"') {
+            return text.until(field, MAX_ROW_BYTES, ends).map(drop);
+        }
+        let opened = text.line();
+        let unclosed = |detail: &str| {
+            let hint = "close or remove the quote; write a quote inside a quoted cell twice";
+            Error::new(
+                "unclosed-quote",
+                format!("the quote that opens on this line {detail}"),
+                hint,
+            )
+            .at(opened)
+        };
+        field.clear();
+        text.consume(1);
+        loop {
+            if text.until(field, MAX_ROW_BYTES, |it| it == b'"')?.is_none() {
+                return Err(if field.len() > MAX_ROW_BYTES {
+                    unclosed(&format!(
+                        "is not closed within {MAX_ROW_BYTES} bytes, the limit of a row"
+                    ))
+                } else {
+                    unclosed("is never closed")
+                });
+            }
+            text.consume(1);
+            if !text.eat(b'"')? {
+                break;
+            }
+            field.push(b'"');
+        }
+        let (quoted, closed) = (field.len(), text.line());
+        text.until(field, MAX_ROW_BYTES, ends)?;
+        if trim(&String::from_utf8_lossy(&field[quoted..])).is_empty() {
+            return Ok(());
+        }
+        if field[..quoted].iter().any(|it| ends(*it)) {
+            return Err(unclosed(&format!(
+                "is never closed: text follows the next quote, on line {closed}"
+            )));
+        }
+        // In `"El Sol" SA` the quotes hide no separator, and belong to the text.
+        field.insert(quoted, b'"');
+        field.insert(0, b'"');
+        Ok(())
+    }
+}
+
+fn cell(field: &str) -> Cell {
+    let field = trim(field);
+    // `="0123"` makes Excel keep the leading zero.
+    match field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {
+        Some(text) if !text.contains('"') => Cell::of_text(text),
+        _ => Cell::of_text(&formula::restored(field)),
+    }
+}

@@ -1,0 +1,149 @@
+//! Chooses the encoding of a text file.
+
+use std::io::Read;
+
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+
+use crate::{
+    Error,
+    text::{CHUNK_BYTES, ENCODING_HINT, Input, Lines, Source},
+};
+
+/// Number of chunks with non-ASCII text that the detector, which is slow, receives.
+const DETECTED_CHUNKS: usize = 4;
+/// Longest part of a run that is examined.
+const MAX_RUN_BYTES: usize = 240;
+/// Usual non-ASCII characters of Spanish, Portuguese, French and German text, in lower case.
+const WESTERN: &str = "áàâãäçéèêëíîïñóôõöúùûüßœ¿¡ºª°«»‘’“”–—…€£§©®´·\u{a0}";
+
+/// Returns an encoding in which the whole file is valid. `marked` is the encoding that the first bytes prove.
+pub(crate) fn choose(
+    input: &mut dyn Input,
+    marked: Option<&'static Encoding>,
+    label: Option<&str>,
+) -> Result<&'static Encoding, Error> {
+    let named = label.map(by_label).transpose()?;
+    if let Some(encoding) = marked.or(named) {
+        return check(input, encoding);
+    }
+    check(input, UTF_8).or_else(|_| {
+        let encoding = detect(input)?;
+        check(input, encoding)
+    })
+}
+
+fn by_label(label: &str) -> Result<&'static Encoding, Error> {
+    let find = |label: &str| Encoding::for_label_no_replacement(label.as_bytes());
+    let plain = crate::fold(label);
+    let alias = match plain.as_str() {
+        "utf8sig" | "utf8bom" => "utf-8",
+        "utf16le" => "utf-16le",
+        "utf16be" => "utf-16be",
+        "cp949" | "euckr" => "euc-kr",
+        "cp932" => "shift_jis",
+        "cp936" => "gbk",
+        "cp950" => "big5",
+        "macroman" => "macintosh",
+        other => other,
+    };
+    find(label).or_else(|| find(alias)).ok_or_else(|| {
+        Error::new("bad-option", format!("the encoding {label:?} is unknown"), ENCODING_HINT)
+    })
+}
+
+fn check(input: &mut dyn Input, encoding: &'static Encoding) -> Result<&'static Encoding, Error> {
+    let mut source = Source { input, encoding };
+    let mut text = source.text()?;
+    loop {
+        match text.chunk()?.len() {
+            0 => return Ok(encoding),
+            count => text.consume(count),
+        }
+    }
+}
+
+/// Detects the encoding of a file that is not valid UTF-8.
+fn detect(input: &mut dyn Input) -> Result<&'static Encoding, Error> {
+    input.rewind().map_err(Error::io)?;
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    let (mut runs, mut lines) = (Runs::default(), Lines::default());
+    let (mut chunk, mut run) = (Vec::new(), Vec::new());
+    let (mut fed, mut before) = (0, b' ');
+    loop {
+        chunk.clear();
+        if (&mut *input).take(CHUNK_BYTES).read_to_end(&mut chunk).map_err(Error::io)? == 0 {
+            break;
+        }
+        if fed < DETECTED_CHUNKS && !(chunk.is_ascii() && run.is_empty()) {
+            detector.feed(&chunk, false);
+            fed += 1;
+        }
+        for &byte in &chunk {
+            if byte.is_ascii() {
+                if !run.is_empty() {
+                    let in_word = before.is_ascii_alphabetic() || byte.is_ascii_alphabetic();
+                    runs.count(&run, in_word, lines.current());
+                    run.clear();
+                }
+                before = byte;
+            } else if run.len() < MAX_RUN_BYTES {
+                run.push(byte);
+            }
+            lines.pass(&[byte]);
+        }
+    }
+    if !run.is_empty() {
+        runs.count(&run, before.is_ascii_alphabetic(), lines.current());
+    }
+    // The detector is unreliable on the few accents of a Western table.
+    let western = runs.western > 0 && runs.western * 10 >= runs.legacy * 9;
+    let encoding = if western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
+    // Short words in a multi-byte encoding are sometimes valid UTF-8 by accident.
+    if runs.utf8 > 0 && (encoding.is_single_byte() || runs.utf8 >= runs.legacy || runs.long_utf8) {
+        let message = format!(
+            "the file mixes encodings: this line is not valid UTF-8, but line {} has UTF-8 text",
+            runs.first_utf8.unwrap_or(1)
+        );
+        return Err(
+            Error::new("bad-encoding", message, ENCODING_HINT).at(runs.first_legacy.unwrap_or(1))
+        );
+    }
+    Ok(encoding)
+}
+
+/// Counts of the runs of non-ASCII bytes in a file.
+#[derive(Default)]
+struct Runs {
+    utf8: u64,
+    /// Whether a run of UTF-8 is too long to be an accident.
+    long_utf8: bool,
+    first_utf8: Option<u64>,
+    legacy: u64,
+    /// Legacy runs that look like accents or punctuation in windows-1252.
+    western: u64,
+    first_legacy: Option<u64>,
+}
+
+impl Runs {
+    fn count(&mut self, run: &[u8], in_word: bool, line: u64) {
+        match std::str::from_utf8(run) {
+            // Outside Latin-1, two bytes prove nothing: `É` and a no-break space are valid UTF-8.
+            Ok(_) if run.len() == 2 && run[0] > 0xc3 => {}
+            Ok(text) => {
+                self.utf8 += 1;
+                self.long_utf8 |= text.chars().filter(|it| it.len_utf8() == 3).count() >= 3;
+                self.first_utf8.get_or_insert(line);
+            }
+            Err(_) if run.len() == MAX_RUN_BYTES => {}
+            Err(_) => {
+                self.legacy += 1;
+                self.first_legacy.get_or_insert(line);
+                if run.len() == 1 || (run.len() <= 3 && in_word) {
+                    let text = WINDOWS_1252.decode_without_bom_handling(run).0.to_lowercase();
+                    self.western += u64::from(text.chars().all(|it| WESTERN.contains(it)));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! JSON and JSON Lines. A table takes two passes: one for the union of the keys, and one for the rows.
+
+mod flatten;
+mod scan;
+
+use std::collections::BTreeMap;
+
+use flatten::flatten;
+use scan::{Scanner, Value};
+use serde::de::IgnoredAny;
+
+use crate::{
+    Cell, Error, Format, Head, MAX_COLUMNS, MAX_DOCUMENT_BYTES, MAX_ROW_BYTES, Row, text::Source,
+};
+
+/// Place of the rows or documents in a file.
+#[derive(Clone, Copy, PartialEq)]
+enum Layout {
+    /// One on each line.
+    Lines,
+    /// The elements of an array.
+    Array,
+    /// Objects of any number of lines, one after another.
+    Objects,
+    /// The elements of the only array in the file's only object.
+    Wrapped,
+}
+
+/// Whether the file begins like JSON, and not like a title in brackets.
+pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
+    let mut text = source.text()?;
+    if text.next_visible()? == Some(b'{') {
+        return Ok(true);
+    }
+    Ok(text.eat(b'[')? && text.next_visible()?.is_none_or(|it| b"{[]\"".contains(&it)))
+}
+
+pub(crate) fn documents(source: &mut Source<'_>) -> Result<Vec<Value>, Error> {
+    let (layout, mut documents) = (layout(source)?, Vec::new());
+    each(source, layout, MAX_DOCUMENT_BYTES, |value| {
+        documents.push(value);
+        Ok::<(), Error>(())
+    })?;
+    Ok(documents)
+}
+
+pub(crate) fn read<S, E: From<Error>>(
+    source: &mut Source<'_>,
+    is_known: &dyn Fn(&str) -> bool,
+    start: impl FnOnce(Head) -> Result<S, E>,
+    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+) -> Result<S, E> {
+    let mut layout = layout(source)?;
+    if layout == Layout::Objects && is_wrapper(source, is_known)? {
+        layout = Layout::Wrapped;
+    }
+    let (line, headings) = headings(source, layout)?;
+    let columns: BTreeMap<String, usize> = headings.iter().cloned().zip(0..).collect();
+    let format = if layout == Layout::Lines { Format::JsonLines } else { Format::Json };
+    let encoding = Some(source.encoding.name());
+    let mut state = start(Head { format, encoding, sheet: None, line, headings })?;
+    each(source, layout, MAX_ROW_BYTES, |(line, text)| {
+        let mut cells = vec![Cell::Empty; columns.len()];
+        let problem = flatten(&text).map(|found| {
+            for (heading, cell) in found {
+                if let Some(at) = columns.get(&heading) {
+                    cells[*at] = cell;
+                }
+            }
+        });
+        if problem.is_ok() && cells.iter().all(Cell::is_empty) {
+            return Ok(());
+        }
+        row(&mut state, Row { line, cells, problem: problem.err() })
+    })?;
+    Ok(state)
+}
+
+/// Returns the line of the first row, and the headings of all rows in order of appearance.
+fn headings(source: &mut Source<'_>, layout: Layout) -> Result<(u64, Vec<String>), Error> {
+    // The position of each heading, and whether the column has a value.
+    let mut seen = BTreeMap::<String, (usize, bool)>::new();
+    let (mut first_line, mut first_problem) = (None, None);
+    each(source, layout, MAX_ROW_BYTES, |(line, text)| {
+        first_line.get_or_insert(line);
+        let cells = flatten(&text).unwrap_or_else(|problem| {
+            let hint = "write each row as a JSON object whose keys are the headings";
+            first_problem.get_or_insert_with(|| Error::new("not-json", problem, hint).at(line));
+            Vec::new()
+        });
+        for (heading, cell) in cells {
+            let position = seen.len();
+            seen.entry(heading).or_insert((position, false)).1 |= !cell.is_empty();
+        }
+        if seen.len() > MAX_COLUMNS { Err(Error::wide_row(line)) } else { Ok(()) }
+    })?;
+    // A null in place of an object or array is not a column of its own.
+    let is_parent = |heading: &str| {
+        let prefix = format!("{heading}/");
+        seen.range(prefix.clone()..).next().is_some_and(|it| it.0.starts_with(&prefix))
+    };
+    let mut columns: Vec<_> =
+        seen.iter().filter(|(heading, it)| it.1 || !is_parent(heading)).collect();
+    columns.sort_by_key(|(_, it)| it.0);
+    match first_line {
+        Some(line) if !columns.is_empty() => {
+            Ok((line, columns.into_iter().map(|it| it.0.clone()).collect()))
+        }
+        _ => Err(first_problem
+            .unwrap_or_else(|| Error { message: "the file has no rows".into(), ..Error::empty() })),
+    }
+}
+
+fn each<E: From<Error>>(
+    source: &mut Source<'_>,
+    layout: Layout,
+    limit: usize,
+    mut visit: impl FnMut(Value) -> Result<(), E>,
+) -> Result<(), E> {
+    let mut scanner = Scanner { text: source.text()?, limit };
+    match layout {
+        Layout::Lines => {
+            while let Some(line) = scanner.line()? {
+                visit(line)?;
+            }
+        }
+        Layout::Array => scanner.elements(visit)?,
+        Layout::Objects => {
+            while scanner.text.next_visible()? == Some(b'{') {
+                visit(scanner.value()?)?;
+            }
+        }
+        Layout::Wrapped => {
+            // `is_wrapper` has checked the syntax of the whole file.
+            scanner.expect(b'{')?;
+            scanner.key()?;
+            while scanner.text.peek()? != Some(b'[') {
+                scanner.value()?;
+                scanner.expect(b',')?;
+                scanner.key()?;
+            }
+            return scanner.elements(visit);
+        }
+    }
+    match scanner.text.next_visible()? {
+        Some(_) => {
+            Err(scan::syntax("text follows the end of the document", scanner.text.line()).into())
+        }
+        None => Ok(()),
+    }
+}
+
+/// Distinguishes JSON Lines from a document by the start of the file. Either can have a syntax error there.
+fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
+    let (mut text, mut start) = (source.text()?, Vec::new());
+    if text.next_visible()? == Some(b'[') {
+        return Ok(Layout::Array);
+    }
+    text.until(&mut start, 2 * MAX_ROW_BYTES, |_| false)?;
+    let is_whole = text.peek()?.is_none();
+    let start = String::from_utf8_lossy(&start);
+    let lines: Vec<&str> =
+        start.split(['\r', '\n']).map(str::trim).filter(|it| !it.is_empty()).take(100).collect();
+    let Some((first, others)) = lines.split_first() else { return Ok(Layout::Objects) };
+    let is_lines = if serde_json::from_str::<IgnoredAny>(first).is_ok() {
+        !others.is_empty()
+    } else if others.is_empty() {
+        start.len() <= MAX_ROW_BYTES
+    } else {
+        let is_broken =
+            serde_json::from_str::<IgnoredAny>(&start).is_err_and(|it| is_whole || !it.is_eof());
+        let objects =
+            others.iter().filter(|it| it.starts_with('{') && !it.ends_with([',', '{'])).count();
+        is_broken && !first.ends_with(['[', '{']) && objects * 2 > others.len()
+    };
+    Ok(if is_lines { Layout::Lines } else { Layout::Objects })
+}
+
+/// Whether the file is one object whose only array holds the rows, and not one row that has a list.
+fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Result<bool, Error> {
+    let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
+    let (mut array, mut first_element) = (None, None);
+    let (mut members, mut has_known_member) = (0_u64, false);
+    scanner.expect(b'{')?;
+    while scanner.has_entry(members == 0, b'}')? {
+        members += 1;
+        let key = scanner.key()?;
+        if scanner.text.peek()? != Some(b'[') {
+            has_known_member |= is_known(&key);
+            scanner.value()?;
+        } else if array.replace(key).is_some() {
+            return Ok(false);
+        } else {
+            scanner.elements(|(_, text)| {
+                first_element.get_or_insert(text);
+                Ok::<(), Error>(())
+            })?;
+        }
+    }
+    let (Some(array), None) = (array, scanner.text.next_visible()?) else { return Ok(false) };
+    let Some(element) = first_element else { return Ok(!has_known_member) };
+    let cells = flatten(&element).unwrap_or_default();
+    let is_list = cells.iter().any(|it| is_known(&format!("{array}/0/{}", it.0)));
+    let is_rows = !has_known_member || cells.iter().any(|it| is_known(&it.0));
+    Ok(element.starts_with('{') && (members == 1 || (is_rows && !is_list)))
+}

@@ -1,0 +1,142 @@
+//! Splits a stream of JSON into values, and reports syntax errors at their lines.
+
+use serde::de::IgnoredAny;
+
+use crate::{
+    Error,
+    text::{Lines, Text, is_line_end},
+};
+
+/// The text of a value, and the line on which it starts.
+pub(super) type Value = (u64, String);
+
+pub(super) struct Scanner<'a> {
+    pub(super) text: Text<'a>,
+    /// Longest value, in bytes.
+    pub(super) limit: usize,
+}
+
+impl Scanner<'_> {
+    /// Returns the next non-empty line, which may not be JSON.
+    pub(super) fn line(&mut self) -> Result<Option<Value>, Error> {
+        while self.text.next_visible()?.is_some() {
+            let (line, mut bytes) = (self.text.line(), Vec::new());
+            self.text.until(&mut bytes, self.limit, is_line_end)?;
+            if bytes.len() > self.limit {
+                return Err(Error::long_row(line, self.limit));
+            }
+            match crate::table::trim(&String::from_utf8_lossy(&bytes)) {
+                "" => {}
+                text => return Ok(Some((line, text.to_owned()))),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the next value, which is valid JSON.
+    pub(super) fn value(&mut self) -> Result<Value, Error> {
+        self.text.next_visible()?;
+        let (line, mut bytes) = (self.text.line(), Vec::new());
+        let (mut depth, mut in_string, mut escaped, mut ended) = (0_usize, false, false, false);
+        let mut started = false;
+        self.text.until(&mut bytes, self.limit, |byte| {
+            let is_delimiter = matches!(byte, b',' | b']' | b'}') || byte.is_ascii_whitespace();
+            if ended || (started && depth == 0 && !in_string && is_delimiter) {
+                return true;
+            }
+            started = true;
+            match byte {
+                _ if escaped => escaped = false,
+                b'\\' => escaped = in_string,
+                b'"' => {
+                    in_string = !in_string;
+                    ended = !in_string && depth == 0;
+                }
+                b'{' | b'[' if !in_string => depth += 1,
+                b'}' | b']' if !in_string => {
+                    depth = depth.saturating_sub(1);
+                    ended = depth == 0;
+                }
+                _ => {}
+            }
+            false
+        })?;
+        match serde_json::from_slice::<IgnoredAny>(&bytes) {
+            Err(error) if !error.is_eof() || bytes.len() <= self.limit => {
+                // serde_json counts only LF, and its column is that of the last byte that it read.
+                let above =
+                    bytes.split_inclusive(|it| *it == b'\n').take(error.line().saturating_sub(1));
+                let read = above.map(<[u8]>::len).sum::<usize>() + error.column();
+                let mut lines = Lines::default();
+                lines.pass(&bytes[..read.saturating_sub(1).min(bytes.len())]);
+                Err(syntax(&cause(&error), line + lines.current() - 1))
+            }
+            _ if bytes.len() > self.limit => Err(Error::long_row(line, self.limit)),
+            _ => Ok((line, String::from_utf8_lossy(&bytes).into_owned())),
+        }
+    }
+
+    /// Consumes `byte`, which must be the next one after white space.
+    pub(super) fn expect(&mut self, byte: u8) -> Result<(), Error> {
+        self.text.next_visible()?;
+        if self.text.eat(byte)? {
+            return Ok(());
+        }
+        Err(syntax(&format!("expected `{}`", char::from(byte)), self.text.line()))
+    }
+
+    /// Moves to the next entry of an array or object, or past its `close` and then returns false.
+    pub(super) fn has_entry(&mut self, is_first: bool, close: u8) -> Result<bool, Error> {
+        if self.text.next_visible()?.is_none() {
+            return Err(syntax(
+                &format!("the file ends before `{}`", char::from(close)),
+                self.text.line(),
+            ));
+        }
+        if self.text.eat(close)? {
+            return Ok(false);
+        }
+        if !is_first {
+            let line = self.text.line();
+            self.expect(b',')?;
+            if self.text.next_visible()? == Some(close) {
+                return Err(syntax("trailing comma", line));
+            }
+        }
+        Ok(true)
+    }
+
+    /// Passes each element of the next value, an array, to `visit`.
+    pub(super) fn elements<E: From<Error>>(
+        &mut self,
+        mut visit: impl FnMut(Value) -> Result<(), E>,
+    ) -> Result<(), E> {
+        self.expect(b'[')?;
+        let mut is_first = true;
+        while self.has_entry(is_first, b']')? {
+            visit(self.value()?)?;
+            is_first = false;
+        }
+        Ok(())
+    }
+
+    /// Returns the name of an object's next member, and moves to the member's value.
+    pub(super) fn key(&mut self) -> Result<String, Error> {
+        let (line, text) = self.value()?;
+        let key = serde_json::from_str(&text).map_err(|_| syntax("key must be a string", line))?;
+        self.expect(b':')?;
+        self.text.next_visible()?;
+        Ok(key)
+    }
+}
+
+pub(super) fn syntax(cause: &str, line: u64) -> Error {
+    let hint = "correct the syntax on this line or at the end of the line above";
+    Error::new("not-json", format!("invalid JSON: {cause}"), hint).at(line)
+}
+
+/// Returns the error's message without its position, which is relative to the value.
+pub(super) fn cause(error: &serde_json::Error) -> String {
+    let message = error.to_string();
+    message.rsplit_once(" at line ").map_or(message.as_str(), |it| it.0).to_owned()
+}

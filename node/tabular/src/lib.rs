@@ -1,0 +1,121 @@
+//! Reads tables from the files that spreadsheets and databases save.
+//!
+//! # Mental model
+//! [`read`] recognizes a file by its content, finds the headings, and passes the caller one [`Head`] and then each
+//! [`Row`]. The formats are delimited text, XLSX, ODS, JSON and JSON Lines. A [`Cell`] holds a value as the file has
+//! it. The caller knows the type of each column, and converts cells with a [`Spelling`].
+//!
+//! A fault has one of three sizes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
+//! refuses a value.
+//!
+//! # Invariants
+//! * An ambiguous value or an undecodable byte is refused, with the option that settles it.
+//! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading row.
+//! * Line numbers are those that an editor or a spreadsheet shows.
+//! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input causes a panic.
+//! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the end before it acts.
+//!
+//! # What this crate must never depend on
+//! Our other crates, the network, clocks, and the machine's locale or time zone.
+#![forbid(unsafe_code)]
+
+mod delimited;
+mod encoding;
+mod error;
+mod formula;
+mod grid;
+mod json;
+mod kind;
+mod table;
+mod text;
+mod values;
+mod workbook;
+
+use std::io::{Cursor, Read, Seek, SeekFrom};
+
+pub use error::Error;
+pub use formula::harmless;
+use kind::Kind;
+pub use table::{Cell, Format, Head, Options, Row};
+use text::Source;
+pub use values::{DayOrder, DecimalSign, Misread, Spelling, fold};
+
+/// Largest file, in bytes.
+pub const MAX_FILE_BYTES: u64 = 2 << 30;
+/// Longest row, in bytes of UTF-8.
+pub const MAX_ROW_BYTES: usize = 2 << 20;
+/// Largest number of columns.
+pub const MAX_COLUMNS: usize = 16_384;
+/// Longest document of [`json_documents`], in bytes.
+pub const MAX_DOCUMENT_BYTES: usize = 64 << 20;
+/// Largest inflated size of an XLSX workbook, in bytes.
+pub const MAX_INFLATED_BYTES: u64 = 2 << 30;
+/// Largest inflated size of the shared strings of an XLSX workbook, which are held in memory, in bytes.
+pub const MAX_SHARED_STRINGS_BYTES: u64 = 128 << 20;
+/// Largest inflated size of an ODS workbook, which is held in memory, in bytes.
+pub const MAX_ODS_INFLATED_BYTES: u64 = 256 << 20;
+/// Largest number of cells in an ODS workbook, including the empty cells before and between values.
+pub const MAX_ODS_CELLS: u64 = 2_000_000;
+
+/// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state that `start` created.
+///
+/// `is_known` says whether a heading means something to the caller. The reader uses it to find the separator, the
+/// sheet, and the heading row below title rows.
+///
+/// # Errors
+/// If the file is not a readable table or exceeds a limit, or if `start` or `row` fails.
+pub fn read<S, E: From<Error>>(
+    mut input: impl Read + Seek,
+    options: &Options,
+    is_known: impl Fn(&str) -> bool,
+    start: impl FnOnce(Head) -> Result<S, E>,
+    row: impl FnMut(&mut S, Row) -> Result<(), E>,
+) -> Result<S, E> {
+    if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
+        return Err(
+            Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")).into()
+        );
+    }
+    match Kind::of(&mut input)? {
+        Kind::Workbook(format) => workbook::read(input, format, options, &is_known, start, row),
+        Kind::OtherTable(error) => Err(error.into()),
+        Kind::Text(marked) => {
+            let encoding = encoding::choose(&mut input, marked, options.encoding.as_deref())?;
+            let mut source = Source { input: &mut input, encoding };
+            if json::begins(&mut source)? {
+                json::read(&mut source, &is_known, start, row)
+            } else {
+                delimited::read(&mut source, options, &is_known, start, row)
+            }
+        }
+    }
+}
+
+/// Splits a file into JSON documents, each with the line on which it starts.
+///
+/// The file holds one document, an array of documents, or JSON Lines, in any encoding. A broken line of JSON Lines is
+/// returned like the others, so that the caller can report it as one bad document.
+///
+/// # Errors
+/// If the file is a table (code `is-a-table`), is not text, or has a syntax error outside JSON Lines.
+pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
+    let table = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
+    let import = "file the rows of a table with `precinto record import`";
+    let mut input = Cursor::new(bytes);
+    let marked = match Kind::of(&mut input)? {
+        Kind::Text(marked) => marked,
+        Kind::Workbook(_) => return Err(table(import)),
+        Kind::OtherTable(error) => return Err(table(&error.hint)),
+    };
+    // The commands that read documents have no --encoding.
+    let encoding = encoding::choose(&mut input, marked, None)
+        .map_err(|error| Error { hint: "save the file as UTF-8".into(), ..error })?;
+    let mut source = Source { input: &mut input, encoding };
+    if source.text()?.next_visible()?.is_none() {
+        return Ok(Vec::new());
+    }
+    if !json::begins(&mut source)? {
+        return Err(table(import));
+    }
+    json::documents(&mut source)
+}

@@ -1,0 +1,189 @@
+//! A stream of decoded text that knows its line.
+
+use std::io::{Read, Seek};
+
+use encoding_rs::{Decoder, DecoderResult, Encoding};
+
+use crate::Error;
+
+pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
+pub(crate) const ENCODING_HINT: &str =
+    "save the file as UTF-8, or name its encoding with --encoding, such as windows-1252 or euc-kr";
+
+pub(crate) trait Input: Read + Seek {}
+impl<T: Read + Seek> Input for T {}
+
+/// A text file that can be read several times.
+pub(crate) struct Source<'a> {
+    pub(crate) input: &'a mut dyn Input,
+    pub(crate) encoding: &'static Encoding,
+}
+
+impl Source<'_> {
+    /// Starts a pass at the first character.
+    pub(crate) fn text(&mut self) -> Result<Text<'_>, Error> {
+        self.input.rewind().map_err(Error::io)?;
+        Ok(Text {
+            input: &mut *self.input,
+            decoder: self.encoding.new_decoder_with_bom_removal(),
+            raw: Vec::new(),
+            decoded: String::new(),
+            at: 0,
+            rest: Rest::Unread,
+            lines: Lines::default(),
+            offset: 0,
+        })
+    }
+}
+
+/// Counts lines that end with CR, LF or CRLF.
+#[derive(Default)]
+pub(crate) struct Lines {
+    ended: u64,
+    after_cr: bool,
+}
+
+impl Lines {
+    pub(crate) fn pass(&mut self, bytes: &[u8]) {
+        for &byte in bytes {
+            if byte == b'\r' || (byte == b'\n' && !self.after_cr) {
+                self.ended += 1;
+            }
+            self.after_cr = byte == b'\r';
+        }
+    }
+
+    pub(crate) fn current(&self) -> u64 {
+        self.ended + 1
+    }
+}
+
+/// State of the input after the decoded chunk.
+enum Rest {
+    Unread,
+    Malformed,
+    Ended,
+}
+
+/// One pass over a file, as bytes of UTF-8.
+pub(crate) struct Text<'a> {
+    input: &'a mut dyn Input,
+    decoder: Decoder,
+    raw: Vec<u8>,
+    decoded: String,
+    at: usize,
+    rest: Rest,
+    lines: Lines,
+    offset: u64,
+}
+
+impl Text<'_> {
+    pub(crate) fn line(&self) -> u64 {
+        self.lines.current()
+    }
+
+    /// Number of decoded bytes that were consumed.
+    pub(crate) fn offset(&self) -> u64 {
+        self.offset
+    }
+
+    /// Returns the next bytes without consuming them, and no bytes at the end of the file.
+    pub(crate) fn chunk(&mut self) -> Result<&[u8], Error> {
+        while self.at == self.decoded.len() {
+            match self.rest {
+                Rest::Unread => self.decode()?,
+                Rest::Ended => break,
+                Rest::Malformed => {
+                    let message =
+                        format!("the text is not valid {}", self.decoder.encoding().name());
+                    return Err(Error::new("bad-encoding", message, ENCODING_HINT).at(self.line()));
+                }
+            }
+        }
+        Ok(&self.decoded.as_bytes()[self.at..])
+    }
+
+    fn decode(&mut self) -> Result<(), Error> {
+        // The last two bytes wait for the next chunk, so that the final chunk contains a final Ctrl-Z.
+        (&mut *self.input).take(CHUNK_BYTES).read_to_end(&mut self.raw).map_err(Error::io)?;
+        let last = (self.raw.len() as u64) < CHUNK_BYTES;
+        let length = if last { self.raw.len() } else { self.raw.len() - 2 };
+        self.at = 0;
+        self.decoded.clear();
+        // A byte decodes to at most three, and the decoder may hold the start of a character.
+        self.decoded.reserve(length * 3 + 32);
+        let (result, _) = self.decoder.decode_to_string_without_replacement(
+            &self.raw[..length],
+            &mut self.decoded,
+            last,
+        );
+        self.raw.drain(..length);
+        // encoding_rs maps the unassigned bytes of single-byte encodings to C1 controls.
+        if self.decoder.encoding().is_single_byte()
+            && !self.decoded.is_ascii()
+            && let Some(at) = self.decoded.find(|it| matches!(it, '\u{80}'..='\u{9f}'))
+        {
+            self.decoded.truncate(at);
+            self.rest = Rest::Malformed;
+        } else if result != DecoderResult::InputEmpty {
+            self.rest = Rest::Malformed;
+        } else if last {
+            self.decoded.truncate(self.decoded.trim_end_matches('\u{1a}').len());
+            self.rest = Rest::Ended;
+        }
+        Ok(())
+    }
+
+    /// Consumes bytes that `chunk` or `peek` returned.
+    pub(crate) fn consume(&mut self, count: usize) {
+        self.lines.pass(&self.decoded.as_bytes()[self.at..self.at + count]);
+        self.at += count;
+        self.offset += count as u64;
+    }
+
+    pub(crate) fn peek(&mut self) -> Result<Option<u8>, Error> {
+        Ok(self.chunk()?.first().copied())
+    }
+
+    /// Consumes the next byte if it is `byte`.
+    pub(crate) fn eat(&mut self, byte: u8) -> Result<bool, Error> {
+        let found = self.peek()? == Some(byte);
+        self.consume(usize::from(found));
+        Ok(found)
+    }
+
+    /// Skips white space, and returns the next byte without consuming it.
+    pub(crate) fn next_visible(&mut self) -> Result<Option<u8>, Error> {
+        while self.peek()?.is_some_and(|it| it.is_ascii_whitespace()) {
+            self.consume(1);
+        }
+        self.peek()
+    }
+
+    /// Moves bytes to `out` up to the first for which `stop` is true, and returns that byte without consuming it.
+    /// Returns `None` at the end of the file, and when `out` has grown beyond `limit`.
+    pub(crate) fn until(
+        &mut self,
+        out: &mut Vec<u8>,
+        limit: usize,
+        mut stop: impl FnMut(u8) -> bool,
+    ) -> Result<Option<u8>, Error> {
+        loop {
+            let chunk = self.chunk()?;
+            let count = chunk.iter().position(|it| stop(*it)).unwrap_or(chunk.len());
+            let found = chunk.get(count).copied();
+            out.extend_from_slice(&chunk[..count]);
+            self.consume(count);
+            if out.len() > limit {
+                return Ok(None);
+            }
+            if found.is_some() || count == 0 {
+                return Ok(found);
+            }
+        }
+    }
+}
+
+pub(crate) fn is_line_end(byte: u8) -> bool {
+    byte == b'\n' || byte == b'\r'
+}

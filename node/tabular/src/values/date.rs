@@ -1,0 +1,156 @@
+//! Calendar dates.
+
+use jiff::{
+    SignedDuration, Timestamp,
+    civil::{Date, DateTime, date},
+    fmt::strtime::{self, BrokenDownTime},
+    tz::TimeZone,
+};
+
+use super::{DayOrder, Misread, fold, is_digits};
+use crate::Error;
+
+/// The date format that stands for spreadsheet serial numbers.
+pub(super) const SERIAL: &str = "excel";
+
+/// Folded names in English, Spanish, Portuguese and French.
+const MONTHS: [&str; 12] = [
+    "january enero janeiro janvier",
+    "february febrero fevereiro fevrier",
+    "march marzo marco mars",
+    "april abril avril",
+    "may mayo maio mai",
+    "june junio junho juin",
+    "july julio julho juillet",
+    "august agosto aout",
+    "september septiembre setiembre setembro septembre",
+    "october octubre outubro octobre",
+    "november noviembre novembro novembre",
+    "december diciembre dezembro decembre",
+];
+/// Words and ordinal endings between the parts of a date.
+const FILLERS: [&str; 15] =
+    ["de", "del", "of", "st", "nd", "rd", "th", "er", "o", "년", "월", "일", "年", "月", "日"];
+
+pub(super) fn invalid() -> Misread {
+    Misread::new(
+        "is not a valid date",
+        "write a day that exists as YYYY-MM-DD, or pass its pattern with --date-format",
+    )
+}
+
+/// Reads a date without a time of day.
+pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
+    if text.len() == 8 && is_digits(text) {
+        return build(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid);
+    }
+    let whole = text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
+    if whole.len() == 5 && is_digits(whole) {
+        let hint = "format the column as dates before saving, or pass --date-format excel";
+        return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint));
+    }
+    let words = words(text).ok_or_else(invalid)?;
+    let [first, second, third] = &words[..] else { return Err(invalid()) };
+    let by_name = |year: &str, name: &str, day: &str| build(year, &month(name)?.to_string(), day);
+    let found = if first.len() == 4 && is_digits(first) {
+        build(first, second, third).or_else(|| by_name(first, second, third))
+    } else if third.len() == 2 && is_digits(third) {
+        let hint =
+            "write the year with four digits, or pass a pattern such as --date-format %d/%m/%y";
+        return Err(Misread::new("has a two-digit year", hint));
+    } else if !is_digits(first) || !is_digits(second) {
+        by_name(third, second, first).or_else(|| by_name(third, first, second))
+    } else {
+        let contradicts = |name| {
+            let reason = format!("is not a valid date with the {name} first");
+            Err(Misread::new(reason, "correct the date, or change --days or --date-format"))
+        };
+        match (order, build(third, second, first), build(third, first, second)) {
+            (DayOrder::DayFirst, None, Some(_)) => return contradicts("day"),
+            (DayOrder::MonthFirst, Some(_), None) => return contradicts("month"),
+            (DayOrder::YearFirst, Some(one), Some(other)) if one != other => {
+                return Err(Misread::new(
+                    "is ambiguous: the day or the month can come first",
+                    format!(
+                        "pass --days day-first to read {one}, or --days month-first to read {other}"
+                    ),
+                ));
+            }
+            (DayOrder::MonthFirst, _, month_first) => month_first,
+            (_, day_first, month_first) => day_first.or(month_first),
+        }
+    };
+    found.ok_or_else(invalid)
+}
+
+/// Splits a date into folded runs of digits and of letters.
+fn words(text: &str) -> Option<Vec<String>> {
+    let mut words = Vec::new();
+    for mut part in
+        text.split(|it: char| it.is_whitespace() || "-/.,\u{2010}\u{2011}\u{2013}°".contains(it))
+    {
+        while let Some(first) = part.chars().next() {
+            let end =
+                part.find(|it: char| it.is_numeric() != first.is_numeric()).unwrap_or(part.len());
+            let (word, rest) = part.split_at(end);
+            if word.chars().any(|it| it.is_ascii_punctuation()) {
+                return None;
+            }
+            words.push(fold(word));
+            part = rest;
+        }
+    }
+    words.retain(|it| !FILLERS.contains(&it.as_str()));
+    Some(words)
+}
+
+/// Returns the only month whose name begins with `word`.
+fn month(word: &str) -> Option<usize> {
+    let mut months =
+        (1..).zip(MONTHS).filter(|it| it.1.split(' ').any(|name| name.starts_with(word)));
+    months.next().filter(|_| word.len() >= 3 && months.next().is_none()).map(|it| it.0)
+}
+
+fn build(year: &str, month: &str, day: &str) -> Option<Date> {
+    if year.len() != 4 || year.starts_with('0') || month.len() > 2 || day.len() > 2 {
+        return None;
+    }
+    Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
+}
+
+/// Converts a spreadsheet's count of days, rounded to milliseconds.
+pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
+    // The 1900 system counts 29 February 1900, which did not exist, as day 60.
+    let epoch = match days {
+        1.0..3e6 if is_1904 => date(1904, 1, 1),
+        1.0..60.0 => date(1899, 12, 31),
+        61.0..3e6 => date(1899, 12, 30),
+        _ => return None,
+    };
+    let elapsed = SignedDuration::from_millis((days * 86_400_000.0).round() as i64);
+    epoch.at(0, 0, 0, 0).checked_add(elapsed).ok()
+}
+
+/// Checks that a date format gives a date, and returns the order of day and month that the format implies.
+pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
+    if pattern == SERIAL {
+        return Ok(DayOrder::YearFirst);
+    }
+    // 22 November 2033 has different digits in each part.
+    let example = Timestamp::from_second(2_016_230_400).ok().and_then(|it| {
+        let text = strtime::format(pattern, &it.to_zoned_datetime(TimeZone::UTC)).ok()?;
+        let parsed = BrokenDownTime::parse(pattern, &text).ok()?;
+        (parsed.timestamp().is_some() || parsed.to_date().is_ok()).then_some(text)
+    });
+    let Some(example) = example else {
+        let message =
+            format!("the date format {pattern:?} is not a pattern with a year, a month and a day");
+        let hint = "pass a strftime pattern such as %d/%m/%Y with --date-format, or `excel` for serial numbers";
+        return Err(Error::new("bad-option", message, hint));
+    };
+    Ok(match (example.find("22"), example.find("11"), example.find("33")) {
+        (Some(day), Some(month), Some(year)) if day < month && month < year => DayOrder::DayFirst,
+        (Some(day), Some(month), Some(year)) if month < day && day < year => DayOrder::MonthFirst,
+        _ => DayOrder::YearFirst,
+    })
+}

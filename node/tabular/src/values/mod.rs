@@ -1,0 +1,152 @@
+//! The usual spellings of booleans, dates, times and numbers.
+
+mod date;
+mod number;
+mod time;
+
+pub(crate) use date::serial_date;
+use icu_normalizer::DecomposingNormalizerBorrowed;
+use jiff::tz::TimeZone;
+pub(crate) use number::typed_number;
+use serde::{Deserialize, Serialize};
+
+use crate::{Cell, Error, Format};
+
+const YES: [&str; 14] = [
+    "yes",
+    "y",
+    "true",
+    "t",
+    "1",
+    "x",
+    "si",
+    "s",
+    "sim",
+    "oui",
+    "verdadero",
+    "verdadeiro",
+    "vrai",
+    "v",
+];
+const NO: [&str; 9] = ["no", "n", "false", "f", "0", "nao", "non", "falso", "faux"];
+
+/// Returns the letters and digits of a text, in lower case and without accents: `Valid from` gives `validfrom`.
+pub fn fold(text: &str) -> String {
+    if text.is_ascii() {
+        return text
+            .chars()
+            .filter(char::is_ascii_alphanumeric)
+            .map(|it| it.to_ascii_lowercase())
+            .collect();
+    }
+    let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars());
+    // The voicing marks of kana distinguish words, and a few accents count as alphabetic.
+    let kept = |it: &char| {
+        matches!(it, '\u{3099}' | '\u{309a}')
+            || (it.is_alphanumeric() && !matches!(it, '\u{300}'..='\u{36f}'))
+    };
+    let folded = decomposed.flat_map(char::to_lowercase).filter(kept);
+    icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize_iter(folded).collect()
+}
+
+pub(crate) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit())
+}
+
+/// Order of day and month in dates that end with the year.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DayOrder {
+    /// No order is specified. A date that ends with the year is accepted if it has only one reading.
+    #[default]
+    YearFirst,
+    /// `24/10/2025`
+    DayFirst,
+    /// `10/24/2025`
+    MonthFirst,
+}
+
+/// The sign before the decimals of a number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DecimalSign {
+    /// `1,250.50`
+    Point,
+    /// `1.250,50`
+    Comma,
+}
+
+/// A reason why a value was refused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Misread {
+    /// A predicate that follows the value, such as "is not a valid date".
+    pub reason: String,
+    /// Advice for the user.
+    pub hint: String,
+}
+
+impl Misread {
+    fn new(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
+        Misread { reason: reason.into(), hint: hint.into() }
+    }
+}
+
+/// The conventions by which the cells of one file are converted.
+#[derive(Clone, Debug)]
+pub struct Spelling {
+    days: DayOrder,
+    date_format: Option<String>,
+    zone: Option<TimeZone>,
+    decimal: Option<DecimalSign>,
+    /// Whether the file's format makes the point of `24.000` a decimal point.
+    point_is_decimal: bool,
+}
+
+impl Spelling {
+    /// Creates the conventions of a file.
+    ///
+    /// `date_format` is a strftime pattern that is tried first, or `excel` for spreadsheet serial numbers. `zone` is an
+    /// IANA name, `UTC`, or an offset such as `-03:00`.
+    ///
+    /// # Errors
+    /// If the pattern cannot give a date, or the zone is unknown.
+    pub fn new(
+        format: Format,
+        days: DayOrder,
+        date_format: Option<&str>,
+        zone: Option<&str>,
+        decimal: Option<DecimalSign>,
+    ) -> Result<Spelling, Error> {
+        let implied = date_format.map(date::order_of_pattern).transpose()?.unwrap_or_default();
+        Ok(Spelling {
+            days: if days == DayOrder::YearFirst { implied } else { days },
+            date_format: date_format.map(str::to_owned),
+            zone: zone.map(time::zone).transpose()?,
+            decimal,
+            point_is_decimal: matches!(
+                format,
+                Format::Delimited(b',') | Format::Json | Format::JsonLines
+            ),
+        })
+    }
+
+    /// Reads yes or no, in English, Spanish, Portuguese or French.
+    ///
+    /// # Errors
+    /// If the cell is neither.
+    pub fn boolean(&self, cell: &Cell) -> Result<bool, Misread> {
+        let text = match cell.text() {
+            "1.0" | "1,0" => "1",
+            "0.0" | "0,0" => "0",
+            text => text.strip_suffix('.').unwrap_or(text),
+        };
+        // Folding would turn `-1` and `yes?` into a clear yes.
+        let is_word =
+            text.chars().all(|it| it.is_alphanumeric() || matches!(it, '\u{300}'..='\u{36f}'));
+        match fold(text).as_str() {
+            word if is_word && YES.contains(&word) => Ok(true),
+            word if is_word && NO.contains(&word) => Ok(false),
+            _ => Err(Misread::new("is neither yes nor no", "write yes or no")),
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Numbers, as digits. No value passes through floating point.
+
+use super::{DecimalSign, Misread, Spelling, is_digits};
+use crate::Cell;
+
+/// Largest exponent that is expanded.
+const MAX_EXPONENT: u16 = 100;
+/// Signs that can only group digits.
+const GROUPING: [char; 6] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{2019}'];
+
+impl Spelling {
+    /// Reads a number as plain decimal text, with the decimals as written: `1.250,50` gives `1250.50`.
+    ///
+    /// # Errors
+    /// If the cell is not a number, is ambiguous, or contradicts the specified decimal sign.
+    pub fn decimal(&self, cell: &Cell) -> Result<String, Misread> {
+        let invalid = || {
+            Misread::new(
+                "is not a valid number",
+                "write a number such as 1250.50, without a unit or currency",
+            )
+        };
+        let text = match cell {
+            Cell::Number(text) => return Ok(text.clone()),
+            Cell::Text(text) => text,
+            _ => return Err(invalid()),
+        };
+        let (is_negative, digits, exponent) = split(text).ok_or_else(invalid)?;
+        let read = |sign| {
+            let (whole, fraction) = parts(digits, sign)?;
+            Some(plain(is_negative, &whole, fraction, exponent.unwrap_or(0)))
+        };
+        let contradicts = |name| {
+            let reason = format!("is not a valid number with a decimal {name}");
+            Err(Misread::new(reason, "correct the value, or change --decimal"))
+        };
+        match (self.decimal, read('.'), read(',')) {
+            (_, None, None) => Err(invalid()),
+            (Some(DecimalSign::Point), None, _) => contradicts("point"),
+            (Some(DecimalSign::Comma), _, None) => contradicts("comma"),
+            (Some(DecimalSign::Point), Some(value), _)
+            | (Some(DecimalSign::Comma), _, Some(value))
+            | (None, Some(value), None)
+            | (None, None, Some(value)) => Ok(value),
+            (None, Some(point), Some(comma)) => {
+                if point == comma
+                    || (digits.contains('.') && (self.point_is_decimal || exponent.is_some()))
+                {
+                    Ok(point)
+                } else if exponent.is_some() {
+                    Ok(comma)
+                } else {
+                    let sign = if digits.contains('.') { "point" } else { "comma" };
+                    Err(Misread::new(
+                        format!("is ambiguous: the {sign} can separate thousands or decimals"),
+                        format!(
+                            "pass --decimal point to read {point}, or --decimal comma to read {comma}"
+                        ),
+                    ))
+                }
+            }
+        }
+    }
+
+    /// Reads a whole number. Decimals are accepted if they are zeros.
+    ///
+    /// # Errors
+    /// As [`Spelling::decimal`], and if the number has a fraction or an exponent, or is too large.
+    pub fn integer(&self, cell: &Cell) -> Result<i64, Misread> {
+        let value = self.decimal(cell)?;
+        if cell.text().contains(['e', 'E']) {
+            let reason = "is in scientific notation, and may have lost digits";
+            return Err(Misread::new(reason, "write all digits of the number"));
+        }
+        let whole = without_zero_fraction(&value);
+        if whole.contains('.') {
+            return Err(Misread::new("is not a whole number", "write a number without decimals"));
+        }
+        whole
+            .parse()
+            .map_err(|_| Misread::new("is too large", "write a number of at most 18 digits"))
+    }
+}
+
+/// Converts a number in JSON's syntax.
+pub(crate) fn typed_number(text: &str) -> Cell {
+    let Some((is_negative, digits, exponent)) = split(text) else {
+        return Cell::Error(format!("a number with an exponent beyond {MAX_EXPONENT}"));
+    };
+    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    Cell::Number(
+        without_zero_fraction(&plain(is_negative, whole, fraction, exponent.unwrap_or(0))).into(),
+    )
+}
+
+fn without_zero_fraction(value: &str) -> &str {
+    match value.split_once('.') {
+        Some((whole, fraction)) if fraction.bytes().all(|it| it == b'0') => whole,
+        _ => value,
+    }
+}
+
+/// Returns whether the number is negative, its digits with their separators, and its exponent.
+fn split(text: &str) -> Option<(bool, &str, Option<i16>)> {
+    let negated = text.strip_prefix(['-', '\u{2212}']);
+    let rest = negated.or_else(|| text.strip_prefix('+')).unwrap_or(text);
+    let Some((digits, exponent)) = rest.split_once(['e', 'E']) else {
+        return Some((negated.is_some(), rest, None));
+    };
+    let exponent = exponent.parse().ok().filter(|it: &i16| it.unsigned_abs() <= MAX_EXPONENT)?;
+    Some((negated.is_some(), digits, Some(exponent)))
+}
+
+/// Returns the digits before and after the decimal `sign`, if the other separators form valid groups.
+fn parts(digits: &str, sign: char) -> Option<(String, &str)> {
+    let (whole, fraction) = match digits.split_once(sign) {
+        Some((_, fraction)) if !is_digits(fraction) => return None,
+        Some(("", fraction)) => ("0", fraction),
+        Some(both) => both,
+        None => (digits, ""),
+    };
+    let Some(grouping) = whole.chars().find(|it| !it.is_ascii_digit()) else {
+        return is_digits(whole).then(|| (whole.to_owned(), fraction));
+    };
+    let mut groups = whole.split(grouping);
+    let is_valid = (matches!(grouping, '.' | ',') || GROUPING.contains(&grouping))
+        && groups.next().is_some_and(|it| (1..=3).contains(&it.len()) && !it.starts_with('0'))
+        && groups.all(|it| it.len() == 3 && is_digits(it));
+    is_valid.then(|| (whole.replace(grouping, ""), fraction))
+}
+
+/// Writes a number without an exponent or leading zeros.
+fn plain(is_negative: bool, whole: &str, fraction: &str, exponent: i16) -> String {
+    let zeros = "0".repeat(exponent.unsigned_abs().into());
+    let (digits, point) = if exponent < 0 {
+        ([&zeros, whole, fraction].concat(), whole.len())
+    } else {
+        let padding = zeros.get(fraction.len()..).unwrap_or("");
+        ([whole, fraction, padding].concat(), whole.len() + zeros.len())
+    };
+    let (whole, fraction) = digits.split_at(point);
+    let whole = whole.trim_start_matches('0');
+    let sign = if is_negative && digits.bytes().any(|it| it != b'0') { "-" } else { "" };
+    [
+        sign,
+        if whole.is_empty() { "0" } else { whole },
+        if fraction.is_empty() { "" } else { "." },
+        fraction,
+    ]
+    .concat()
+}

@@ -1,0 +1,208 @@
+//! Dates with a time of day, and time zones.
+
+use jiff::{
+    civil::{DateTime, Time},
+    fmt::strtime::BrokenDownTime,
+    tz::{AmbiguousOffset, Offset, TimeZone},
+};
+
+use super::{Misread, Spelling, date, is_digits};
+use crate::{Cell, Error};
+
+/// Longest text that is examined, in bytes.
+const MAX_BYTES: usize = 200;
+
+/// A date and time as a cell has it.
+struct Written {
+    /// Midnight if the cell has no time of day.
+    at: DateTime,
+    /// The digits after the seconds.
+    fraction: String,
+    /// The offset in RFC 3339's form.
+    offset: Option<String>,
+}
+
+impl Written {
+    fn new(at: DateTime, offset: Option<String>) -> Written {
+        let fraction = format!("{:09}", at.subsec_nanosecond()).trim_end_matches('0').to_owned();
+        Written { at, fraction, offset }
+    }
+}
+
+impl Spelling {
+    /// Reads a date as `YYYY-MM-DD`. The times 00:00:00 and 23:59:59, which databases add to dates, are ignored.
+    ///
+    /// # Errors
+    /// If the cell is not a date, is ambiguous, or has another time of day.
+    pub fn date(&self, cell: &Cell) -> Result<String, Misread> {
+        let Written { at, fraction, .. } = self.written(cell)?;
+        match (at.hour(), at.minute(), at.second()) {
+            (0, 0, 0) if fraction.bytes().all(|it| it == b'0') => Ok(at.date().to_string()),
+            (23, 59, 59) => Ok(at.date().to_string()),
+            _ => Err(Misread::new(
+                "has a time of day, but the field is a date",
+                "write only the date",
+            )),
+        }
+    }
+
+    /// Reads a time as RFC 3339. Text in that form is returned unchanged, and a date stands for its midnight.
+    ///
+    /// # Errors
+    /// If the cell is not a time, or has no offset and the zone does not give exactly one.
+    pub fn time(&self, cell: &Cell) -> Result<String, Misread> {
+        let Written { at, fraction, offset } = self.written(cell)?;
+        let offset = offset.map_or_else(|| self.offset_at(at), Ok)?;
+        let point = if fraction.is_empty() { "" } else { "." };
+        let (date, hour, minute, second) = (at.date(), at.hour(), at.minute(), at.second());
+        let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{point}{fraction}{offset}");
+        Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
+    }
+
+    fn offset_at(&self, at: DateTime) -> Result<String, Misread> {
+        let Some(zone) = &self.zone else {
+            let hint = "pass the zone with --zone, such as America/Montevideo or UTC, or add an offset such as -03:00";
+            return Err(Misread::new("has no time zone", hint));
+        };
+        let reason = match zone.to_ambiguous_timestamp(at).offset() {
+            AmbiguousOffset::Unambiguous { offset } => match written_offset(offset) {
+                Some(offset) => return Ok(offset),
+                None => "is earlier than the zone's standard time",
+            },
+            AmbiguousOffset::Gap { .. } => {
+                "does not exist in the zone, because the clocks moved forward"
+            }
+            AmbiguousOffset::Fold { .. } => {
+                "is ambiguous in the zone, because the clocks moved back"
+            }
+        };
+        Err(Misread::new(
+            reason,
+            "write the time with its offset, such as 2026-03-14T09:30:00-03:00",
+        ))
+    }
+
+    fn written(&self, cell: &Cell) -> Result<Written, Misread> {
+        let text = cell.text();
+        if text.len() > MAX_BYTES || matches!(cell, Cell::Error(_)) {
+            return Err(date::invalid());
+        }
+        if let Some(written) = self.date_format.as_deref().and_then(|it| by_pattern(it, text))
+            && !matches!(cell, Cell::Time(_))
+        {
+            return Ok(written);
+        }
+        let Some(colon) = text.find(':') else {
+            return Ok(Written::new(
+                date::read(text, self.days)?.to_datetime(Time::midnight()),
+                None,
+            ));
+        };
+        let (day, clock) =
+            text.split_at(text[..colon].trim_end_matches(|it: char| it.is_ascii_digit()).len());
+        let day = day.strip_suffix(|it: char| it.is_whitespace() || matches!(it, 'T' | 't'));
+        let day = date::read(day.ok_or_else(date::invalid)?, self.days)?;
+        let (time, fraction, offset) = read_clock(clock).ok_or_else(|| {
+            Misread::new(
+                "has an invalid time of day or offset",
+                "write a time such as 2026-03-14T09:30:00-03:00",
+            )
+        })?;
+        Ok(Written { at: day.to_datetime(time), fraction, offset })
+    }
+}
+
+fn by_pattern(pattern: &str, text: &str) -> Option<Written> {
+    if pattern == date::SERIAL {
+        return Some(Written::new(
+            date::serial_date(text.replace(',', ".").parse().ok()?, false)?,
+            None,
+        ));
+    }
+    let parsed = BrokenDownTime::parse(pattern, text).ok()?;
+    let written = match (parsed.timestamp(), parsed.offset()) {
+        (Some(instant), _) => Written::new(Offset::UTC.to_datetime(instant), Some("Z".into())),
+        (None, Some(offset)) => {
+            Written::new(parsed.to_datetime().ok()?, Some(written_offset(offset)?))
+        }
+        (None, None) => Written::new(parsed.to_datetime().ok()?, None),
+    };
+    // `%Y` also matches a two-digit year.
+    (written.at.year() >= 1000).then_some(written)
+}
+
+/// Reads a time of day, the digits after its seconds, and its offset.
+fn read_clock(text: &str) -> Option<(Time, String, Option<String>)> {
+    let end =
+        text.find(|it: char| !it.is_ascii_digit() && !":.,".contains(it)).unwrap_or(text.len());
+    let (digits, rest) = text.split_at(end);
+    let (digits, fraction) = match digits.split_once(['.', ',']) {
+        Some(both) => Some(both).filter(|it| is_digits(it.1))?,
+        None => (digits, ""),
+    };
+    let (hour, minute, second) = match digits.split(':').collect::<Vec<_>>()[..] {
+        [hour, minute] if fraction.is_empty() => (hour, minute, "00"),
+        [hour, minute, second] => (hour, minute, second),
+        _ => return None,
+    };
+    if hour.len() > 2 || minute.len() != 2 || second.len() != 2 {
+        return None;
+    }
+    let rest = rest.replace(char::is_whitespace, "").to_ascii_lowercase();
+    let halves = [("am", 0), ("a.m.", 0), ("pm", 12), ("p.m.", 12)];
+    let half = halves.iter().find_map(|(name, hours)| Some((rest.strip_prefix(name)?, hours)));
+    let (hour, rest) = match (hour.parse::<i8>().ok()?, half) {
+        (hour, None) => (hour, rest.as_str()),
+        (hour @ 1..=12, Some((rest, hours))) => (hour % 12 + hours, rest),
+        _ => return None,
+    };
+    let offset = match rest {
+        "" => None,
+        // RFC 3339 distinguishes these two from `Z`.
+        "+00:00" | "-00:00" => Some(rest.to_owned()),
+        _ => Some(written_offset(read_offset(rest)?)?),
+    };
+    Some((
+        Time::new(hour, minute.parse().ok()?, second.parse().ok()?, 0).ok()?,
+        fraction.into(),
+        offset,
+    ))
+}
+
+/// Reads `z`, `utc`, `+0300`, `-03`, `-03:00` or `gmt-3`, in lower case.
+fn read_offset(text: &str) -> Option<Offset> {
+    if matches!(text, "z" | "utc" | "gmt") {
+        return Some(Offset::UTC);
+    }
+    let text = text.strip_prefix("utc").or_else(|| text.strip_prefix("gmt")).unwrap_or(text);
+    let digits = text.strip_prefix(['+', '-', '\u{2212}'])?;
+    let (hours, minutes) = match digits.split_once(':') {
+        Some(both) => both,
+        None if digits.len() == 4 => digits.split_at_checked(2)?,
+        None => (digits, "00"),
+    };
+    if !is_digits(hours) || !is_digits(minutes) || hours.len() > 2 || minutes.len() != 2 {
+        return None;
+    }
+    let (hours, minutes): (i32, i32) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let sign = if text.starts_with('+') { 60 } else { -60 };
+    Offset::from_seconds(sign * (hours * 60 + minutes)).ok().filter(|_| hours < 24 && minutes < 60)
+}
+
+/// Writes an offset as RFC 3339 does, which has no seconds.
+fn written_offset(offset: Offset) -> Option<String> {
+    let (sign, seconds) = (if offset.is_negative() { '-' } else { '+' }, offset.seconds().abs());
+    match seconds {
+        0 => Some("Z".into()),
+        _ => (seconds % 60 == 0)
+            .then(|| format!("{sign}{:02}:{:02}", seconds / 3600, seconds / 60 % 60)),
+    }
+}
+
+pub(super) fn zone(name: &str) -> Result<TimeZone, Error> {
+    let fixed = read_offset(&name.trim().to_ascii_lowercase()).map(TimeZone::fixed);
+    fixed.or_else(|| TimeZone::get(name.trim()).ok().filter(|it| !it.is_unknown())).ok_or_else(|| {
+        let hint = "pass --zone with a name such as America/Montevideo, with UTC, or with an offset such as -03:00";
+        Error::new("bad-option", format!("the time zone {name:?} is unknown"), hint)
+    })
+}

@@ -1,0 +1,147 @@
+//! Examines the ZIP archive of a workbook before calamine loads parts of it into memory.
+
+use std::io::{BufRead, BufReader, Read, Seek};
+
+use zip::ZipArchive;
+
+use super::{damaged, ods};
+use crate::{
+    Error, Format, MAX_INFLATED_BYTES, MAX_ODS_INFLATED_BYTES, MAX_ROW_BYTES,
+    MAX_SHARED_STRINGS_BYTES,
+    kind::{Kind, unsupported},
+};
+
+const MAX_PARTS: usize = 10_000;
+/// Largest part that describes the workbook, such as its styles, in bytes.
+const MAX_DESCRIPTION_BYTES: u64 = 16 << 20;
+/// Most XML tags in the shared strings. A plain string has four.
+const MAX_STRING_TAGS: u64 = 12_000_000;
+/// Largest product of the styles' tags and their longest tag: calamine copies fonts and formats into each style.
+const MAX_STYLE_BYTES: u64 = 512 << 20;
+
+/// Recognizes a ZIP archive by the names of its parts.
+pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
+    let mut zip = ZipArchive::new(input).map_err(|_| {
+        unsupported(
+            "a damaged or incomplete workbook or ZIP archive",
+            "copy or save the file again",
+        )
+    })?;
+    if zip.len() > MAX_PARTS {
+        return Err(Error::too_large(format!("the ZIP archive has more than {MAX_PARTS} parts")));
+    }
+    let mut media_type = Vec::new();
+    if let Ok(part) = zip.by_name("mimetype") {
+        part.take(100).read_to_end(&mut media_type).map_err(damaged)?;
+    }
+    let has =
+        |end: &str| zip.file_names().flatten().any(|it| it.to_ascii_lowercase().ends_with(end));
+    let save = "save the table as CSV or XLSX";
+    if media_type.starts_with(b"application/vnd.oasis.opendocument.spreadsheet") {
+        Ok(Kind::Workbook(Format::Ods))
+    } else if media_type.starts_with(b"application/vnd.oasis.opendocument") {
+        Err(unsupported("an OpenDocument file other than a spreadsheet", save))
+    } else if has("word/document.xml") {
+        Err(unsupported("a Word document", save))
+    } else if has("workbook.bin") {
+        Ok(Kind::OtherTable(unsupported("a binary Excel workbook (XLSB)", save)))
+    } else if has("workbook.xml") || has("workbook.xml.rels") {
+        Ok(Kind::Workbook(Format::Xlsx))
+    } else {
+        let hint = "extract the table from the archive, or save the table as CSV or XLSX";
+        Err(unsupported("a ZIP archive without a workbook", hint))
+    }
+}
+
+/// Refuses a workbook beyond the limits. Every part is inflated, because its declared size may be false.
+pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(), Error> {
+    let mut zip = ZipArchive::new(input).map_err(damaged)?;
+    let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };
+    let mut left = limit;
+    for index in 0..zip.len() {
+        let part = zip.by_index(index).map_err(damaged)?;
+        let name = part.name().map_err(damaged)?.to_ascii_lowercase();
+        let is = |ends: &[&str]| ends.iter().any(|it| name.ends_with(it));
+        let (what, own_limit) = if is(&["sharedstrings.xml"]) {
+            ("the workbook's text", MAX_SHARED_STRINGS_BYTES)
+        } else if is(&[
+            "styles.xml",
+            "theme1.xml",
+            "workbook.xml",
+            "workbook.xml.rels",
+            "/.rels",
+            "manifest.xml",
+        ]) {
+            ("a description in the workbook", MAX_DESCRIPTION_BYTES)
+        } else {
+            ("the workbook", limit)
+        };
+        let (what, stated) =
+            if own_limit <= left { (what, own_limit) } else { ("the workbook", limit) };
+        let allowed = own_limit.min(left);
+        let too_large = || Error::too_large(format!("{what} inflates to more than {stated} bytes"));
+        if part.size() > allowed {
+            return Err(too_large());
+        }
+        let size = Size::of(part.take(allowed + 1), is(&[".xml", ".rels"]))?;
+        if size.bytes > allowed {
+            return Err(too_large());
+        }
+        if is(&["sharedstrings.xml"]) && size.tags > MAX_STRING_TAGS {
+            return Err(Error::too_large(format!(
+                "the workbook has more than {} texts",
+                MAX_STRING_TAGS / 4
+            )));
+        }
+        if format == Format::Xlsx
+            && is(&["styles.xml"])
+            && size.tags * size.longest.max(1024) > MAX_STYLE_BYTES
+        {
+            return Err(Error::too_large("the workbook has too many styles"));
+        }
+        left -= size.bytes;
+        if format == Format::Ods && is(&["content.xml"]) {
+            // The part is inflated again, now that its size is known.
+            ods::check(BufReader::new(zip.by_index(index).map_err(damaged)?))?;
+        }
+    }
+    Ok(())
+}
+
+/// Measures of an inflated part.
+#[derive(Default)]
+struct Size {
+    bytes: u64,
+    tags: u64,
+    /// Longest distance between the starts of two tags, in bytes.
+    longest: u64,
+}
+
+impl Size {
+    fn of(part: impl Read, is_xml: bool) -> Result<Size, Error> {
+        let mut part = BufReader::with_capacity(64 << 10, part);
+        let (mut size, mut run) = (Size::default(), 0);
+        loop {
+            let chunk = part.fill_buf().map_err(damaged)?;
+            let count = chunk.len();
+            if count == 0 {
+                return Ok(size);
+            }
+            for &byte in if is_xml { chunk } else { &[] } {
+                if byte == b'<' {
+                    size.tags += 1;
+                    size.longest = size.longest.max(run);
+                    run = 0;
+                }
+                run += 1;
+            }
+            if size.longest.max(run) > MAX_ROW_BYTES as u64 {
+                return Err(Error::too_large(format!(
+                    "the workbook has a value of more than {MAX_ROW_BYTES} bytes"
+                )));
+            }
+            size.bytes += count as u64;
+            part.consume(count);
+        }
+    }
+}

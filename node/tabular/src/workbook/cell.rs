@@ -1,0 +1,64 @@
+//! Converts the typed values of a workbook.
+
+use calamine::{Data, ExcelDateTime, ExcelDateTimeType};
+
+use crate::{Cell, values};
+
+/// Spreadsheets keep 15 significant digits.
+const FIRST_INEXACT: f64 = 1e15;
+
+pub(super) fn of(value: &Data) -> Cell {
+    match value {
+        Data::Empty => Cell::Empty,
+        Data::String(text) => Cell::of_text(text),
+        Data::Bool(value) => Cell::Bool(*value),
+        Data::Int(value) => number(*value as f64),
+        Data::Float(value) => number(*value),
+        Data::DateTime(value) => serial(value),
+        Data::DateTimeIso(text) if text.contains('-') => time(text),
+        Data::DateTimeIso(text) => Cell::of_text(text),
+        Data::DurationIso(text) => match text.parse::<jiff::SignedDuration>() {
+            Ok(value) => duration(value.as_secs_f64()),
+            Err(_) => Cell::of_text(text),
+        },
+        Data::Error(error) => Cell::Error(error.to_string()),
+    }
+}
+
+fn number(value: f64) -> Cell {
+    if !value.is_finite() {
+        return Cell::Error("#NUM!".into());
+    }
+    if value.abs() >= FIRST_INEXACT {
+        return Cell::Error(format!(
+            "{value:E} has lost its digits after the 15th; format the column as text and enter the value again"
+        ));
+    }
+    match values::typed_number(&format!("{value:.14e}")) {
+        Cell::Number(text) if text.contains('.') => Cell::Number(text.trim_end_matches('0').into()),
+        other => other,
+    }
+}
+
+fn serial(value: &ExcelDateTime) -> Cell {
+    let days = value.as_f64();
+    if value.is_duration() || (0.0..1.0).contains(&days) {
+        return duration(days * 86_400.0);
+    }
+    // Calamine has no accessor for the date system, and its own conversion clamps values that are out of range.
+    let is_1904 = *value == ExcelDateTime::new(days, ExcelDateTimeType::DateTime, true);
+    match values::serial_date(days, is_1904) {
+        Some(date) => time(&date.to_string()),
+        None => Cell::Error(format!("{days} is formatted as a date, but is not a valid date")),
+    }
+}
+
+fn time(text: &str) -> Cell {
+    Cell::Time(text.strip_suffix("T00:00:00").unwrap_or(text).into())
+}
+
+fn duration(seconds: f64) -> Cell {
+    let sign = if seconds < 0.0 { "-" } else { "" };
+    let seconds = seconds.abs().round() as u64;
+    Cell::Text(format!("{sign}{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60))
+}

@@ -1,0 +1,126 @@
+//! Bounds an ODS workbook. Calamine expands repeated rows and cells in memory, and silently drops those beyond a sheet.
+
+use std::io::BufRead;
+
+use quick_xml::{
+    Reader,
+    events::{BytesStart, Event},
+};
+
+use super::damaged;
+use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS};
+
+const MAX_ROWS: u64 = 1 << 20;
+/// Most bytes of text, with repeated cells expanded.
+const MAX_TEXT_BYTES: u64 = 64 << 20;
+/// Attributes whose text calamine keeps, or that give a cell a value.
+const VALUES: [&str; 6] = [
+    "office:value",
+    "office:string-value",
+    "office:date-value",
+    "office:time-value",
+    "office:boolean-value",
+    "table:formula",
+];
+
+/// Position and extent of a sheet.
+#[derive(Default)]
+struct Sheet {
+    /// Rows so far, including the current row's repeats.
+    rows: u64,
+    row_repeats: u64,
+    /// Columns so far, including the current cell's repeats.
+    columns: u64,
+    cell_repeats: u64,
+    /// Extent of the cells with values.
+    height: u64,
+    width: u64,
+}
+
+/// Refuses a `content.xml` that expands beyond the limits.
+pub(super) fn check(content: impl BufRead) -> Result<(), Error> {
+    let mut reader = Reader::from_reader(content);
+    reader.config_mut().expand_empty_elements = true;
+    let (mut buffer, mut sheet) = (Vec::new(), Sheet::default());
+    // Cells of earlier sheets, cells that calamine stores before it trims the sheets, and bytes of text.
+    let (mut earlier, mut stored, mut text) = (0, 0, 0_u64);
+    // Depths of tables and cells: a drawing in a cell can contain a table.
+    let (mut tables, mut cells) = (0_u64, 0_u64);
+    loop {
+        buffer.clear();
+        let mut bytes = 0;
+        match reader.read_event_into(&mut buffer).map_err(damaged)? {
+            Event::Eof => return Ok(()),
+            Event::Start(tag) => match tag.name().as_ref() {
+                "table:table" => tables += 1,
+                "table:table-row" if cells == 0 => {
+                    sheet.row_repeats = repeats(&tag, "table:number-rows-repeated")?;
+                    sheet.rows += sheet.row_repeats;
+                    (sheet.columns, sheet.cell_repeats) = (0, 0);
+                }
+                "table:table-cell" | "table:covered-table-cell" => {
+                    cells += 1;
+                    if cells == 1 {
+                        // Empty cells are stored only if another cell follows them.
+                        stored += sheet.cell_repeats;
+                        sheet.cell_repeats = repeats(&tag, "table:number-columns-repeated")?;
+                        sheet.columns += sheet.cell_repeats;
+                    }
+                    for attribute in tag.attributes().with_checks(false) {
+                        let attribute = attribute.map_err(damaged)?;
+                        let key: &str = attribute.key.as_ref();
+                        if VALUES.contains(&key) || key.ends_with(":value-type") {
+                            bytes += attribute.value.len().max(1) as u64;
+                        }
+                    }
+                }
+                "text:s" => bytes = repeats(&tag, "text:c")?,
+                "text:p" | "text:tab" | "text:line-break" => bytes = 1,
+                _ => {}
+            },
+            Event::End(tag) => match tag.name().as_ref() {
+                "table:table-cell" | "table:covered-table-cell" => cells = cells.saturating_sub(1),
+                "table:table" => {
+                    tables = tables.saturating_sub(1);
+                    if tables == 0 {
+                        earlier += sheet.height * sheet.width;
+                        sheet = Sheet::default();
+                    }
+                }
+                _ => {}
+            },
+            Event::Text(content) => bytes = content.len() as u64,
+            Event::GeneralRef(_) => bytes = 4,
+            _ => {}
+        }
+        if cells > 0 && bytes > 0 {
+            if sheet.columns > MAX_COLUMNS as u64 {
+                return Err(Error::wide_row(sheet.rows));
+            }
+            if sheet.rows > MAX_ROWS {
+                return Err(Error::too_large(format!("a sheet has more than {MAX_ROWS} rows")));
+            }
+            (sheet.height, sheet.width) = (sheet.rows, sheet.width.max(sheet.columns));
+            text =
+                text.saturating_add(bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
+        }
+        if (earlier + sheet.height * sheet.width).max(stored) > MAX_ODS_CELLS {
+            return Err(Error::too_large(format!(
+                "the ODS workbook has more than {MAX_ODS_CELLS} cells"
+            )));
+        }
+        if text > MAX_TEXT_BYTES {
+            return Err(Error::too_large(format!(
+                "the ODS workbook has more than {MAX_TEXT_BYTES} bytes of text"
+            )));
+        }
+    }
+}
+
+fn repeats(tag: &BytesStart<'_>, name: &str) -> Result<u64, Error> {
+    let Some(attribute) = tag.try_get_attribute(name).map_err(damaged)? else { return Ok(1) };
+    match attribute.value.parse::<u32>() {
+        Ok(count) if count > 0 => Ok(count.into()),
+        _ => Err(damaged(format!("{name} is not a valid count"))),
+    }
+}
