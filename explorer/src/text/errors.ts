@@ -150,6 +150,12 @@ export const errors = {
     "O nó não conseguiu ler a solicitação. Verifique os dados; se estiverem corretos, recarregue a página.",
     "Le nœud n’a pas pu lire la requête. Vérifiez votre saisie ; si elle est correcte, rechargez la page.",
   ],
+  "error.bad-file": [
+    "The node cannot read this file. The detail below names the cause and the remedy.",
+    "El nodo no puede leer este archivo. El detalle siguiente indica la causa y la solución.",
+    "O nó não consegue ler este arquivo. O detalhe abaixo indica a causa e a solução.",
+    "Le nœud ne peut pas lire ce fichier. Le détail ci-dessous en indique la cause et le remède.",
+  ],
   "error.body-too-large": [
     "The data is too large for one request. Send it in smaller parts.",
     "Los datos son demasiado grandes para una sola solicitud. Envíelos en partes más pequeñas.",

@@ -20,6 +20,12 @@ export interface Column<T> {
   numeric?: boolean;
 }
 
+/** A cell that takes the place of a row's columns from the index `from` on, in the rows for which it is not `false`. */
+export interface Span<T> {
+  from: number;
+  cell: (row: T) => ReactElement | false;
+}
+
 interface TableProps<T> {
   /** The table's name for screen readers. */
   label: string;
@@ -36,7 +42,8 @@ export function Table<T>({
   rows,
   empty,
   rowKey,
-}: TableProps<T> & { rows: readonly T[] }): ReactElement {
+  span,
+}: TableProps<T> & { rows: readonly T[]; span?: Span<T> }): ReactElement {
   if (rows.length === 0) return <Empty>{empty}</Empty>;
   const shown = columns.filter((it) => it !== false);
   return (
@@ -53,15 +60,20 @@ export function Table<T>({
           </tr>
         </thead>
         <tbody>
-          {rows.map((row, index) => (
-            <tr key={rowKey?.(row) ?? index}>
-              {shown.map((it, at) => (
-                <td key={at} data-numeric={it.numeric}>
-                  {(it.cell ?? it.text)?.(row)}
-                </td>
-              ))}
-            </tr>
-          ))}
+          {rows.map((row, index) => {
+            const wide = span?.cell(row);
+            const cells = wide ? shown.slice(0, span?.from) : shown;
+            return (
+              <tr key={rowKey?.(row) ?? index}>
+                {cells.map((it, at) => (
+                  <td key={at} data-numeric={it.numeric}>
+                    {(it.cell ?? it.text)?.(row)}
+                  </td>
+                ))}
+                {wide && <td colSpan={shown.length - cells.length}>{wide}</td>}
+              </tr>
+            );
+          })}
         </tbody>
       </table>
     </div>

@@ -14,7 +14,7 @@ export const messages = {
   keys: ["Keys", "Claves", "Chaves", "Clés"],
   roles: ["Roles", "Roles", "Papéis", "Rôles"],
   created: ["Created", "Creación", "Criação", "Création"],
-  validUntil: ["Valid until", "Vigente hasta", "Válido até", "Valide jusqu’au"],
+  validUntil: ["Valid until (UTC)", "Vigente hasta (UTC)", "Válido até (UTC)", "Valide jusqu’au (UTC)"],
   noExpiry: ["No expiry", "Sin vencimiento", "Sem vencimento", "Sans échéance"],
   saved: ["Change saved", "Cambio guardado", "Alteração salva", "Modification enregistrée"],
   nameHint: [
@@ -188,7 +188,7 @@ export const messages = {
   ],
 
   key: ["Key", "Clave", "Chave", "Clé"],
-  validFrom: ["Valid from", "Vigente desde", "Válida a partir de", "Valide du"],
+  validFrom: ["Valid from (UTC)", "Vigente desde (UTC)", "Válida a partir de (UTC)", "Valide du (UTC)"],
   keysExpiring: [
     "{count, plural, =0 {No key expires} one {# key expires} other {# keys expire}} within {days} days.",
     "{count, plural, =0 {Ninguna clave vence} one {# clave vence} other {# claves vencen}} en los próximos {days} días.",

@@ -6,6 +6,7 @@ import { useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Import, ImportLink } from "../import";
 import { Approvals, useHasProposals } from "./Approvals";
 import { Correction, NewResult } from "./Entry";
 import { messages } from "./messages";
@@ -39,6 +40,9 @@ export default function Controls(): ReactElement {
           <Approvals />
         </Overview>
       </Route>
+      <Route path="/controls/import">
+        <Import kind="control-result" />
+      </Route>
       <Route path="/controls/new">{author ? <NewResult /> : refused}</Route>
       <Route path={`/controls/${member}/:id/correct`}>
         {({ id = "" }) => (author ? <Correction member={member} id={id} /> : refused)}
@@ -57,9 +61,12 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   ];
   if (useHasProposals() || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
   const enter = (
-    <LinkButton kind="primary" href="/controls/new">
-      {t("enter")}
-    </LinkButton>
+    <>
+      <ImportLink kind="control-result" />
+      <LinkButton kind="primary" href="/controls/new">
+        {t("enter")}
+      </LinkButton>
+    </>
   );
   return (
     <Page title={t("title")} actions={can("inspector", "officer") && enter}>

@@ -4,7 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils";
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useText } from "../../text";
 import { Field } from "../../ui/fields";
-import css from "./documents.module.css";
+import { FileDrop } from "../../ui/FileDrop";
 import { messages } from "./messages";
 
 export interface Hashed {
@@ -36,7 +36,6 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
   const t = useText(messages);
   const [share, setShare] = useState<number>();
   const [failed, setFailed] = useState(false);
-  const [over, setOver] = useState(false);
   const running = useRef<AbortController>(null);
   useEffect(() => () => running.current?.abort(), []);
 
@@ -55,34 +54,14 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
   return (
     <Field label={label} optional={optional} hint={t("staysHere")} error={failed ? t("unreadable") : undefined}>
       {(control) => (
-        <div
-          className={css.drop}
-          data-over={over || undefined}
-          onDragOver={(event) => {
-            event.preventDefault();
-            setOver(true);
-          }}
-          onDragLeave={() => setOver(false)}
-          onDrop={(event) => {
-            event.preventDefault();
-            setOver(false);
-            void take(event.dataTransfer.files[0]);
-          }}
+        <FileDrop
+          {...control}
+          onFile={take}
+          ref={(input) => input?.setCustomValidity(incomplete ? t("chooseFile") : "")}
         >
-          <input
-            type="file"
-            title=""
-            {...control}
-            ref={(input) => input?.setCustomValidity(incomplete ? t("chooseFile") : "")}
-            onChange={({ target }) => {
-              void take(target.files?.[0]);
-              // Otherwise choosing the same file again fires no event.
-              target.value = "";
-            }}
-          />
           <p role="status">{share === undefined ? value && <strong>{value.name}</strong> : t("reading", { share })}</p>
           <span>{t("drop")}</span>
-        </div>
+        </FileDrop>
       )}
     </Field>
   );

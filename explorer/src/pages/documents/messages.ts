@@ -75,8 +75,8 @@ export const messages = {
   issuedUntil: ["Issued until", "Emitido hasta", "Emitido até", "Délivré jusqu’au"],
   kind: ["Kind of document", "Tipo de documento", "Tipo de documento", "Type de document"],
   details: ["Details", "Detalles", "Detalhes", "Détails"],
-  validFrom: ["Valid from", "Vigente desde", "Válido a partir de", "Valide du"],
-  validUntil: ["Valid until", "Vigente hasta", "Válido até", "Valide jusqu’au"],
+  validFrom: ["Valid from (UTC)", "Vigente desde (UTC)", "Válido a partir de (UTC)", "Valide du (UTC)"],
+  validUntil: ["Valid until (UTC)", "Vigente hasta (UTC)", "Válido até (UTC)", "Valide jusqu’au (UTC)"],
   noEnd: ["No end date", "Sin vencimiento", "Sem data final", "Sans échéance"],
   "kind.certificate-of-origin": [
     "Certificate of origin",

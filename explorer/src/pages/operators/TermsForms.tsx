@@ -11,12 +11,7 @@ import { FormDialog } from "../../ui/forms";
 import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { messages } from "./messages";
-import { operatorPath } from "./parts";
-
-const SCHEMES =
-  "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
-    " ",
-  );
+import { operatorPath, SCHEMES } from "./parts";
 
 interface Terms {
   types: string[];
@@ -53,9 +48,11 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
   const draft = useDraft("certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
+    irregular: false,
     scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "",
   });
-  const { name, street, city, granted, ...form } = draft.value;
+  const { name, street, city, granted, irregular, ...form } = draft.value;
+  const isRfc = form.scheme === "mx-rfc";
   async function submit(): Promise<void> {
     const { number, scheme, identifier } = form;
     const record = {
@@ -77,16 +74,24 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
         await ok(
           api.POST("/v1/aeo/authorizations", {
             params: WAIT,
-            body: { ...form, valid_until: form.valid_until || undefined },
+            body: {
+              ...form,
+              valid_until: form.valid_until || undefined,
+              accept_irregular_rfc: (isRfc && irregular) || undefined,
+            },
           }),
         ),
       );
       draft.set({ granted: true });
     }
     await file("strict");
+    // The node normalizes the number.
+    const { authorization } = await ok(
+      api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path: { member, number } } }),
+    );
     draft.clear();
     announce(t("done"));
-    navigate(operatorPath({ member, number }));
+    navigate(operatorPath(authorization));
   }
   return (
     <FormDialog title={t("do.certify")} submit={t("do.certify")} onSubmit={submit} onClose={onClose}>
@@ -107,12 +112,14 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
             />
             <Input label={t("identifier")} required {...draft.bind("identifier")} />
           </Row>
+          {isRfc && (
+            <Check label={t("irregularRfc")} checked={irregular} onChange={(irregular) => draft.set({ irregular })} />
+          )}
           <Row>
             <Input
               label={t("number")}
               hint={t("numberHint")}
               required
-              pattern="[A-Z0-9\-]{1,24}"
               value={form.number}
               onChange={(it) => draft.set({ number: it.toUpperCase() })}
             />

@@ -4,6 +4,7 @@ import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Import, ImportLink } from "../import";
 import { Approvals } from "./Approvals";
 import { Arrangements, ProposeArrangement } from "./Arrangements";
 import { Authorizations } from "./Authorizations";
@@ -29,6 +30,9 @@ export default function Operators(): ReactElement {
           <Approvals />
         </Overview>
       </Route>
+      <Route path="/operators/import">
+        <Import kind="authorizations" />
+      </Route>
       <Route path="/operators/:member/:number">
         {({ member, number }) => <Operator member={member} number={number} />}
       </Route>
@@ -43,9 +47,12 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   const arranging = path === "/operators/arrangements";
   const Create = arranging ? ProposeArrangement : Certify;
   const create = (
-    <Button kind="primary" onClick={() => setOpen(true)}>
-      {t(arranging ? "mra.propose" : "do.certify")}
-    </Button>
+    <>
+      {!arranging && <ImportLink kind="authorizations" />}
+      <Button kind="primary" onClick={() => setOpen(true)}>
+        {t(arranging ? "mra.propose" : "do.certify")}
+      </Button>
+    </>
   );
   return (
     <Page title={t("title")} actions={can(arranging ? "supervisor" : "officer") && create}>

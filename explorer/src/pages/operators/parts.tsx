@@ -5,6 +5,11 @@ import { useText } from "../../text";
 import { Status, type Tone } from "../../ui/marks";
 import { terms } from "./terms";
 
+export const SCHEMES =
+  "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
+    " ",
+  );
+
 export function toneOf(standing: string): Tone {
   if (standing === "valid" || standing === "suspended") return standing;
   return standing === "not-yet-valid" ? "neutral" : "ended";

@@ -48,7 +48,7 @@ export const messages = {
   parties: ["Parties", "Partes", "Partes", "Parties"],
   partners: ["Partners", "Socios", "Parceiros", "Partenaires"],
   records: ["Records shared", "Datos compartidos", "Dados compartilhados", "Données partagées"],
-  period: ["Period", "Vigencia", "Vigência", "Période"],
+  period: ["Period (UTC)", "Vigencia (UTC)", "Vigência (UTC)", "Période (UTC)"],
   openEnded: ["From {day}", "Desde el {day}", "A partir de {day}", "À partir du {day}"],
   noAgreements: [
     "There are no agreements yet. A supervisor can propose one.",
@@ -247,8 +247,8 @@ export const messages = {
     "Minúsculas, dígitos e hifens, como apreensoes-2027.",
     "Minuscules, chiffres et tirets, par exemple saisies-2027.",
   ],
-  firstDay: ["First day", "Primer día", "Primeiro dia", "Premier jour"],
-  lastDay: ["Last day", "Último día", "Último dia", "Dernier jour"],
+  firstDay: ["First day (UTC)", "Primer día (UTC)", "Primeiro dia (UTC)", "Premier jour (UTC)"],
+  lastDay: ["Last day (UTC)", "Último día (UTC)", "Último dia (UTC)", "Dernier jour (UTC)"],
   retentionDays: ["Retention in days", "Conservación en días", "Retenção em dias", "Conservation en jours"],
   limit: [
     "Share only some records",

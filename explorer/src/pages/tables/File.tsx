@@ -18,7 +18,7 @@ type Props = { table: TableId; version: Version };
 type Chunk = Uint8Array<ArrayBuffer>;
 
 /** A shorter chunk is the last one. */
-const CHUNK_BYTES = 262_144;
+export const CHUNK_BYTES = 262_144;
 /** 256 MiB, the limit of `precinto table publish`. */
 const MAX_CHUNKS = 1024;
 const PREVIEW = { bytes: 16_384, lines: 12 };
@@ -35,6 +35,12 @@ async function readChunk({ table, version }: Props, chunk: number, t: Text<typeo
   }
 }
 
+/** The ledger does not record a file's format. Workbooks are zip files, and an ODS file starts with its media type. */
+function extensionOf(start: string): string {
+  if (start.startsWith("PK\x03\x04")) return start.slice(0, 100).includes("opendocument") ? "ods" : "xlsx";
+  return /^\s*[[{]/.test(start) ? "json" : "csv";
+}
+
 async function save(props: Props, t: Text<typeof messages>): Promise<void> {
   const [state, chunks] = [sha256.create(), [] as Chunk[]];
   do {
@@ -44,8 +50,7 @@ async function save(props: Props, t: Text<typeof messages>): Promise<void> {
     chunks.push(chunk);
   } while (chunks.at(-1)?.length === CHUNK_BYTES);
   if (bytesToHex(state.digest()) !== props.version.digest) throw new Error(t("mismatch"));
-  // A table is CSV or JSON, and the ledger does not say which.
-  const extension = /^\s*[[{]/.test(new TextDecoder().decode(chunks[0])) ? "json" : "csv";
+  const extension = extensionOf(new TextDecoder().decode(chunks[0]));
   download(`${props.table.name}-${props.version.label}.${extension}`, new Blob(chunks));
   announce(t("matches"));
 }
@@ -78,7 +83,8 @@ export function Preview(props: Props): ReactElement {
     staleTime: Infinity,
     async queryFn() {
       const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
-      return new TextDecoder().decode(start, { stream: true }).split(/\r?\n/, PREVIEW.lines).join("\n");
+      const text = new TextDecoder().decode(start, { stream: true });
+      return ["xlsx", "ods"].includes(extensionOf(text)) ? null : text.split(/\r?\n/, PREVIEW.lines).join("\n");
     },
   });
   return (
@@ -89,7 +95,7 @@ export function Preview(props: Props): ReactElement {
           {(lines) => (
             <>
               <pre className={css.lines} role="group" aria-label={t("file")} tabIndex={0}>
-                {lines}
+                {lines ?? t("workbook")}
               </pre>
               <small>{t("previewNote")}</small>
             </>

@@ -5,6 +5,7 @@ import { useText } from "../../text";
 import { NotFound, Page } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List } from "../../ui/tables";
+import { Import, ImportLink } from "../import";
 import { messages } from "./messages";
 import { Owner, ReferenceTable } from "./ReferenceTable";
 
@@ -12,6 +13,9 @@ export default function Tables(): ReactElement {
   return (
     <Switch>
       <Route path="/tables" component={Overview} />
+      <Route path="/tables/import">
+        <Import kind="table" />
+      </Route>
       <Route path="/tables/:owner/:name">{({ owner, name }) => <ReferenceTable owner={owner} name={name} />}</Route>
       <Route component={NotFound} />
     </Switch>
@@ -21,7 +25,7 @@ export default function Tables(): ReactElement {
 function Overview(): ReactElement {
   const t = useText(messages);
   return (
-    <Page title={t("title")} lead={t("lead")}>
+    <Page title={t("title")} lead={t("lead")} actions={<ImportLink kind="table" />}>
       <List<Schemas["TableView"]>
         label={t("title")}
         queryKey={["table-list"]}

@@ -33,7 +33,7 @@ export const messages = {
     "Commune à tous les membres",
   ],
   changed: ["Last publication", "Última publicación", "Última publicação", "Dernière publication"],
-  onDay: ["In force on", "Vigente al", "Vigente em", "En vigueur le"],
+  onDay: ["In force on (UTC)", "Vigente al (UTC)", "Vigente em (UTC)", "En vigueur le (UTC)"],
   backToToday: ["Back to today", "Volver a hoy", "Voltar para hoje", "Revenir à aujourd’hui"],
   inForceToday: [
     "Version {label} is in force today.",
@@ -61,7 +61,7 @@ export const messages = {
     "Nenhuma tabela com este titular e nome foi publicada.",
     "Aucune table n’a été publiée avec ce propriétaire et ce nom.",
   ],
-  effective: ["In force from", "Vigente desde", "Vigente desde", "En vigueur à partir du"],
+  effective: ["In force from (UTC)", "Vigente desde (UTC)", "Vigente desde (UTC)", "En vigueur à partir du (UTC)"],
   rows: ["Rows", "Filas", "Linhas", "Lignes"],
   source: ["Source", "Fuente", "Fonte", "Source"],
   digest: ["SHA-256 digest", "Huella SHA-256", "Hash SHA-256", "Empreinte SHA-256"],
@@ -105,6 +105,12 @@ export const messages = {
     "Este nodo no puede obtener el archivo. Quien lo publicó no lo compartió con su administración o no está disponible.",
     "Este nó não consegue obter o arquivo. Quem o publicou não o compartilhou com sua administração ou está indisponível.",
     "Ce nœud ne peut pas obtenir le fichier. Son éditeur ne l’a pas partagé avec votre administration, ou est injoignable.",
+  ],
+  workbook: [
+    "The file is a workbook. Download it to see its rows.",
+    "El archivo es un libro de hojas de cálculo. Descárguelo para ver sus filas.",
+    "O arquivo é uma pasta de planilhas. Baixe-o para ver as linhas.",
+    "Le fichier est un classeur. Téléchargez-le pour voir ses lignes.",
   ],
   preview: [
     "Show the first lines",

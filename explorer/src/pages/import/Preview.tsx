@@ -1,0 +1,201 @@
+/** The rows as the node understood them, before anything is written. */
+import { type ReactElement, type ReactNode, useMemo, useState } from "react";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
+import { Button, Check } from "../../ui/fields";
+import { Dialog, Form } from "../../ui/forms";
+import { Actions, Facts } from "../../ui/layout";
+import { Day, Status, Verdict } from "../../ui/marks";
+import { get, type JsonObject, listAt, textAt } from "../controls/json";
+import { fieldsOf } from "../controls/schema";
+import { useWords } from "../controls/words";
+import { terms } from "../operators/terms";
+import css from "./import.module.css";
+import { messages } from "./messages";
+import { DownloadErrors, Errors, Rows } from "./parts";
+import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
+import { isOpen } from "./writing";
+
+interface Props {
+  kind: RowKind;
+  reading: Reading;
+  onBack: () => void;
+  onImport: () => void;
+}
+
+/** A row whose authorization is unchanged may still bring a name. */
+const changeOf = (row: ReadRow): string =>
+  row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? "record");
+
+export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: Props): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const [skip, setSkip] = useState(false);
+  const { bad, good, total, changes, writes } = useMemo(() => {
+    const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
+    const changes = (["new", "amend", "name", "unchanged", "record"] as const)
+      .map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const)
+      .filter(([, count]) => count > 0);
+    return { bad, good: countRows(good), total: countRows(rows), changes, writes: countRows(good.filter(isOpen)) };
+  }, [rows]);
+  const list = changes.map(([name, count]) => t(`count.${name}`, { count })).join(", ");
+  const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
+  const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
+  return (
+    <>
+      <Verdict tone={good === 0 ? "ended" : good < total ? "suspended" : "valid"}>
+        {good === 0 ? t("noneGood") : t("summary", { good, total, list })}
+      </Verdict>
+      {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
+      {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
+      {writes > 0 ? (
+        <Form
+          submit={t("import", { count: writes })}
+          onSubmit={async () => onImport()}
+          cancel={t("back")}
+          onCancel={onBack}
+        >
+          {bad.length > 0 && (
+            <Check required label={t("skipBad", { count: total - good })} checked={skip} onChange={setSkip} />
+          )}
+        </Form>
+      ) : (
+        <Actions>
+          <Button onClick={onBack}>{t("back")}</Button>
+          {good > 0 && t("nothingToImport")}
+        </Actions>
+      )}
+      <ReadRows rows={rows} bad={bad} columns={columns} />
+    </>
+  );
+}
+
+export interface Understood {
+  title: string;
+  cell: (row: ReadRow) => ReactNode;
+}
+
+/** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
+export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const [onlyBad, setOnlyBad] = useState(false);
+  const status = (row: ReadRow): ReactElement =>
+    isBad(row) ? (
+      <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
+    ) : (
+      <Status tone={changeOf(row) === "unchanged" ? "neutral" : "valid"}>{t.code("row", changeOf(row))}</Status>
+    );
+  return (
+    <>
+      {props.bad.length > 0 && (
+        <Actions>
+          <Check label={t("onlyBad")} checked={onlyBad} onChange={setOnlyBad} />
+          <DownloadErrors rows={props.bad} />
+        </Actions>
+      )}
+      <Rows<ReadRow>
+        key={String(onlyBad)}
+        label={t("step.preview")}
+        rows={onlyBad ? props.bad : props.rows}
+        columns={[{ title: c("status"), cell: status }, ...props.columns]}
+        span={{ from: 2, cell: (row) => isBad(row) && <Errors {...row} /> }}
+      />
+    </>
+  );
+}
+
+function useAuthorizationColumns(): Understood[] {
+  const [t, c, o] = [useText(messages), useText(common), useText(terms)];
+  const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
+  const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
+  const answer = (field: "consent" | "publish"): Understood => ({
+    title: t(`short.${field}`),
+    cell: (row) => c(text(row, field) === "yes" ? "yes" : "no"),
+  });
+  return [
+    {
+      title: t("operator"),
+      cell: (row) => (
+        <>
+          {text(row, "name")}
+          <code>{text(row, "identifier")}</code>
+          {row.change && <small lang="en">{row.change}</small>}
+        </>
+      ),
+    },
+    {
+      title: t("field.number"),
+      cell: (row) => (
+        <>
+          <code>{text(row, "number")}</code>
+          <small>{o.code("standing", text(row, "status"))}</small>
+        </>
+      ),
+    },
+    {
+      title: t("typesAndRoles"),
+      cell: (row) => (
+        <>
+          {text(row, "types")}
+          <small>
+            {text(row, "roles")
+              .split("+")
+              .map((it) => o.code("role", it))
+              .join(", ")}
+          </small>
+        </>
+      ),
+    },
+    { title: t("field.valid_from"), cell: (row) => day(row, "valid_from") },
+    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || t("noEnd") },
+    answer("consent"),
+    answer("publish"),
+  ];
+}
+
+const MAX_GOODS_SHOWN = 3;
+const documentOf = (row: ReadRow): JsonObject => row.document ?? {};
+
+function useRecordColumns(): Understood[] {
+  const [t, words] = [useText(messages), useWords()];
+  const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
+  const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
+  function goods(row: ReadRow): ReactNode {
+    const lines = listAt(documentOf(row), "/lines");
+    return lines.slice(0, MAX_GOODS_SHOWN).map((_, at) => {
+      const [hs, origin, mass, worth] = ["hs", "origin", "net_mass", "value"].map((it) =>
+        value(row, `/lines/${at}/${it}`),
+      );
+      const more = at === MAX_GOODS_SHOWN - 1 && lines.length > MAX_GOODS_SHOWN && "…";
+      return <div key={at}>{[hs, origin, mass && `${mass} kg`, worth, more].filter(Boolean).join(" · ")}</div>;
+    });
+  }
+  return [
+    ...["/reference", "/controlled", "/result"].map(field),
+    { title: words.label("/lines"), cell: goods },
+    { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
+  ];
+}
+
+function WholeRecord({ document }: { document: JsonObject }): ReactElement {
+  const [t, c, words] = [useText(messages), useText(common), useWords()];
+  const [open, setOpen] = useState(false);
+  const reference = textAt(document, "/reference");
+  return (
+    <>
+      <Button kind="link" aria-label={`${t("show")} ${reference}`} onClick={() => setOpen(true)}>
+        {t("show")}
+      </Button>
+      {open && (
+        <Dialog title={reference} onClose={() => setOpen(false)}>
+          <div className={css.record}>
+            <Facts items={fieldsOf("").map((it) => [words.label(it), words.value(it, get(document, it))])} />
+          </div>
+          <Actions>
+            <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+          </Actions>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,155 @@
+/** Publishes a version of a reference table. The file is published byte for byte, so it has no mapping. */
+import { type ReactElement, useState } from "react";
+import { useLocation } from "wouter";
+import { api, ApiError, committed, ok, WAIT } from "../../api/client";
+import { useSession } from "../../api/session";
+import { isoDay, useFormat, useText } from "../../text";
+import { announce } from "../../ui/feedback";
+import { Button, Check, Input, Select } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { Actions, Facts, Page } from "../../ui/layout";
+import { Verdict } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { CHUNK_BYTES } from "../tables/File";
+import { messages as tableMessages } from "../tables/messages";
+import css from "./import.module.css";
+import { messages } from "./messages";
+import { FileField, HowRead, Progress, Steps } from "./parts";
+import { ReadRows } from "./Preview";
+import { countRows, isBad, read, type Reading, type Upload } from "./reading";
+
+/** Sends the chunks that the node does not have yet. Sending a chunk again changes nothing. */
+async function upload({ bytes }: Upload, sha256: string, onProgress: (sent: number) => void): Promise<void> {
+  for (let chunk = 0; chunk * CHUNK_BYTES < bytes.length;) {
+    const { chunks, complete } = await ok(
+      api.PUT("/v1/files/{sha256}/{chunk}", {
+        params: { path: { sha256, chunk }, query: { bytes: bytes.length } },
+        headers: { "Content-Type": "application/octet-stream" },
+        body: [],
+        bodySerializer: () => bytes.subarray(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES),
+      }),
+    );
+    chunk = complete ? Infinity : Math.max(chunk + 1, chunks);
+    onProgress(Math.min(chunk * CHUNK_BYTES, bytes.length));
+  }
+}
+
+export default function TableImport(): ReactElement {
+  const [t, table, format] = [useText(messages), useText(tableMessages), useFormat()];
+  const [{ can, member }, [, navigate]] = [useSession(), useLocation()];
+  const draft = useDraft("import:table", {
+    ...{ name: "", kind: "", label: "", effective: isoDay(), source: "" },
+    common: !can("officer"),
+  });
+  const [file, setFile] = useState<Upload>();
+  const [reading, setReading] = useState<Reading>();
+  const [sent, setSent] = useState<number>();
+  const { name, kind, effective, common } = draft.value;
+  const label = draft.value.label.trim();
+
+  async function publish(file: Upload, { digest, total_rows }: Reading): Promise<void> {
+    if (!digest) throw new ApiError("internal");
+    // The file goes first, so that the node can check records as soon as the version exists.
+    setSent(0);
+    await upload(file, digest, setSent);
+    const body = { ...draft.value, label, digest, rows: total_rows };
+    try {
+      committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));
+      announce(t("published"));
+    } catch (error) {
+      // An attempt whose response was lost, or an earlier publication of the same version.
+      if (!(error instanceof ApiError && error.code === "already-published")) throw error;
+      announce(t("alreadyPublished"));
+    }
+    draft.clear();
+    navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
+  }
+  function back(): void {
+    setReading(undefined);
+    setSent(undefined);
+  }
+
+  function preview(file: Upload, reading: Reading): ReactElement {
+    const { rows, columns, total_rows: total } = reading;
+    const bad = rows.filter(isBad);
+    const fields = [...new Set(rows.flatMap((it) => Object.keys(it.understood ?? {})))];
+    return (
+      <>
+        <HowRead file={file} reading={reading} />
+        {bad.length === 0 ? (
+          <>
+            <Verdict tone="valid" then={t("tableFrom", { day: format.day(effective) })}>
+              {t("tableGood", { total, label, name })}
+            </Verdict>
+            <Form submit={t("publish")} onSubmit={() => publish(file, reading)} cancel={t("back")} onCancel={back}>
+              {sent !== undefined && <Progress label={t("uploading")} done={sent} total={file.bytes.length} />}
+            </Form>
+          </>
+        ) : (
+          <>
+            <Verdict tone="ended" then={t("tableBadRows", { count: countRows(bad) })}>
+              {t("tableBad")}
+            </Verdict>
+            <Actions>
+              <Button onClick={back}>{t("back")}</Button>
+            </Actions>
+          </>
+        )}
+        {columns.length > 0 && (
+          <Facts items={[[t("step.columns"), format.list(columns.map((it) => it.heading).filter(Boolean))]]} />
+        )}
+        {rows.length > 0 && (
+          <ReadRows
+            rows={rows}
+            bad={bad}
+            columns={(fields.length > 0 ? fields : [t("cause")]).map((title) => ({
+              title,
+              cell: (row) => <code>{row.understood?.[title]}</code>,
+            }))}
+          />
+        )}
+        {rows.length > 0 && rows.length < total && <small>{t("firstRowsOnly")}</small>}
+      </>
+    );
+  }
+
+  return (
+    <Page title={t("title.table")} lead={t("lead.table")}>
+      <Steps
+        steps={["file", "preview", "publish"]}
+        current={!reading ? "file" : sent === undefined ? "preview" : "publish"}
+      />
+      {file && reading ? (
+        preview(file, reading)
+      ) : (
+        <Form
+          submit={t("preview")}
+          onSubmit={async () => setReading(file && (await read("table", file, { table: { kind, name, label } })))}
+        >
+          <FileField value={file} onChange={setFile} />
+          <div className={css.options}>
+            <Input
+              label={t("tableName")}
+              hint={t("tableNameHint")}
+              required
+              pattern="[a-z0-9\-]{1,32}"
+              {...draft.bind("name")}
+            />
+            <Select label={table("kind")} options={table.options("kind")} required {...draft.bind("kind")} />
+            <Input label={table("version")} hint={t("labelHint")} required maxLength={32} {...draft.bind("label")} />
+            <Input type="date" label={table("effective")} required {...draft.bind("effective")} />
+          </div>
+          <Input label={table("source")} hint={t("sourceHint")} optional maxLength={200} {...draft.bind("source")} />
+          {can("supervisor") && (
+            <Check
+              label={t("commonTable")}
+              disabled={!can("officer")}
+              checked={common}
+              onChange={(common) => draft.set({ common })}
+            />
+          )}
+        </Form>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,34 @@
+/** The titles and the usual values of the fields that an import fills. */
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import type { Options } from "../../ui/fields";
+import { useWords } from "../controls/words";
+import { SCHEMES } from "../operators/parts";
+import { terms } from "../operators/terms";
+import { messages } from "./messages";
+import type { RowKind } from "./reading";
+
+export interface FieldWords {
+  title: (field: string) => string;
+  /** Suggestions for a constant or a translation. */
+  choices: (field: string) => Options;
+}
+
+export function useFieldWords(kind: RowKind): FieldWords {
+  const [t, c, o, words] = [useText(messages), useText(common), useText(terms), useWords()];
+  if (kind === "control-result")
+    return { title: (field) => words.path(`/${field}`), choices: (field) => words.options(`/${field}`) ?? [] };
+  const answers: Options = [
+    ["yes", c("yes")],
+    ["no", c("no")],
+  ];
+  const choices = new Map<string, Options>([
+    ["scheme", SCHEMES.map((it) => [it, ""])],
+    ["types", o.options("type")],
+    ["roles", o.options("role")],
+    ["status", o.options("standing")],
+    ["consent", answers],
+    ["publish", answers],
+  ]);
+  return { title: (field) => t.code("field", field), choices: (field) => choices.get(field) ?? [] };
+}

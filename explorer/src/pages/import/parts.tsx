@@ -1,0 +1,175 @@
+/** The parts that all imports show: the steps, the file, and the rows with their errors. */
+import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
+import { useFormat, useText } from "../../text";
+import { Note } from "../../ui/feedback";
+import { Button, Field } from "../../ui/fields";
+import { FileDrop } from "../../ui/FileDrop";
+import { csv, download } from "../../ui/files";
+import { Actions, Facts } from "../../ui/layout";
+import { type Column, type Span, Table } from "../../ui/tables";
+import css from "./import.module.css";
+import { messages } from "./messages";
+import { MAX_FILE_MIB, type Reading, type RowError, type Upload } from "./reading";
+
+export type Step = "file" | "columns" | "preview" | "write" | "publish";
+
+/** The list of steps. It takes the focus when the step changes, because the button that was pressed is gone. */
+export function Steps({ steps, current }: { steps: Step[]; current: Step }): ReactElement {
+  const [t, list] = [useText(messages), useRef<HTMLOListElement>(null)];
+  useEffect(() => {
+    if (document.activeElement === document.body) list.current?.focus();
+  }, [current, list]);
+  return (
+    <ol ref={list} className={css.steps} aria-label={t("steps")} tabIndex={-1}>
+      {steps.map((it) => (
+        <li key={it} aria-current={it === current ? "step" : undefined}>
+          {t(`step.${it}`)}
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+export function FileField(props: { value?: Upload; onChange: (file: Upload | undefined) => void }): ReactElement {
+  const t = useText(messages);
+  const [problem, setProblem] = useState<"tooLarge" | "unreadable">();
+  async function take(file: File | undefined): Promise<void> {
+    if (!file) return;
+    const isTooLarge = file.size > MAX_FILE_MIB << 20;
+    // The bytes are copied now, because a browser refuses to read a file that was saved again after it was chosen.
+    const buffer = isTooLarge ? undefined : await file.arrayBuffer().catch(() => undefined);
+    setProblem(buffer ? undefined : isTooLarge ? "tooLarge" : "unreadable");
+    props.onChange(buffer && { name: file.name, bytes: new Uint8Array(buffer) });
+  }
+  const limit = { size: MAX_FILE_MIB };
+  return (
+    <Field label={t("file")} hint={t("fileHint", limit)} error={problem && t(problem, limit)}>
+      {(control) => (
+        <FileDrop {...control} onFile={take} ref={(it) => it?.setCustomValidity(props.value ? "" : t("chooseFile"))}>
+          <p role="status">{props.value && <strong>{props.value.name}</strong>}</p>
+          <span>{t("drop")}</span>
+        </FileDrop>
+      )}
+    </Field>
+  );
+}
+
+/** Says how the node read the file. */
+export function HowRead({ file, reading }: { file: Upload; reading: Reading }): ReactElement {
+  const t = useText(messages);
+  const { format, encoding, sheet, heading_line } = reading;
+  return (
+    <div className={css.read}>
+      <Facts
+        items={[
+          [t("file"), file.name],
+          [t("format"), t.code("format", format)],
+          [t("option.encoding"), encoding],
+          [t("option.sheet"), sheet],
+          [t("option.heading_row"), !format.startsWith("JSON") && heading_line],
+        ]}
+      />
+    </div>
+  );
+}
+
+/** A translated sentence, and the node's own detail in English. */
+export function Problem({ detail, children }: { detail: string; children: ReactNode }): ReactElement {
+  return (
+    <div role="alert">
+      <Note tone="suspended">
+        <p>{children}</p>
+        <p lang="en" className={css.detail}>
+          <small>{detail}</small>
+        </p>
+      </Note>
+    </div>
+  );
+}
+
+const MAX_ERRORS_SHOWN = 5;
+
+/** The errors of a row: the column, the value and the cause, and the line if the record has several. */
+export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
+  const t = useText(messages);
+  return (
+    <ul className={css.errors}>
+      {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, field, value, reason, hint }, at) => (
+        <li key={at}>
+          {lines.length > 1 && `${t("line")} ${line}: `}
+          {field && <strong>{field} </strong>}
+          {value && <q>{value}</q>} <span lang="en">{reason}</span>
+          <small lang="en">{hint}</small>
+        </li>
+      ))}
+      {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}
+    </ul>
+  );
+}
+
+export function DownloadErrors({ rows }: { rows: readonly { errors: RowError[] }[] }): ReactElement {
+  const t = useText(messages);
+  function save(): void {
+    const cells = rows.flatMap((row) => row.errors.map((it) => [it.line, it.field, it.value, it.reason, it.hint]));
+    download("errors.csv", csv([["line", "field", "value", "reason", "hint"], ...cells]), "text/csv");
+  }
+  return (
+    <Button kind="link" onClick={save}>
+      {t("downloadErrors")}
+    </Button>
+  );
+}
+
+const PAGE_ROWS = 50;
+
+interface RowsProps<T> {
+  label: string;
+  rows: readonly T[];
+  columns: (Column<T> | false)[];
+  span?: Span<T>;
+}
+
+/** Rows of the file with their line numbers, one page at a time. */
+export function Rows<T extends { lines: number[] }>({ label, rows, columns, span }: RowsProps<T>): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const [page, setPage] = useState(0);
+  const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
+  const lines = ({ lines }: T): string => (lines.length > 1 ? `${lines[0]}–${lines.at(-1)}` : String(lines[0]));
+  const go = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {
+    const target = Math.max(0, Math.min(to, last));
+    return (
+      <Button aria-disabled={target === page} onClick={() => setPage(target)}>
+        {t(`page.${name}`)}
+      </Button>
+    );
+  };
+  return (
+    <div className={css.rows}>
+      <Table
+        label={label}
+        empty={t("noRows")}
+        rows={rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
+        span={span}
+        columns={[{ title: t("line"), text: lines }, ...columns]}
+      />
+      {last > 0 && (
+        <Actions>
+          {go("first", 0)}
+          {go("previous", page - 1)}
+          <span role="status">{t("page", { page: format.number(page + 1), pages: format.number(last + 1) })}</span>
+          {go("next", page + 1)}
+          {go("last", last)}
+        </Actions>
+      )}
+    </div>
+  );
+}
+
+export function Progress({ label, done, total }: { label: string; done: number; total: number }): ReactElement {
+  return (
+    <label className={css.progress}>
+      {label}
+      <progress value={done} max={total} />
+    </label>
+  );
+}

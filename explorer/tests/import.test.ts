@@ -1,0 +1,213 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Locator, Page } from "playwright-core";
+import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
+
+const id = unique().toUpperCase();
+
+const choose = (page: Page, name: string, buffer: Buffer): Promise<void> =>
+  page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/csv", buffer });
+
+const follow = (page: Page, name: string): Promise<void> => page.getByRole("link", { name, exact: true }).click();
+const rowOf = (page: Page, line: number): Locator =>
+  page.getByRole("row").filter({ has: page.getByRole("cell", { name: String(line), exact: true }) });
+
+async function map(page: Page, field: string, source: { column: string } | { value: string }): Promise<void> {
+  const label = "column" in source ? source.column : "The same value in every row";
+  await page.getByLabel(`Source of ${field}`, { exact: true }).selectOption({ label });
+  if ("value" in source) await page.getByLabel(`Constant for ${field}`, { exact: true }).fill(source.value);
+}
+
+async function saved(page: Page, button: string): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
+  return readFileSync(await download.path(), "utf8");
+}
+
+story("files are mapped, previewed and imported", async ({ open, step }) => {
+  const directory = mkdtempSync(join(tmpdir(), "precinto-import-"));
+  const officer = await open("pe-sunat", "officer", "/operators");
+
+  // More rows than one page of the preview. Line 5 has a day that does not exist.
+  const name = (at: number): string => (at === 0 ? `Ñandú ${MARKUP}` : `Compañía ${at}`);
+  const duns = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e6) * 100 + at);
+  const rows = Array.from({ length: 53 }, (_, at) => {
+    const day = at === 1 ? "31/02/2026" : "04/03/2026";
+    return `"${name(at).replaceAll('"', '""')}";${duns(at)};PE ${id}/${at};AEOF;Importación;${day};;Sí`;
+  });
+  const headings = "Razón social;DUNS;Certificado;Tipo;Actividad;Válido desde;Válido hasta;Consentimiento";
+  const list = Buffer.from(["Operadores autorizados 2026", "", headings, ...rows].join("\r\n"), "latin1");
+
+  await step("a Spanish list is mapped, and the mapping survives a wrong file and a reload", async () => {
+    await follow(officer, "Import a list");
+    await choose(officer, "lista.pdf", Buffer.from("%PDF-1.7\n\0\0\0"));
+    await see(officer.getByRole("alert"), /cannot read this file/);
+    await see(officer.getByRole("alert"), "PDF");
+    await choose(officer, "lista.csv", list);
+    for (const text of ["CSV (semicolons)", "windows-1252", "The columns do not fit yet"]) await see(officer, text);
+    await map(officer, "Kind of identifier", { value: "duns" });
+    await map(officer, "Identifier", { column: "DUNS" });
+    await map(officer, "Authorization no.", { column: "Certificado" });
+    await map(officer, "Roles in the supply chain", { column: "Actividad" });
+    await map(officer, "Publish the identifier permanently", { value: "no" });
+    await press(officer, "Convert values: Roles in the supply chain");
+    await press(officer, "Add the sample values");
+    await officer.getByLabel("Read as 1").fill("importer");
+    await inspect(officer, "import-conversion");
+    await press(officer, "Apply");
+    await officer.getByLabel("Order in dates").selectOption("day-first");
+    await officer.reload();
+    await choose(officer, "lista.csv", list);
+    await see(officer, "windows-1252");
+    await inspect(officer, "import-columns");
+  });
+
+  await step("the preview marks the bad row, and the command line takes the mapping", async () => {
+    const [file, mapping] = [join(directory, "lista.csv"), join(directory, "mapping.toml")];
+    writeFileSync(file, list);
+    writeFileSync(mapping, await saved(officer, "Download this mapping"));
+    const options = ["--mapping", mapping, "--dry-run", "--skip-bad"];
+    assert.equal((await cli("--at", "pe-sunat", "aeo", "import", file, ...options)).rows, 52);
+
+    await press(officer, "Show the preview");
+    await see(officer, "52 of 53 rows can be imported: 52 new.");
+    for (const text of [name(0), `PE-${id}-0`, "4 Mar 2026", "AEOC+AEOS"]) await see(rowOf(officer, 4), text);
+    for (const text of ["Invalid", "Válido desde", "31/02/2026"]) await see(rowOf(officer, 5), text);
+    assert.equal(await officer.locator("main img").count(), 0);
+    await press(officer, "Next");
+    await see(rowOf(officer, 56), name(52));
+    await inspect(officer, "import-preview");
+    await officer.getByLabel("Show only rows with errors").check();
+    assert.equal(await officer.locator("tbody tr").count(), 1);
+    assert.match(await saved(officer, "Download the errors (CSV)"), /\r\n5,"Válido desde","31\/02\/2026",/);
+  });
+
+  await step("an import continues after a lost response, and a second import changes nothing", async () => {
+    await press(officer, "Import 52 rows");
+    await see(officer, "52 of 53 rows can be imported");
+    await officer.getByLabel("Skip the row that cannot be imported").check();
+    await officer.route(
+      "**/v1/aeo/authorizations/batch?*",
+      async (route) => {
+        await route.fetch();
+        await route.abort();
+      },
+      { times: 1 },
+    );
+    await press(officer, "Import 52 rows");
+    await see(officer, "52 rows are not confirmed.");
+    await inspect(officer, "import-interrupted");
+    await press(officer, "Continue the import");
+    await see(officer, "52 rows were imported. 1 was skipped.");
+    await see(rowOf(officer, 5), "31/02/2026");
+    await inspect(officer, "import-result");
+
+    await press(officer, "Import another file");
+    await choose(officer, "lista.csv", list);
+    await see(officer, "windows-1252");
+    await press(officer, "Show the preview");
+    await see(officer, "52 of 53 rows can be imported: 52 unchanged.");
+    await officer.goto(`/operators/pe-sunat/PE-${id}-0`);
+    await officer.getByRole("heading", { name: name(0), exact: true }).waitFor();
+  });
+
+  await step("the certify form takes an irregular RFC on request, and a number with a slash", async () => {
+    await follow(officer, "Operators");
+    await press(officer, "Certify an operator");
+    const form = officer.getByRole("dialog");
+    await form.getByLabel("Legal name").fill("Transportes del Norte");
+    await form.getByLabel("City").fill("Lima");
+    await form.getByLabel("Kind of identifier").selectOption("mx-rfc");
+    await form.getByLabel("Identifier", { exact: true }).fill("QWE010203AB0");
+    await form.getByLabel("Authorization no.").fill(`mx ${id}/26`);
+    for (const label of ["Security and safety", "Carrier"]) await form.getByLabel(label).check();
+    await press(form, "Certify an operator");
+    await see(form.getByRole("alert"), "check digit");
+    await form.getByLabel("Accept this RFC").check();
+    await press(form, "Certify an operator");
+    await officer.waitForURL(`**/operators/pe-sunat/MX-${id}-26`);
+  });
+
+  await step("an inspector imports a national table of control results with a mapping file", async () => {
+    const inspector = await open("pe-sunat", "inspector", "/operators/import");
+    await see(inspector.getByRole("alert"), "[role-required]");
+    await follow(inspector, "Controls");
+    await follow(inspector, "Import results");
+    const table = [
+      "Acta;Día;Partida;País;Kilos;Dictamen",
+      `${id}-1;04/03/2026 09:30;0901.11.90;co;24.000;Sin novedad`,
+      `${id}-1;04/03/2026 09:30;1801.00.19;ec;310,5;Sin novedad`,
+      `${id}-2;05/03/2026 10:00;6403.99.90;cn;80;En trámite`,
+    ];
+    await choose(inspector, "actas.csv", Buffer.from(table.join("\n")));
+    await see(inspector, "The columns do not fit yet");
+    const load = (text: string): Promise<void> =>
+      inspector
+        .locator("input[accept='.toml']")
+        .setInputFiles({ name: "actas.toml", mimeType: "text/plain", buffer: Buffer.from(text) });
+    await load(`zome = "America/Lima"`);
+    await see(inspector, "zome is an unknown key");
+    await load(`
+      days = "day-first"
+      zone = "America/Lima"
+      decimal = "comma"
+      [fields]
+      reference = "Acta"
+      controlled = "Día"
+      kind = { value = "control" }
+      direction = { value = "import" }
+      transport_mode = { value = "1" }
+      hs_edition = { value = "2022" }
+      controls = { value = "40" }
+      "selection/reason" = { value = "officer" }
+      "author/method" = { value = "goods" }
+      result = { column = "Dictamen", codes = { "Sin novedad" = "A1" } }
+      "lines/hs" = { column = "Partida", take = 6 }
+      "lines/origin" = "País"`);
+    await see(inspector, "Mapping loaded");
+    await inspector.getByLabel("Another field").selectOption("lines/0/net_mass");
+    await press(inspector, "Add the field");
+    await inspector.getByLabel(/^Source of .*Net mass/).selectOption({ label: "Kilos" });
+    await inspect(inspector, "import-columns-results");
+    await press(inspector, "Show the preview");
+    await see(inspector, "2 of 3 rows can be imported: 1 control result.");
+    for (const text of ["4 Mar 2026, 14:30 UTC", "0901.11 · Colombia · 24,000 kg", "1801.00 · Ecuador · 310.5 kg"])
+      await see(inspector, text);
+    for (const text of ["Dictamen", "En trámite", "has no translation"]) await see(rowOf(inspector, 4), text);
+    await inspect(inspector, "import-preview-results");
+    await inspector.getByLabel("Skip the row").check();
+    await press(inspector, "Import 2 rows");
+    await see(inspector, "2 rows were imported. 1 was skipped.");
+    await follow(inspector, "Show the list");
+    await follow(inspector, `${id}-1`);
+    await see(inspector, "24,000");
+  });
+
+  await step("a reference table with a bad code is refused, and a good table is published", async () => {
+    await follow(officer, "Tables");
+    await follow(officer, "Publish a version");
+    await choose(officer, "paises.csv", Buffer.from("Código;Nombre\npe;Perú\nUruguay;Uruguay\n"));
+    await officer.getByLabel("Name of the table").fill("countries");
+    await officer.getByLabel("Content").selectOption("codes");
+    await officer.getByLabel("Version", { exact: true }).fill("2026");
+    await inspect(officer, "import-table");
+    await press(officer, "Show the preview");
+    await see(officer, "This file cannot be published.");
+    await see(rowOf(officer, 3), "Invalid");
+    await inspect(officer, "import-table-refused");
+
+    // The file is longer than one chunk of an upload.
+    const offices = `code,text\n${Array.from({ length: 12_000 }, (_, at) => `${at},Office ${id} ${at}\n`).join("")}`;
+    await press(officer, "Back");
+    await choose(officer, "aduanas.csv", Buffer.from(offices));
+    await see(officer, "aduanas.csv");
+    await officer.getByLabel("Name of the table").fill(`offices-${id.toLowerCase()}`);
+    await press(officer, "Show the preview");
+    await see(officer, "can be published, with 12,000 rows.");
+    await press(officer, "Publish this version");
+    await see(officer, "Version 2026 is in force today.");
+    assert.equal(await saved(officer, "Download this version"), offices);
+  });
+  rmSync(directory, { recursive: true });
+});
