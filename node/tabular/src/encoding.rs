@@ -97,7 +97,7 @@ fn detect(input: &mut dyn Input) -> Result<&'static Encoding, Error> {
         runs.count(&run, before.is_ascii_alphabetic(), lines.current());
     }
     // The detector is unreliable on the few accents of a Western table.
-    let western = runs.western > 0 && runs.western * 10 >= runs.legacy * 9;
+    let western = runs.western > 0 && runs.western * 4 >= runs.legacy * 3;
     let encoding = if western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
     // Short words in a multi-byte encoding are sometimes valid UTF-8 by accident.
     if runs.utf8 > 0 && (encoding.is_single_byte() || runs.utf8 >= runs.legacy || runs.long_utf8) {

@@ -67,9 +67,16 @@ impl Scanner<'_> {
                 let above =
                     bytes.split_inclusive(|it| *it == b'\n').take(error.line().saturating_sub(1));
                 let read = above.map(<[u8]>::len).sum::<usize>() + error.column();
+                let (good, bad) = bytes.split_at(read.saturating_sub(1).min(bytes.len()));
+                let (good, cause) = match (good.trim_ascii_end(), bad.first()) {
+                    (good @ [.., b','], Some(b'}' | b']')) if !error.is_eof() => {
+                        (good, "trailing comma".into())
+                    }
+                    _ => (good, cause(&error)),
+                };
                 let mut lines = Lines::default();
-                lines.pass(&bytes[..read.saturating_sub(1).min(bytes.len())]);
-                Err(syntax(&cause(&error), line + lines.current() - 1))
+                lines.pass(good);
+                Err(syntax(&cause, line + lines.current() - 1))
             }
             _ if bytes.len() > self.limit => Err(Error::long_row(line, self.limit)),
             _ => Ok((line, String::from_utf8_lossy(&bytes).into_owned())),

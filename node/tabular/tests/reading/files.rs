@@ -14,6 +14,8 @@ fn legacy_encodings_are_detected() {
         (WINDOWS_1252, "Nº 5 – Façade"),
         (WINDOWS_1252, "JOSÉ\u{a0}MUÑOZ"),
         (WINDOWS_1250, "Przedsiębiorstwo Handlowe Łódź spółka z ograniczoną odpowiedzialnością"),
+        (WINDOWS_1252, "Córdoba São Paulo Québec Zürich Tromsø"),
+        (WINDOWS_1250, "Česká společnost pro přepravu zboží a těžkých nákladů"),
         (WINDOWS_1251, "Общество с ограниченной ответственностью Ромашка"),
         (EUC_KR, "주식회사 한국무역 수입 신고 번호"),
         (SHIFT_JIS, "株式会社さくら貿易 東京都のコンテナ"),

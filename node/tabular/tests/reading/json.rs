@@ -57,7 +57,7 @@ fn a_broken_line_or_a_repeated_key_spoils_one_row() {
 #[test]
 fn a_syntax_error_in_a_document_is_reported_at_its_line() {
     for (text, line) in [
-        ("{\n \"a\": [\n  {\n   \"b\": 1,\n  }\n ]\n}\n", 5),
+        ("{\n \"a\": [\n  {\n   \"b\": 1,\n  }\n ]\n}\n", 4),
         ("{\r \"a\": 1\r \"b\": 2\r}", 3),
         ("{\n \"a\": \"open,\n \"b\": 2\n}", 2),
         ("[\n{\"a\":1}\n{\"a\":2}\n]", 3),
