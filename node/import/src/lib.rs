@@ -1,0 +1,27 @@
+//! Interprets tables as authorizations, records and reference tables, for the CLI and the API alike.
+//!
+//! # Mental model
+//! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns to the fields of
+//! an import, and reports all problems with columns once. [`aeo`], [`records`] and [`tables`] then give each cell
+//! the meaning of its field.
+//!
+//! # Invariants
+//! * A value with two possible readings is refused, with the option that settles it.
+//! * No row is dropped silently: each row is part of a result or of a [`RowError`].
+//! * Time is linear in the size of the file.
+//!
+//! # What this crate must never depend on
+//! Storage, network and clocks: the caller supplies the file and the state of the ledger.
+#![forbid(unsafe_code)]
+
+pub mod aeo;
+mod binding;
+mod mapping;
+mod problem;
+pub mod records;
+pub mod tables;
+
+pub use binding::{Binding, BoundField};
+pub use mapping::{Mapping, Rule, Source};
+pub use precinto_tabular::Error;
+pub use problem::RowError;

@@ -1,0 +1,159 @@
+//! The fields of a record type, derived from its schema, and their names as headings.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use precinto_records::{CodeList, RecordType, Schema};
+use precinto_tabular::fold;
+use serde_json::Value;
+
+use super::value::Kind;
+use crate::mapping::code_key;
+
+/// One step of the path to a field.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    Name(Arc<str>),
+    Entry(usize),
+}
+
+/// Returns the name of a field, such as `lines/0/hs`.
+pub(super) fn name(path: &[Step]) -> String {
+    let text = |step: &Step| match step {
+        Step::Name(name) => name.to_string(),
+        Step::Entry(number) => number.to_string(),
+    };
+    path.iter().map(text).collect::<Vec<_>>().join("/")
+}
+
+pub(super) enum Shape {
+    Object(Vec<Property>),
+    List(Box<Shape>),
+    Value(Kind),
+}
+
+pub(super) struct Property {
+    name: Arc<str>,
+    folded: String,
+    is_required: bool,
+    shape: Shape,
+}
+
+impl Shape {
+    pub(super) fn of(record_type: RecordType) -> Shape {
+        let root = serde_json::from_str(Schema::newest(record_type).text);
+        let root: Value = root.expect("schemas are tested");
+        Shape::read(&root, &root)
+    }
+
+    fn read(root: &Value, place: &Value) -> Shape {
+        let definition =
+            place["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
+        let base = root["$defs"].get(definition).unwrap_or(place);
+        if let Some(items) = base.get("items") {
+            return Shape::List(Box::new(Shape::read(root, items)));
+        }
+        if let Some(properties) = base["properties"].as_object() {
+            let property = |(name, general): (&String, &Value)| Property {
+                name: name.as_str().into(),
+                folded: fold(name),
+                is_required: base["required"]
+                    .as_array()
+                    .is_some_and(|it| it.iter().any(|it| it == name)),
+                // A reference may narrow a property of its definition.
+                shape: Shape::read(root, place["properties"].get(name).unwrap_or(general)),
+            };
+            return Shape::Object(properties.iter().map(property).collect());
+        }
+        Shape::Value(match (definition, base["type"].as_str()) {
+            (_, Some("integer")) => Kind::Integer,
+            (_, Some("boolean")) => Kind::Boolean,
+            ("decimal" | "percentage" | "share", _) => Kind::Decimal,
+            ("time", _) => Kind::Time,
+            ("date", _) => Kind::Date,
+            ("hs", _) => Kind::Hs,
+            ("national_code", _) => Kind::TariffLine,
+            ("hs_edition", _) => Kind::Edition,
+            ("country" | "currency" | "place" | "unit", _) => Kind::Capitals,
+            ("pseudonym" | "sha256", _) => Kind::Hex,
+            ("authorization_number", _) => Kind::Number,
+            _ => choices(place, base).map_or(Kind::Text, Kind::Choice),
+        })
+    }
+
+    /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need not be written.
+    pub(super) fn find(&self, heading: &str) -> Option<(Vec<Step>, &Kind)> {
+        let mut words = heading.trim_start_matches('/').split(['/', '.']).map(str::trim).peekable();
+        let (mut shape, mut path) = (self, Vec::new());
+        loop {
+            match shape {
+                Shape::Value(kind) => return words.next().is_none().then_some((path, kind)),
+                Shape::List(entry) => {
+                    let number = words.next_if(|it| it.bytes().all(|it| it.is_ascii_digit()));
+                    path.push(Step::Entry(
+                        number.map_or(Some(0), |it| it.parse::<u16>().ok())?.into(),
+                    ));
+                    shape = entry;
+                }
+                Shape::Object(properties) => {
+                    let word = fold(words.next()?);
+                    let property = properties.iter().find(|it| it.folded == word)?;
+                    path.push(Step::Name(property.name.clone()));
+                    shape = &property.shape;
+                }
+            }
+        }
+    }
+
+    /// Returns the name of every field, with entry 0 of each list.
+    pub(super) fn names(&self) -> Vec<String> {
+        let below = |first: &str, shape: &Shape| -> Vec<String> {
+            let join = |rest: String| format!("{first}/{rest}").trim_end_matches('/').to_owned();
+            shape.names().into_iter().map(join).collect()
+        };
+        match self {
+            Shape::Value(_) => vec![String::new()],
+            Shape::List(entry) => below("0", entry),
+            Shape::Object(all) => all.iter().flat_map(|it| below(&it.name, &it.shape)).collect(),
+        }
+    }
+
+    /// Adds the names of the required fields that `present` lacks. `at` is the path to this shape.
+    pub(super) fn missing(&self, at: &[Step], present: &[&[Step]], missing: &mut Vec<String>) {
+        let mut below: BTreeMap<Step, Vec<&[Step]>> = BTreeMap::new();
+        for (first, rest) in present.iter().filter_map(|it| it.split_first()) {
+            below.entry(first.clone()).or_default().push(rest);
+        }
+        let mut descend = |step: Step, shape: &Shape| {
+            let present = below.get(&step).map_or(&[][..], Vec::as_slice);
+            shape.missing(&[at, &[step]].concat(), present, missing);
+        };
+        match self {
+            Shape::Value(_) if present.is_empty() => missing.push(name(at)),
+            Shape::Value(_) => {}
+            Shape::List(entry) if present.is_empty() => descend(Step::Entry(0), entry),
+            Shape::List(entry) => below.keys().for_each(|step| descend(step.clone(), entry)),
+            Shape::Object(properties) => {
+                for property in properties {
+                    let step = Step::Name(property.name.clone());
+                    if property.is_required || below.contains_key(&step) {
+                        descend(step, &property.shape);
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the codes of an enumeration or a built-in code list, by the [`code_key`] of each code and of its text.
+fn choices(place: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
+    if let Some(values) = base["enum"].as_array() {
+        let codes = values.iter().map(|it| Some((code_key(it.as_str()?), it.as_str()?.into())));
+        return codes.collect();
+    }
+    let list = place["x-codes"].as_str().or(base["x-codes"].as_str());
+    let codes = CodeList::named(list.filter(|it| CodeList::NAMES.contains(it))?).codes;
+    let is_unique = |text: &str| codes.iter().filter(|it| it.text == text).count() == 1;
+    let texts = codes.iter().filter(|it| is_unique(&it.text)).map(|it| (&it.text, &it.code));
+    let all = texts.chain(codes.iter().map(|it| (&it.code, &it.code)));
+    Some(all.map(|(spelling, code)| (code_key(spelling), code.clone())).collect())
+}
