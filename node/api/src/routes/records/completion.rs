@@ -2,28 +2,31 @@
 
 use precinto_records::{RecordType, Terms, complete};
 use serde::Deserialize;
+use serde_json::Value;
 
 use crate::{
     error::ApiError,
     records::{RecordQuestion, RecordsPort},
 };
 
-/// The fields of a control result that identify a repeated filing.
+/// The field of a control result that identifies a repeated filing.
 #[derive(Deserialize)]
 struct Entry {
     reference: String,
-    entered: Option<String>,
 }
 
 /// Completes a control result of `member`. If the same result is already on record, the function
-/// returns the stored document with its time of entry, so that filing stays idempotent.
+/// returns the stored document with its time of entry and author, so that filing stays idempotent.
 pub(super) async fn completed(
     keeper: &dyn RecordsPort,
     member: &str,
     document: &str,
     (now, pseudonym): (&str, &str),
 ) -> Result<String, ApiError> {
-    if let Ok(Entry { reference, entered: None }) = serde_json::from_str(document) {
+    let completed = complete(document, now, pseudonym);
+    if completed != document
+        && let Ok(Entry { reference }) = serde_json::from_str(document)
+    {
         let mut terms = Terms::default();
         terms.member(member);
         terms.reference(&reference);
@@ -37,13 +40,18 @@ pub(super) async fn completed(
             changed_since: None,
         };
         let found = keeper.find(RecordType::ControlResult, question).await?;
+        let value = |text: &str| serde_json::from_str::<Value>(text).ok();
         let is_same = |stored: &String| {
-            let entered = serde_json::from_str::<Entry>(stored).ok().and_then(|it| it.entered);
-            entered.is_some_and(|entered| complete(document, &entered, pseudonym) == *stored)
+            value(stored).is_some_and(|stored| {
+                let text =
+                    |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+                value(&complete(document, text("/entered"), text("/author/pseudonym"))).as_ref()
+                    == Some(&stored)
+            })
         };
         if let Some(stored) = found.records.into_iter().filter_map(|it| it.document).find(is_same) {
             return Ok(stored);
         }
     }
-    Ok(complete(document, now, pseudonym))
+    Ok(completed)
 }

@@ -11,7 +11,8 @@ use precinto_protocol::{
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
 };
-use precinto_records::{Facts, Fault, Problem, Record, RecordType, Stated};
+use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
+use serde_json::Value;
 use sha2::Sha256;
 
 use super::{Parts, contract_of, internal};
@@ -19,6 +20,23 @@ use crate::{
     keyfile,
     node::{clock::wall_clock_ms, exchange, ledger_state::Notarized},
 };
+
+/// Checks a new document under the schema in force. Without one, the record gets the oldest schema that it fits, so that
+/// partners with an earlier release can read it.
+pub(super) fn check_new(
+    checker: &Checker,
+    (record_type, in_force): (RecordType, Option<&'static Schema>),
+    document: &str,
+    now_ms: u64,
+) -> Result<Record, Vec<Problem>> {
+    let check = |schema| checker.check(schema, document.as_bytes(), now_ms);
+    let newest = Schema::newest(record_type);
+    let is_older = |it: &&Schema| {
+        in_force.is_none() && it.record_type == record_type && it.version < newest.version
+    };
+    let fitting = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
+    fitting.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
+}
 
 /// A change of a record on its way.
 pub(super) struct Draft {
@@ -91,7 +109,8 @@ impl Parts {
         };
         let (checker, now_ms) = (self.checker(), wall_clock_ms());
         let check = |it: &String| {
-            let record = checker.check(schema, it.as_bytes(), now_ms).map_err(Unfiled::Invalid)?;
+            let record =
+                check_new(&checker, (record_type, schema), it, now_ms).map_err(Unfiled::Invalid)?;
             self.check_operator(&record).map(|()| record)
         };
         let checked: Vec<Result<Record, Unfiled>> = documents.iter().map(check).collect();
@@ -189,9 +208,13 @@ impl Parts {
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
-    /// Whether the vault has this text under a commitment.
+    /// Whether the vault has this document under a commitment. Spacing and the order of fields do not count.
     fn is_text_of(&self, commitment: &Hash, document: &str) -> Result<bool, NodeError> {
-        Ok(self.exchange.readable(commitment)?.is_some_and(|kept| kept.text == document))
+        let value = |text: &str| serde_json::from_str::<Value>(text).ok();
+        let is_same = |text: &str| {
+            text == document || value(text).is_some_and(|it| Some(it) == value(document))
+        };
+        Ok(self.exchange.readable(commitment)?.is_some_and(|kept| is_same(&kept.text)))
     }
 
     /// The commitment under which this very document waits for approval already.

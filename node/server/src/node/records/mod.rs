@@ -31,7 +31,7 @@ use precinto_protocol::{
     statement::OnBehalf,
     transaction::TransactionId,
 };
-use precinto_records::{Checker, RecordType, Schema, Terms};
+use precinto_records::{Checker, RecordType, Terms};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
@@ -153,10 +153,10 @@ impl RecordsPort for Keeper {
         Box::pin(self.blocking(move |parts| {
             let now_ms = wall_clock_ms();
             // If the ledger cannot be read, filing says so.
-            let schema = parts.schema(record_type).unwrap_or(Schema::newest(record_type));
+            let schema = (record_type, parts.schema(record_type).unwrap_or(None));
             let checker = parts.checker();
             let check = |it: &String| -> Checked {
-                match parts.check_operator(&checker.check(schema, it.as_bytes(), now_ms)?) {
+                match parts.check_operator(&filing::check_new(&checker, schema, it, now_ms)?) {
                     Err(Unfiled::Invalid(problems)) => Err(problems),
                     _ => Ok(()),
                 }

@@ -122,9 +122,12 @@ impl Published {
 }
 
 impl Parts {
-    /// The schema under which records are written today: the newest that is in force and known to this program, else the newest
-    /// that it knows. A common table needs few people: if one that nobody knows counted, they could stop the filing everywhere.
-    pub(super) fn schema(&self, record_type: RecordType) -> Result<&'static Schema, NodeError> {
+    /// Returns the newest published schema that is in force and known to this binary. A common table needs few people: if
+    /// an unknown schema counted, they could stop the filing everywhere.
+    pub(super) fn schema(
+        &self,
+        record_type: RecordType,
+    ) -> Result<Option<&'static Schema>, NodeError> {
         let (mut known, mut unknown, today) = (None, None, Date::of_ms(wall_clock_ms()));
         let name = format!("schema-{record_type}");
         self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
@@ -146,7 +149,7 @@ impl Parts {
                 "this binary does not know the schema in force; using an older schema"
             );
         }
-        Ok(known.unwrap_or(Schema::newest(record_type)))
+        Ok(known)
     }
 
     /// Whether a private record that is here had a file before anybody published it: the digest of an image can be published by
