@@ -34,7 +34,8 @@ mod pages;
 pub mod progress;
 pub mod proof;
 pub mod qr;
-pub mod receipt;
+pub mod reading;
+mod receipt;
 pub mod record;
 #[cfg(test)]
 mod reference;

@@ -10,7 +10,7 @@ use clap::Args;
 use futures::{StreamExt, stream};
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Fault, Filing},
+    types::{BatchMode, Fault, FiledAnswer, Filing},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
@@ -29,13 +29,13 @@ use crate::{
 };
 
 /// Documents of one request: so few that it stays below what a node reads, and that progress is seen.
-const BATCH: usize = 250;
+pub(super) const BATCH: usize = 250;
 
 /// Bytes of their documents: a node reads 4 MiB of a request.
-const BATCH_BYTES: usize = 3 * 1024 * 1024;
+pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
 
 /// Requests at once: while one is ordered the next is checked.
-const IN_FLIGHT: usize = 4;
+pub(super) const IN_FLIGHT: usize = 4;
 
 /// Bad documents that are shown to people: who has more sees the cause in these.
 const MAX_SHOWN: usize = 20;
@@ -184,13 +184,7 @@ impl File {
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
-            // Older nodes refuse the option, so the request has it only where it is needed.
-            let omits_fields = |it: &documents::Document| complete(&it.text, "", "") != it.text;
-            if self.record_type == RecordType::ControlResult && batch.iter().any(omits_fields) {
-                client.complete_and_file_results(&records, mode, Some(WAIT)).await
-            } else {
-                client.file_records(self.record_type.name(), &records, mode, Some(WAIT)).await
-            }
+            send_batch(client, self.record_type, &records, mode).await
         };
         let mut answers =
             stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
@@ -202,6 +196,23 @@ impl File {
             }
         }
         Ok(())
+    }
+}
+
+/// Checks or files the documents of one request.
+pub(super) async fn send_batch(
+    client: &Client,
+    record_type: RecordType,
+    documents: &[Box<RawValue>],
+    mode: BatchMode,
+) -> Result<FiledAnswer, ClientError> {
+    // Older nodes refuse the option, so the request has it only where it is needed.
+    let omits_fields = |text: &str| complete(text, "", "") != text;
+    if record_type == RecordType::ControlResult && documents.iter().any(|it| omits_fields(it.get()))
+    {
+        client.complete_and_file_results(documents, mode, Some(WAIT)).await
+    } else {
+        client.file_records(record_type.name(), documents, mode, Some(WAIT)).await
     }
 }
 

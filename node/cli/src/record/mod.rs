@@ -10,6 +10,7 @@ mod files;
 mod find;
 mod history;
 mod holders;
+mod import;
 
 pub use file::File;
 pub(super) use file::{batches, is_fit};
@@ -62,6 +63,9 @@ pub enum RecordCommand {
     /// Store and notarize documents as records. A document with a known reference becomes a new version. Filing the
     /// same document again changes nothing (idempotent), so you can repeat an interrupted run
     File(File),
+    /// File the rows of a table (CSV, XLSX, ODS or JSON) as records
+    #[command(after_help = import::HELP)]
+    Import(Box<import::Import>),
     /// Find records
     Find(find::Find),
     /// Show a record
@@ -192,6 +196,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Check { record_type, file } => file::check(record_type, &file, json),
+        RecordCommand::Import(args) => args.run(&client()?, json).await,
         RecordCommand::File(args) => args.run(&client()?, json).await,
         RecordCommand::Find(find) => find.run(&client()?, json).await,
         RecordCommand::Show { record_type, id, member, version, document, fields, proof } => {

@@ -33,6 +33,7 @@ mod proofs;
 mod purposes;
 mod reading;
 mod reads;
+mod record_import;
 mod records;
 mod replacing;
 mod restoring;

@@ -1,0 +1,131 @@
+//! The options and the input of commands that read tables.
+
+use std::{
+    fs::File,
+    io::{self, BufReader, Read, Seek},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use precinto_import::{Error, Mapping};
+use precinto_tabular::{DayOrder, DecimalSign, Head, MAX_FILE_BYTES};
+
+use crate::exit::Failure;
+
+/// Size of a mapping file, in bytes.
+const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
+
+/// Options that settle what a file leaves open. They override the mapping file.
+#[derive(Debug, Default, clap::Args)]
+#[command(next_help_heading = "Reading the file")]
+pub struct Reading {
+    /// Mapping file (TOML) with the field of each column, constants, code translations and the options below
+    #[arg(long, value_name = "FILE")]
+    mapping: Option<PathBuf>,
+    /// Character encoding, such as windows-1252 or euc-kr [default: detected]
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<String>,
+    /// Separator between cells: one character, or tab [default: detected]
+    #[arg(long, value_name = "CHARACTER")]
+    separator: Option<String>,
+    /// Sheet of a workbook that has several
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
+    /// Line that has the headings [default: detected]
+    #[arg(long, value_name = "LINE")]
+    heading_row: Option<u64>,
+    /// Order of day and month in dates such as 04/05/2026
+    #[arg(long, value_name = "ORDER", value_parser = by_name::<DayOrder>(&["year-first", "day-first", "month-first"]))]
+    days: Option<DayOrder>,
+    /// Format of dates and times as a strftime pattern, such as %d%m%y
+    #[arg(long, value_name = "PATTERN")]
+    date_format: Option<String>,
+    /// Time zone of times without an offset, such as America/Montevideo or -03:00
+    #[arg(long, allow_hyphen_values = true)]
+    zone: Option<String>,
+    /// Decimal sign of numbers such as 24.000
+    #[arg(long, value_name = "SIGN", value_parser = by_name::<DecimalSign>(&["point", "comma"]))]
+    decimal: Option<DecimalSign>,
+    /// Do not read this column; may be repeated
+    #[arg(long, value_name = "NAME")]
+    ignore_column: Vec<String>,
+}
+
+/// Parses a value as the mapping file writes it.
+fn by_name<T>(names: &'static [&'static str]) -> impl TypedValueParser<Value = T>
+where
+    T: serde::de::DeserializeOwned + Clone + Send + Sync + 'static,
+{
+    PossibleValuesParser::new(names).try_map(|name| serde_json::from_value(name.into()))
+}
+
+impl Reading {
+    /// Returns the mapping file with the options applied.
+    ///
+    /// # Errors
+    /// If the mapping file cannot be read or is invalid.
+    pub fn mapping(&self) -> anyhow::Result<Mapping> {
+        let file = self.mapping.as_deref().map(read_mapping).transpose()?.unwrap_or_default();
+        Ok(Mapping {
+            encoding: self.encoding.clone().or(file.encoding),
+            separator: self.separator.clone().or(file.separator),
+            sheet: self.sheet.clone().or(file.sheet),
+            heading_row: self.heading_row.or(file.heading_row),
+            days: self.days.or(file.days),
+            date_format: self.date_format.clone().or(file.date_format),
+            zone: self.zone.clone().or(file.zone),
+            decimal: self.decimal.or(file.decimal),
+            ignore: [file.ignore, self.ignore_column.clone()].concat(),
+            fields: file.fields,
+        })
+    }
+}
+
+fn read_mapping(file: &Path) -> anyhow::Result<Mapping> {
+    let bytes = precinto_server::files::read_at_most(file, MAX_MAPPING_BYTES)
+        .with_context(|| format!("cannot read {}", file.display()))?;
+    toml::from_slice(&bytes).map_err(|error| {
+        let message = format!("{} is not a valid mapping: {error}", file.display());
+        Failure::failed("bad-mapping", message.trim_end(), "docs/IMPORT.md describes the format")
+            .into()
+    })
+}
+
+/// Opens a table. Standard input (`-`) and pipes are copied to an unnamed temporary file, because a table is read
+/// several times.
+///
+/// # Errors
+/// If the file cannot be read, or a pipe exceeds the size limit.
+pub fn open(file: &Path) -> anyhow::Result<BufReader<File>> {
+    let spool = |stream: &mut dyn Read| {
+        let mut copy = tempfile::tempfile()?;
+        let bytes = io::copy(&mut stream.take(MAX_FILE_BYTES + 1), &mut copy)?;
+        ensure!(
+            bytes <= MAX_FILE_BYTES,
+            "the input exceeds {MAX_FILE_BYTES} bytes: import it in parts"
+        );
+        copy.rewind()?;
+        Ok(copy)
+    };
+    let open = || {
+        if file == Path::new("-") {
+            return spool(&mut io::stdin().lock());
+        }
+        let mut opened = File::open(file)?;
+        if opened.metadata()?.is_file() { Ok(opened) } else { spool(&mut opened) }
+    };
+    open().map(BufReader::new).with_context(|| format!("cannot read {}", file.display()))
+}
+
+/// Returns the failure of a command whose file cannot be read.
+pub fn failure(file: &Path, error: Error) -> anyhow::Error {
+    Failure::failed(error.code, format!("{}: {error}", file.display()), error.hint).into()
+}
+
+/// Describes how a file was read.
+pub fn describe(head: &Head) -> String {
+    let sheet = head.sheet.as_ref().map(|it| format!(", sheet {it:?}")).unwrap_or_default();
+    let encoding = head.encoding.map(|it| format!(", {it}")).unwrap_or_default();
+    format!("{}{encoding}{sheet}, headings on line {}", head.format, head.line)
+}

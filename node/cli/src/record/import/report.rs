@@ -1,0 +1,230 @@
+//! The result of `record import`.
+
+use std::{
+    collections::BTreeSet,
+    fs::File,
+    io::{BufWriter, Write},
+    path::Path,
+    time::Duration,
+};
+
+use anyhow::Context;
+use precinto_client::types::{BatchMode, Filing};
+use precinto_import::{
+    RowError,
+    records::{Record, Summary},
+};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::{output, reading};
+
+/// Different errors that a report lists; `--errors` writes all.
+const MAX_KINDS: usize = 50;
+
+#[derive(Default, Serialize)]
+pub(super) struct Report {
+    file: String,
+    /// The form in which the file was read.
+    format: String,
+    rows: u64,
+    /// Headings of the columns that the mapping does not use.
+    unread: Vec<String>,
+    /// Records that passed the check.
+    pub valid: usize,
+    pub invalid: usize,
+    /// New records and new versions.
+    filed: usize,
+    /// Those of `filed` that are new versions.
+    corrected: usize,
+    unchanged: usize,
+    /// Records that await four-eyes approval.
+    proposed: usize,
+    /// Records whose transactions were not final in time.
+    pub pending: usize,
+    /// Valid records that the node or the ledger refused.
+    pub refused: usize,
+    /// The first error of each kind.
+    errors: Vec<Repeated>,
+    /// Errors of further kinds.
+    other_errors: usize,
+    /// The first valid records of a dry run.
+    understood: Vec<Understood>,
+    seconds: f64,
+    #[serde(skip)]
+    shown: usize,
+    /// First lines of the invalid records.
+    #[serde(skip)]
+    bad: BTreeSet<u64>,
+    #[serde(skip)]
+    log: Option<BufWriter<File>>,
+}
+
+#[derive(Serialize)]
+struct Repeated {
+    #[serde(flatten)]
+    first: RowError,
+    /// Number of rows with the same column and reason.
+    count: usize,
+}
+
+#[derive(Serialize)]
+struct Understood {
+    lines: Vec<u64>,
+    document: Value,
+}
+
+impl Report {
+    pub(super) fn new(file: &Path, shown: usize, log: Option<&Path>) -> anyhow::Result<Report> {
+        let create = |path: &Path| {
+            let is_input = path
+                .canonicalize()
+                .is_ok_and(|it| file.canonicalize().is_ok_and(|file| file == it));
+            anyhow::ensure!(!is_input, "--errors names the table itself");
+            File::create(path).with_context(|| format!("cannot write {}", path.display()))
+        };
+        let log = log.map(create).transpose()?.map(BufWriter::new);
+        Ok(Report { file: file.display().to_string(), shown, log, ..Report::default() })
+    }
+
+    pub(super) fn add_invalid(&mut self, line: u64, errors: Vec<RowError>) -> anyhow::Result<()> {
+        self.bad.insert(line);
+        self.add_errors(errors)
+    }
+
+    fn add_errors(&mut self, errors: Vec<RowError>) -> anyhow::Result<()> {
+        for error in errors {
+            if let Some(log) = &mut self.log {
+                writeln!(log, "{}", serde_json::to_string(&error)?)
+                    .context("cannot write the errors")?;
+            }
+            let is_like = |it: &&mut Repeated| {
+                (&it.first.field, &it.first.reason) == (&error.field, &error.reason)
+            };
+            let has_room = self.errors.len() < MAX_KINDS;
+            match self.errors.iter_mut().find(is_like) {
+                Some(known) => known.count += 1,
+                None if has_room => self.errors.push(Repeated { first: error, count: 1 }),
+                None => self.other_errors += 1,
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts the node's response for one record.
+    pub(super) fn add(
+        &mut self,
+        record: Record,
+        filing: Filing,
+        mode: BatchMode,
+    ) -> anyhow::Result<()> {
+        match filing.outcome.as_str() {
+            "good" => {
+                self.valid += 1;
+                if self.understood.len() < self.shown {
+                    self.understood
+                        .push(Understood { lines: record.lines, document: record.document });
+                }
+            }
+            "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
+                self.pending += 1
+            }
+            "filed" => {
+                self.filed += 1;
+                self.corrected += usize::from(filing.version > Some(1));
+            }
+            "unchanged" => self.unchanged += 1,
+            "proposed" => self.proposed += 1,
+            _ if mode == BatchMode::Check => {
+                return self.add_invalid(record.lines[0], errors(&record, filing));
+            }
+            _ => {
+                self.refused += 1;
+                return self.add_errors(errors(&record, filing));
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the check. Returns the first lines of the records that must not be filed.
+    pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<u64> {
+        self.valid -= summary.spoiled.difference(&self.bad).count();
+        self.understood.retain(|it| !summary.spoiled.contains(&it.lines[0]));
+        self.bad.extend(summary.spoiled);
+        (self.format, self.rows) = (reading::describe(&summary.head), summary.rows);
+        (self.unread, self.invalid) = (summary.unread, self.bad.len());
+        std::mem::take(&mut self.bad)
+    }
+
+    pub(super) fn conclude(
+        &mut self,
+        is_check: bool,
+        took: Duration,
+        json: bool,
+    ) -> anyhow::Result<()> {
+        self.log.as_mut().map(BufWriter::flush).transpose().context("cannot write the errors")?;
+        self.errors.sort_by_key(|it| it.first.line);
+        self.seconds = took.as_secs_f64();
+        if json {
+            output::json(self);
+            return Ok(());
+        }
+        let Report { file, rows, valid, invalid, filed, corrected, unchanged, seconds, .. } =
+            &*self;
+        output::line(format_args!("{file}: {}", self.format));
+        if !self.unread.is_empty() {
+            output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
+        }
+        for Understood { lines, document } in &self.understood {
+            output::line(format_args!("{file}:{}: {document}", lines[0]));
+        }
+        self.errors.iter().for_each(|it| it.print(file));
+        if self.other_errors > 0 {
+            output::notice(format_args!(
+                "... and {} more errors; --errors FILE writes all",
+                self.other_errors
+            ));
+        }
+        if is_check {
+            output::line(format_args!(
+                "{file}: {rows} rows: {valid} valid records, {invalid} invalid"
+            ));
+            return Ok(());
+        }
+        let refused = invalid + self.refused;
+        output::line(format_args!(
+            "{file}: {filed} filed ({corrected} as corrections), {unchanged} unchanged, {refused} refused in {seconds:.1} s"
+        ));
+        if self.proposed > 0 {
+            let count = self.proposed;
+            output::line(format_args!(
+                "{count} waiting for approval by a supervisor: see precinto record pending"
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl Repeated {
+    fn print(&self, file: &str) {
+        let RowError { line, field, value, reason, hint } = &self.first;
+        let value = (!value.is_empty()).then(|| format!("{value:?}"));
+        let hint = (!hint.is_empty()).then(|| format!("({hint})"));
+        let more = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
+        let words = [Some(field.clone()), value, Some(reason.clone()), hint, more];
+        let words: Vec<String> = words.into_iter().flatten().filter(|it| !it.is_empty()).collect();
+        output::notice(format_args!("{file}:{line}: {}", words.join(" ")));
+    }
+}
+
+/// Places the node's objections in the table.
+fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
+    let faults = filing.faults.into_iter().map(|fault| {
+        let (line, field) = record.locate(&fault.pointer);
+        RowError { field, ..RowError::of_row(line, format!("{} [{}]", fault.hint, fault.code), "") }
+    });
+    let refusal = filing.error.map(|it| {
+        RowError::of_row(record.lines[0], format!("{} [{}]", it.detail, it.code), it.hint)
+    });
+    faults.chain(refusal).collect()
+}

@@ -1,0 +1,107 @@
+//! `precinto record import`.
+
+use precinto_client::types::{BatchMode, RecordFilter};
+use precinto_cluster_tests::Network;
+use serde_json::{Value, json, value::RawValue};
+
+use crate::commands::run;
+
+const HEADINGS: &str = "Reference;Kind;Controlled;Direction;Transport mode;HS edition;selection/reason;controls/0;\
+                        author/method;Result;lines/0/hs;lines/0/net_mass\n";
+
+const KOREAN_MAPPING: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/korean-declarations/mapping.toml");
+
+/// Invented rows in the layout of the Korean data set.
+const KOREAN: &str = "Declaration ID,Date,Office ID,Mode of Transport,Declarant ID,Importer ID,Seller ID,Courier ID,\
+                      HS6 Code,Country of Departure,Country of Origin,Net Mass,Item Price,Fraud,Critical Fraud\n\
+                      10000001,2020-01-01,30,40,AAAAAA1,BBBBBB2,,,80390,ZZ,EC,108.0,372254.39999999997,1,2\n\
+                      10000002,2020-01-02,40,10,AAAAAA1,BBBBBB3,CCCCCC4,,690722,CN,CN,0.0,0.0,0,0\n";
+
+/// Returns the exit status and the JSON report.
+fn import(network: &Network, table: &str, options: &[&str]) -> (Option<i32>, Value) {
+    let file = network.root().join("table.csv");
+    std::fs::write(&file, table).unwrap();
+    let command = ["--json", "record", "import", "control-result", file.to_str().unwrap()];
+    let output = run(network, &[&command, options].concat());
+    let report = serde_json::Deserializer::from_slice(&output.stdout).into_iter().next();
+    (output.status.code(), report.unwrap_or_else(|| panic!("{output:?}")).unwrap())
+}
+
+async fn filed(network: &Network, reference: &str) -> Vec<(u32, Value)> {
+    let filter = RecordFilter { reference: Some(reference.into()), ..RecordFilter::default() };
+    let found =
+        network.client(1).find_records("control-result", &filter, None, None).await.unwrap();
+    let records = found.records.into_iter();
+    records
+        .map(|it| (it.version, serde_json::from_str(it.record.unwrap().get()).unwrap()))
+        .collect()
+}
+
+#[tokio::test]
+async fn tables_are_filed_once_and_never_misread() {
+    let network = Network::start().await;
+    let row = |(reference, rest)| {
+        format!("{reference};Control;14/03/2026 09:30;Import;1;2022;Random;40;Goods;{rest}\n")
+    };
+    let rows = [
+        ("T-1", "A1;0803.90;24.000"),
+        ("T-1", "A1;1006.30;310,5"),
+        ("T-2", "A1;080390;1"),
+        ("T-3", "Z9;080390;1"),
+        ("T-2", "A1;100630;1"),
+    ];
+    let table = HEADINGS.to_owned() + &rows.map(row).concat();
+    let counts = |it: &Value| {
+        ["valid", "invalid", "filed", "unchanged"].map(|name| it[name].as_u64().unwrap())
+    };
+
+    let (status, report) = import(&network, &table, &[]);
+    assert_eq!((status, counts(&report)), (Some(1), [0, 4, 0, 0]), "{report}");
+    let errors = report["errors"].to_string();
+    assert!(errors.contains("--zone") && errors.contains("--decimal"), "{errors}");
+    assert_eq!(
+        (&report["errors"][0]["field"], &report["errors"][0]["count"]),
+        (&json!("Controlled"), &json!(5))
+    );
+
+    let options = ["--zone", "-03:00", "--decimal", "comma", "--skip-bad", "--dry-run"];
+    let (_, report) = import(&network, &table, &options);
+    assert_eq!(
+        (counts(&report), &report["understood"][0]["lines"]),
+        ([1, 3, 0, 0], &json!([2, 3])),
+        "{report}"
+    );
+    assert_eq!(
+        (&report["errors"][0]["line"], &report["errors"][0]["field"]),
+        (&json!(5), &json!("Result"))
+    );
+    assert_eq!(filed(&network, "T-1").await, []);
+
+    assert_eq!(counts(&import(&network, &table, &options[..5]).1), [1, 3, 1, 0]);
+    // The node filled in the time of entry, to the second.
+    tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
+    assert_eq!(counts(&import(&network, &table, &options[..5]).1), [1, 3, 0, 1]);
+    let [(1, record)] = &filed(&network, "T-1").await[..] else { panic!("not one version") };
+    let lines = json!([{"line": 1, "hs": "080390", "net_mass": "24000"}, {"line": 2, "hs": "100630", "net_mass": "310.5"}]);
+    assert_eq!(
+        (&record["lines"], &record["controlled"]),
+        (&lines, &json!("2026-03-14T09:30:00-03:00"))
+    );
+    assert_eq!(filed(&network, "T-2").await, []);
+    // Another client writes the same record with other spacing.
+    let (client, spaced) =
+        (network.client(1), RawValue::from_string(format!("{record:#}")).unwrap());
+    let again =
+        client.file_records("control-result", &[spaced], BatchMode::Strict, None).await.unwrap();
+    assert_eq!(again.results[0].outcome, "unchanged");
+
+    let (status, report) = import(&network, KOREAN, &["--mapping", KOREAN_MAPPING]);
+    assert_eq!((status, counts(&report)), (Some(0), [2, 0, 2, 0]), "{report}");
+    let record = filed(&network, "10000001").await.remove(0).1;
+    let value = json!({"amount": "372254.40", "currency": "KRW"});
+    let line =
+        json!({"line": 1, "hs": "080390", "origin": "EC", "net_mass": "108.0", "value": value});
+    assert_eq!((&record["lines"][0], &record["result"]), (&line, &json!("B1")));
+    assert_eq!(record["operators"].as_array().unwrap().len(), 2);
+}
