@@ -37,6 +37,7 @@ if [ -d benches/steps ]; then
   cargo bench --workspace --bench '*' -- "${quick[@]}"
 fi
 load network "${quick[@]}" --out "$results/network.json"
+load import --rows "$((pooled * 10))" --out "$results/import.json"
 load exchange --records "$given" --out "$results/exchange.json"
 load analytics --results "$pooled" --out "$results/analytics.json"
 load explorer --records "$pooled" --out "$results/explorer.json"

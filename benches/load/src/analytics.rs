@@ -3,7 +3,7 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    process::Command,
     time::{Duration, Instant},
 };
 
@@ -147,16 +147,8 @@ fn train_command(network: &Network, node: u64) -> Command {
 }
 
 async fn train(network: &Network, results: usize) -> anyhow::Result<Training> {
-    let began = Instant::now();
-    let mut child = train_command(network, NODES[0]).stdout(Stdio::null()).spawn()?;
-    let mut peak_bytes = 0;
-    while child.try_wait()?.is_none() {
-        // The process may end between the two calls.
-        peak_bytes = process::peak_bytes(child.id()).unwrap_or(peak_bytes);
-        sleep(PAUSE).await;
-    }
-    ensure!(child.wait()?.success(), "training failed");
-    let training = Training { results, seconds: began.elapsed().as_secs_f64(), peak_bytes };
+    let (seconds, peak_bytes) = process::watch(train_command(network, NODES[0])).await?;
+    let training = Training { results, seconds, peak_bytes };
     say(format_args!("{training:?}"))?;
     Ok(training)
 }

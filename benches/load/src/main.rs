@@ -22,6 +22,7 @@ mod exchange;
 mod explorer;
 mod failover;
 mod growth;
+mod import;
 mod keys;
 mod lists;
 mod machine;
@@ -80,6 +81,12 @@ enum Command {
         /// Records filed at once
         #[arg(long, default_value_t = 20_000)]
         records: usize,
+    },
+    /// Time and memory of checking large tables
+    Import {
+        /// Rows of each table
+        #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..))]
+        rows: u32,
     },
     /// Quality, training time and scoring speed of risk models
     Analytics {
@@ -182,6 +189,7 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
         Command::Exchange { records } => serde_json::to_value(exchange::measure(*records).await?)?,
+        Command::Import { rows } => serde_json::to_value(import::measure(*rows as usize).await?)?,
         Command::Analytics { results } => {
             let figures = analytics::measure(*results).await?;
             say(format_args!("{}", figures.table()))?;

@@ -91,6 +91,19 @@ pub(crate) fn bytes_below(directory: &Path) -> u64 {
     entries.flatten().map(of).sum()
 }
 
+/// Runs a command, which must succeed. Returns its duration in seconds and its peak resident memory in bytes.
+pub(crate) async fn watch(mut command: std::process::Command) -> anyhow::Result<(f64, u64)> {
+    let began = std::time::Instant::now();
+    let (mut child, mut peak) = (command.stdout(std::process::Stdio::null()).spawn()?, 0);
+    while child.try_wait()?.is_none() {
+        // The process may end between the two calls.
+        peak = peak_bytes(child.id()).unwrap_or(peak);
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+    anyhow::ensure!(child.wait()?.success(), "{command:?} failed");
+    Ok((began.elapsed().as_secs_f64(), peak))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

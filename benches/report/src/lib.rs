@@ -14,6 +14,7 @@
 pub mod analytics;
 pub mod document;
 pub mod explorer;
+pub mod import;
 pub mod results;
 pub mod steps;
 pub mod tables;

@@ -47,6 +47,7 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
         match name {
             "machine.json" => results.machine = Some(parse(&path)?),
             "network.json" => results.network = Some(parse(&path)?),
+            "import.json" => results.imports = Some(parse(&path)?),
             "exchange.json" => results.exchange = Some(parse(&path)?),
             "analytics.json" => results.analytics = Some(parse(&path)?),
             "explorer.json" => results.explorer = Some(parse(&path)?),

@@ -28,6 +28,8 @@ pub struct Results {
     pub steps: Vec<Step>,
     /// Networks of three voters.
     pub network: Option<NetworkRun>,
+    /// Dry runs of large imports.
+    pub imports: Option<crate::import::Imports>,
     /// What partners are given.
     pub exchange: Option<Exchange>,
     /// Risk models.
@@ -55,6 +57,7 @@ impl Results {
             "endorsement" => network(|run| points(&run.endorsement, |_| true)),
             "attestation" => network(|run| points(&run.attestation, |_| true)),
             "failover" => network(failover),
+            "import" => self.imports.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table()),
             "lists" => network(|run| lists(&run.lists)),
             "records" => network(|run| lists(&run.records)),
             "exchange" => self.exchange.as_ref().map_or_else(|| MISSING.to_owned(), exchange),
