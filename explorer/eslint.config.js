@@ -10,6 +10,10 @@ export default typescript.config(
   {
     rules: {
       "react-hooks/exhaustive-deps": "error",
+      "no-restricted-imports": [
+        "error",
+        { patterns: [{ regex: "sdk/typescript", message: 'Import from "precinto".' }] },
+      ],
       "no-restricted-syntax": [
         "error",
         {

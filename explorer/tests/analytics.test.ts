@@ -93,6 +93,22 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
     await inspect(page, "analytics-file");
   });
 
+  await step("the card leads to the hit rates, which are those of the command line", async () => {
+    await page.goto(`/analytics/models/${model.id}`);
+    await page.getByRole("link", { name: "Hit rate" }).click();
+    await see(page, `No control that model ${name} selected has an outcome yet.`);
+    const { months: rates } = await cli(...as("analyst"), "model", "monitor");
+    const selected: Record<string, number>[] = rates.filter((it: { model?: string }) => it.model === "sample-risk/1");
+    const [findings, controls] = ["findings", "controls"].map((key) => selected.reduce((sum, it) => sum + it[key], 0));
+    await see(
+      page,
+      new RegExp(`sample-risk/1 has a hit rate of \\d+% \\(${findings} of ${controls}\\), against \\d+%`),
+    );
+    await page.getByText("Show as a table").click();
+    assert.equal(await page.locator("tbody tr").count(), rates.length);
+    await inspect(page, "analytics-hit-rate");
+  });
+
   await step("a supervisor retires the model", async () => {
     await page.goto(`/analytics/models/${model.id}`);
     await press(page, "Retire");

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { toQrText } from "../../sdk/typescript/src/qr";
+import { toQrText } from "precinto";
 import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 story("proofs and records are verified in the browser, and an auditor reads the trails", async ({ open, step }) => {
@@ -69,11 +69,14 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     for (const text of ["The other fields stay hidden.", "Callao"]) await see(page, text);
   });
 
-  await step("proofs of a document and of a transaction are put in words", async () => {
+  await step("proofs of a document, a transaction and a table are put in words", async () => {
     const digest = randomBytes(32).toString("hex");
     const issued = await post("/v1/documents", { document: digest, kind: "other", valid_from: "2026-01-01" });
     await verify(await bundle(`/v1/documents/${digest}?proof=bundle`), "Issued and not revoked", digest);
     await verify(await bundle(`/v1/transactions/${issued.id}?proof=bundle`), "Peru issues a document", "Committed");
+    const table = { name: `t-${unique()}`, kind: "codes", label: "First edition", effective: "2026-01-01", digest };
+    await post("/v1/tables", table);
+    await verify(await bundle(`/v1/tables/pe-sunat/${table.name}?proof=bundle`), `Table “${table.name}”`, table.label);
   });
 
   await step("an exported record is compared field by field", async () => {

@@ -4,6 +4,7 @@ import { readTrust, verify } from "precinto";
 import type { Locator, Page } from "playwright-core";
 import { messages } from "../src/pages/controls/messages";
 import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
+import { csv } from "../src/ui/files";
 import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const reference = `UY-T-${unique().toUpperCase()}`;
@@ -101,15 +102,19 @@ story("a control result is entered, found at a partner, corrected, proven and wi
 
   await step("a partner finds it in the list and by its container, without the withheld fields", async () => {
     await inspect(brazil, "controls-list");
+    const [listed] = await Promise.all([brazil.waitForResponse(/records\/control-result\?/), brazil.reload()]);
+    const documents = (await listed.json()).records.map((it: { record?: object }) => it.record);
+    assert.deepEqual(documents, Array(50).fill(undefined), "a list reads no documents");
     const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
     await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);
     await brazil.getByLabel("Category").selectOption({ label: "Narcotics" });
     await brazil.getByLabel("Container, MRN").fill(container.toLowerCase());
     await brazil.getByLabel("Words").fill(word);
     await brazil.keyboard.press("Enter");
-    await see(brazil.getByRole("row", { name: reference }), goods);
+    await see(brazil.getByRole("row", { name: reference }), "08 Fruit and nuts");
     const exported = String(await downloaded(brazil, brazil.getByText("Export this row")));
-    assert(exported.includes(`"Irregularity","Narcotics","'${goods.replaceAll('"', '""')}","080390"`), exported);
+    assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","?8`));
+    assert.equal(csv([[goods]]).trim(), `"'${goods.replaceAll('"', '""')}"`, "a spreadsheet gets text, not a formula");
 
     await brazil.getByRole("searchbox").fill(container);
     await brazil.keyboard.press("Enter");

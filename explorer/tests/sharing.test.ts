@@ -20,6 +20,20 @@ async function saved(page: Page, button: string): Promise<string> {
   return download.path();
 }
 
+const VERIFIED = "Verified in this browser";
+
+/** Changes fields in the node's responses at `path`, but not in its proofs. The seal must notice. */
+async function refusesChange(page: Page, path: string, fields: object): Promise<void> {
+  await page.route(
+    (url) => url.pathname === path && !url.searchParams.has("proof"),
+    async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), ...fields } }),
+  );
+  await page.reload();
+  await press(page, /Not verified/);
+  await see(page, "The signed ledger does not contain what this page shows.");
+  await press(page, "Close");
+}
+
 /** Logs an administrator's browser in as a new supervisor. */
 async function becomeSupervisor(page: Page, member: string): Promise<void> {
   const account = { name: id, password: randomUUID() };
@@ -100,6 +114,7 @@ story("members share under an agreement, check documents and read tables", async
     await follow(chile, "Deliveries");
     await see(chile.getByRole("row", { name: "pool" }), "Brazil");
     await see(chile.getByRole("region", { name: "Access reports" }), "Peru");
+    await see(chile, "No erasure awaits a partner’s confirmation.");
     await inspect(chile, "sharing-deliveries");
   });
 
@@ -124,6 +139,7 @@ story("members share under an agreement, check documents and read tables", async
     await peru.getByLabel("File", { exact: true }).dispatchEvent("drop", { dataTransfer });
     await see(peru, "Not on record");
     await see(peru, digest);
+    await see(peru, VERIFIED);
 
     await press(officer, "Issue a document");
     const form = officer.getByRole("dialog");
@@ -137,6 +153,7 @@ story("members share under an agreement, check documents and read tables", async
     await see(peru, /Valid: issued by Chile on .* The file is unchanged since its issue\./);
     await see(peru, carnet.name);
     await see(peru.getByRole("region", { name: "Location of the goods" }), "20");
+    await see(peru, VERIFIED);
     await inspect(peru, "document");
   });
 
@@ -145,6 +162,7 @@ story("members share under an agreement, check documents and read tables", async
     await officer.getByLabel("Reason for revocation").selectOption({ label: "Lost or stolen" });
     await press(officer.getByRole("dialog"), "Revoke");
     await see(peru, "Revoked by Chile.");
+    await press(peru, /Verified in this browser/);
     const proof = await saved(peru, "Download the proof");
     const trust = await saved(peru, "Download the trust file");
     assert.match(
@@ -158,6 +176,7 @@ story("members share under an agreement, check documents and read tables", async
     await officer.getByLabel("Or enter its SHA-256 digest").fill(digest.toUpperCase());
     await press(officer, "Check");
     await see(officer, "Lost or stolen");
+    await refusesChange(officer, `/v1/documents/${digest}`, { standing: "valid", reason: undefined });
   });
 
   await step("a table shows the version of a day, and saves only a file that matches its digest", async () => {
@@ -180,15 +199,18 @@ story("members share under an agreement, check documents and read tables", async
     await see(officer, MARKUP);
     await officer.getByLabel("In force on").fill("2019-06-01");
     await see(officer, "No version is in force on 1 Jun 2019.");
+    await see(officer, VERIFIED);
     await officer.getByLabel("In force on").fill("2021-06-01");
     await see(officer, "In force on 1 Jun 2021: version 2020.");
     await officer.getByText("Show the first lines").click();
     await see(officer, "<b>2020</b>");
     assert.equal(readFileSync(await saved(officer, "Download this version"), "utf8"), content("2020", 12_000));
+    await see(officer, VERIFIED);
     await inspect(officer, "table");
     await officer.route("**/v1/tables/*/*/files/**", (route) => route.fulfill({ body: "code,text\n" }));
     await press(officer, "Download version 2024");
     await see(officer, "The file does not match its digest on the ledger");
+    await refusesChange(officer, `/v1/tables/cl-sna/${id}`, { digest });
   });
   rmSync(directory, { recursive: true });
 });

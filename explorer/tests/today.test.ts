@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
 import type { Page } from "playwright-core";
 import { cli, inspect, MARKUP, NETWORK, press, see, story, unique } from "./browser";
 
@@ -11,6 +11,27 @@ async function post(page: Page, path: string, data: object = {}): Promise<void> 
   const headers = { Origin: new URL(page.url()).origin };
   const response = await page.request.post(`${path}?wait=committed`, { data, headers });
   assert(response.ok(), await response.text());
+}
+
+/** Freezes the process of one node of the test network while `work` runs. */
+async function whileFrozen(node: number, work: () => Promise<void>): Promise<void> {
+  function runsNode(pid: string): boolean {
+    try {
+      const [, command, action, directory] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+      const place = resolve(readlinkSync(`/proc/${pid}/cwd`), directory ?? "");
+      return command === "node" && action === "run" && place === resolve(NETWORK, `nodes/${node}`);
+    } catch {
+      return false; // The process has ended, or belongs to another user.
+    }
+  }
+  const pid = Number(readdirSync("/proc").find((it) => /^\d+$/.test(it) && runsNode(it)));
+  assert(pid > 0, `node ${node} is not running`);
+  process.kill(pid, "SIGSTOP");
+  try {
+    await work();
+  } finally {
+    process.kill(pid, "SIGCONT");
+  }
 }
 
 story("the first page shows each role what awaits it", async ({ open, step }) => {
@@ -79,5 +100,23 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     const admin = await open("pe-sunat", "admin", "/");
     await see(admin, /The signing key \w{8} .* expires on/);
     await inspect(admin, "today-admin");
+  });
+
+  await step("an erasure is outstanding until the partner's node confirms it", async () => {
+    const chile = await open("cl-sna", "analyst", "/favicon.svg");
+    const held = await chile.request.get("/v1/records/control-result?member=pe-sunat&outline=true");
+    const { id } = (await held.json()).records.findLast((it: { reference?: string }) => it.reference);
+    const link = supervisor.locator(`a[href="/controls/pe-sunat/${id}"]`).first();
+    // Chile's node is the learner, so the ledger continues without it.
+    await whileFrozen(4, async () => {
+      await post(supervisor, `/v1/records/control-result/${id}/withdraw`, { reason: "rights" });
+      await see(supervisor, "Chile has not yet confirmed the erasure of 1 record");
+      await link.waitFor();
+      await inspect(supervisor, "today-erasures");
+      await supervisor.goto("/sharing/deliveries");
+      await link.waitFor();
+      await inspect(supervisor, "sharing-erasures");
+    });
+    await see(supervisor, "No erasure awaits a partner’s confirmation.");
   });
 });

@@ -19,8 +19,8 @@ export const messages = {
   proof: ["Proof", "Prueba", "Prova", "Preuve"],
   checks: [
     "This browser verified the members’ signatures, and that the signed ledger contains what this page shows as of {time}.",
-    "Este navegador verificó las firmas de los miembros y que el registro firmado contiene lo que esta página muestra al {time}.",
-    "Este navegador verificou as assinaturas dos membros e que o registro assinado contém o que esta página mostra em {time}.",
+    "Este navegador verificó las firmas de los miembros y que el libro mayor firmado contiene lo que esta página muestra al {time}.",
+    "Este navegador verificou as assinaturas dos membros e que o livro-razão assinado contém o que esta página mostra em {time}.",
     "Ce navigateur a vérifié les signatures des membres, et que le registre signé contient ce que cette page affiche au {time}.",
   ],
   signature: ["Signature verified", "Firma verificada", "Assinatura verificada", "Signature vérifiée"],
@@ -66,8 +66,8 @@ export const messages = {
   ],
   mismatch: [
     "The signed ledger does not contain what this page shows. Do not rely on the page. Reload it; if the problem remains, tell the node’s operator.",
-    "El registro firmado no contiene lo que muestra esta página. No confíe en ella. Recárguela; si el problema persiste, avise al operador del nodo.",
-    "O registro assinado não contém o que esta página mostra. Não confie nela. Recarregue-a; se o problema persistir, avise o operador do nó.",
+    "El libro mayor firmado no contiene lo que muestra esta página. No confíe en ella. Recárguela; si el problema persiste, avise al operador del nodo.",
+    "O livro-razão assinado não contém o que esta página mostra. Não confie nela. Recarregue-a; se o problema persistir, avise o operador do nó.",
     "Le registre signé ne contient pas ce que cette page affiche. Ne vous y fiez pas. Rechargez-la ; si le problème persiste, prévenez l’exploitant du nœud.",
   ],
   "refused.other-network": [

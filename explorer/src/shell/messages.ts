@@ -91,7 +91,7 @@ export const messages = {
   sharing: ["Sharing", "Intercambio", "Compartilhamento", "Partage"],
   documents: ["Documents", "Documentos", "Documentos", "Documents"],
   tables: ["Tables", "Tablas", "Tabelas", "Tables"],
-  ledger: ["Ledger", "Registro", "Registro", "Registre"],
+  ledger: ["Ledger", "Libro mayor", "Livro-razão", "Registre"],
   audit: ["Audit", "Auditoría", "Auditoria", "Audit"],
   admin: ["Administration", "Administración", "Administração", "Administration"],
 } satisfies Messages;

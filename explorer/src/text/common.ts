@@ -17,8 +17,8 @@ export const common = {
   more: ["Show more", "Mostrar más", "Mostrar mais", "Afficher plus"],
   changes: [
     "{count, plural, one {# change} other {# changes}} on the ledger. Refresh",
-    "{count, plural, one {# cambio} other {# cambios}} en el registro. Actualizar",
-    "{count, plural, one {# alteração} other {# alterações}} no registro. Atualizar",
+    "{count, plural, one {# cambio} other {# cambios}} en el libro mayor. Actualizar",
+    "{count, plural, one {# alteração} other {# alterações}} no livro-razão. Atualizar",
     "{count, plural, one {# modification} other {# modifications}} dans le registre. Actualiser",
   ],
   exportCsv: [

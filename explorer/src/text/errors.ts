@@ -15,14 +15,14 @@ const NOT_CURRENT: Message = [
 ];
 const NOT_SIGNED_YET: Message = [
   "The members have not signed this part of the ledger yet. Try again in a moment.",
-  "Los miembros aún no han firmado esta parte del registro. Reintente en un momento.",
-  "Os membros ainda não assinaram esta parte do registro. Tente de novo em instantes.",
+  "Los miembros aún no han firmado esta parte del libro mayor. Reintente en un momento.",
+  "Os membros ainda não assinaram esta parte do livro-razão. Tente de novo em instantes.",
   "Les membres n’ont pas encore signé cette partie du registre. Réessayez dans un instant.",
 ];
 const OUTCOME_UNKNOWN: Message = [
   "The change may or may not have been recorded. Check the ledger before you send it again.",
-  "No se sabe si el cambio quedó registrado. Consulte el registro antes de enviarlo de nuevo.",
-  "Não se sabe se a alteração foi registrada. Consulte o registro antes de enviá-la de novo.",
+  "No se sabe si el cambio quedó registrado. Consulte el libro mayor antes de enviarlo de nuevo.",
+  "Não se sabe se a alteração foi registrada. Consulte o livro-razão antes de enviá-la de novo.",
   "On ne sait pas si la modification a été enregistrée. Consultez le registre avant de la renvoyer.",
 ];
 const ALREADY_RECORDED: Message = [
@@ -42,8 +42,8 @@ export const errors = {
   ],
   "error.still-pending": [
     "The change was sent but is not confirmed yet. Check the ledger before you send it again.",
-    "El cambio se envió, pero aún no está confirmado. Consulte el registro antes de enviarlo de nuevo.",
-    "A alteração foi enviada, mas ainda não foi confirmada. Consulte o registro antes de enviá-la de novo.",
+    "El cambio se envió, pero aún no está confirmado. Consulte el libro mayor antes de enviarlo de nuevo.",
+    "A alteração foi enviada, mas ainda não foi confirmada. Consulte o livro-razão antes de enviá-la de novo.",
     "La modification a été envoyée mais n’est pas encore confirmée. Consultez le registre avant de la renvoyer.",
   ],
   "error.cross-origin": [
@@ -134,8 +134,8 @@ export const errors = {
   ],
   "error.bad-arguments": [
     "The ledger refused a value. Correct the value that is named below, and try again.",
-    "El registro rechazó un valor. Corrija el valor indicado abajo y reintente.",
-    "O registro recusou um valor. Corrija o valor indicado abaixo e tente de novo.",
+    "El libro mayor rechazó un valor. Corrija el valor indicado abajo y reintente.",
+    "O livro-razão recusou um valor. Corrija o valor indicado abaixo e tente de novo.",
     "Le registre a refusé une valeur. Corrigez la valeur indiquée ci-dessous, puis réessayez.",
   ],
   "error.invalid-parameter": [
@@ -170,8 +170,8 @@ export const errors = {
   ],
   "error.statement-too-large": [
     "The change is too large for the ledger. Shorten it, or split it into several changes.",
-    "El cambio es demasiado grande para el registro. Acórtelo o divídalo en varios cambios.",
-    "A alteração é grande demais para o registro. Reduza-a ou divida-a em várias alterações.",
+    "El cambio es demasiado grande para el libro mayor. Acórtelo o divídalo en varios cambios.",
+    "A alteração é grande demais para o livro-razão. Reduza-a ou divida-a em várias alterações.",
     "La modification est trop volumineuse pour le registre. Réduisez-la ou divisez-la.",
   ],
   "error.unknown-path": [
@@ -229,8 +229,8 @@ export const errors = {
   ],
   "error.expired": [
     "The change did not reach the ledger in time, and was not recorded. Send it again.",
-    "El cambio no llegó a tiempo al registro y no se registró. Envíelo de nuevo.",
-    "A alteração não chegou a tempo ao registro e não foi registrada. Envie-a de novo.",
+    "El cambio no llegó a tiempo al libro mayor y no se registró. Envíelo de nuevo.",
+    "A alteração não chegou a tempo ao livro-razão e não foi registrada. Envie-a de novo.",
     "La modification n’est pas parvenue à temps au registre et n’a pas été enregistrée. Renvoyez-la.",
   ],
   "error.endorsement-failed": [
@@ -247,14 +247,14 @@ export const errors = {
   ],
   "error.node-halted": [
     "This node has stopped processing the ledger for safety. Tell the node’s operator.",
-    "Este nodo dejó de procesar el registro por seguridad. Avise al operador del nodo.",
-    "Este nó parou de processar o registro por segurança. Avise o operador do nó.",
+    "Este nodo dejó de procesar el libro mayor por seguridad. Avise al operador del nodo.",
+    "Este nó parou de processar o livro-razão por segurança. Avise o operador do nó.",
     "Ce nœud a cessé de traiter le registre par sécurité. Prévenez l’exploitant du nœud.",
   ],
   "error.history-disputed": [
     "The members disagree about the ledger’s history, so changes are stopped. Tell the node’s operator.",
-    "Los miembros discrepan sobre el historial del registro, por lo que no se aceptan cambios. Avise al operador del nodo.",
-    "Os membros divergem sobre o histórico do registro, por isso as alterações estão bloqueadas. Avise o operador do nó.",
+    "Los miembros discrepan sobre el historial del libro mayor, por lo que no se aceptan cambios. Avise al operador del nodo.",
+    "Os membros divergem sobre o histórico do livro-razão, por isso as alterações estão bloqueadas. Avise o operador do nó.",
     "Les membres sont en désaccord sur l’historique du registre ; les modifications sont bloquées. Prévenez l’exploitant du nœud.",
   ],
   "error.channel-closed": [
@@ -277,16 +277,16 @@ export const errors = {
   ],
   "error.vault-damaged": [
     "The node’s store of private records is damaged. Tell the node’s operator immediately.",
-    "El almacén de expedientes privados del nodo está dañado. Avise de inmediato al operador del nodo.",
-    "O armazenamento de fichas privadas do nó está danificado. Avise imediatamente o operador do nó.",
-    "Le stockage des fiches privées du nœud est endommagé. Prévenez immédiatement l’exploitant du nœud.",
+    "El almacén de registros privados del nodo está dañado. Avise de inmediato al operador del nodo.",
+    "O armazenamento de registros privados do nó está danificado. Avise imediatamente o operador do nó.",
+    "Le stockage des enregistrements privés du nœud est endommagé. Prévenez immédiatement l’exploitant du nœud.",
   ],
 
   // The ledger
   "error.history-not-held": [
     "This node joined later and does not have this part of the ledger. Ask another administration for it.",
-    "Este nodo se incorporó más tarde y no tiene esta parte del registro. Pídala a otra administración.",
-    "Este nó entrou mais tarde e não tem esta parte do registro. Peça-a a outra administração.",
+    "Este nodo se incorporó más tarde y no tiene esta parte del libro mayor. Pídala a otra administración.",
+    "Este nó entrou mais tarde e não tem esta parte do livro-razão. Peça-a a outra administração.",
     "Ce nœud a rejoint le réseau plus tard et n’a pas cette partie du registre. Demandez-la à une autre administration.",
   ],
   "error.unknown-block": [
@@ -297,8 +297,8 @@ export const errors = {
   ],
   "error.not-committed": [
     "This transaction is not recorded on the ledger, so it has no proof. Check its status.",
-    "Esta transacción no consta en el registro, por lo que no tiene prueba. Consulte su estado.",
-    "Esta transação não consta no registro, por isso não tem prova. Consulte sua situação.",
+    "Esta transacción no consta en el libro mayor, por lo que no tiene prueba. Consulte su estado.",
+    "Esta transação não consta no livro-razão, por isso não tem prova. Consulte sua situação.",
     "Cette transaction n’est pas inscrite au registre et n’a donc pas de preuve. Vérifiez son statut.",
   ],
   "error.proof-too-large": [
@@ -433,27 +433,27 @@ export const errors = {
   // Records
   "error.unknown-record": [
     "This node does not have this record. Check the address, or search by the record’s reference.",
-    "Este nodo no tiene este expediente. Revise la dirección o busque por su referencia.",
-    "Este nó não tem esta ficha. Verifique o endereço ou pesquise pela referência.",
-    "Ce nœud n’a pas cette fiche. Vérifiez l’adresse ou recherchez sa référence.",
+    "Este nodo no tiene este registro. Revise la dirección o busque por su referencia.",
+    "Este nó não tem este registro. Verifique o endereço ou pesquise pela referência.",
+    "Ce nœud n’a pas cet enregistrement. Vérifiez l’adresse ou recherchez sa référence.",
   ],
   "error.record-exists": [
     "Your administration already has another record with this reference. Correct that record, or enter another reference.",
-    "Su administración ya tiene otro expediente con esta referencia. Corrija ese expediente o indique otra referencia.",
-    "Sua administração já tem outra ficha com esta referência. Corrija essa ficha ou informe outra referência.",
-    "Votre administration a déjà une autre fiche avec cette référence. Corrigez cette fiche ou saisissez une autre référence.",
+    "Su administración ya tiene otro registro con esta referencia. Corrija ese registro o indique otra referencia.",
+    "Sua administração já tem outro registro com esta referência. Corrija esse registro ou informe outra referência.",
+    "Votre administration a déjà un autre enregistrement avec cette référence. Corrigez cet enregistrement ou saisissez une autre référence.",
   ],
   "error.record-withdrawn": [
     "This record was withdrawn, and a withdrawal is final. File the correct record under another reference.",
-    "Este expediente se retiró, y el retiro es definitivo. Registre el expediente correcto con otra referencia.",
-    "Esta ficha foi retirada, e a retirada é definitiva. Registre a ficha correta com outra referência.",
-    "Cette fiche a été retirée, et un retrait est définitif. Enregistrez la fiche correcte sous une autre référence.",
+    "Este registro se retiró, y el retiro es definitivo. Ingrese el registro correcto con otra referencia.",
+    "Este registro foi retirado, e a retirada é definitiva. Inclua o registro correto com outra referência.",
+    "Cet enregistrement a été retiré, et un retrait est définitif. Ajoutez l’enregistrement correct sous une autre référence.",
   ],
   "error.not-newest": [
     "The record has a newer version. Reload the page, and correct that version if it is still wrong.",
-    "El expediente tiene una versión más reciente. Recargue la página y corrija esa versión si sigue siendo incorrecta.",
-    "A ficha tem uma versão mais recente. Recarregue a página e corrija essa versão se ela ainda estiver errada.",
-    "La fiche a une version plus récente. Rechargez la page et corrigez cette version si elle est encore erronée.",
+    "El registro tiene una versión más reciente. Recargue la página y corrija esa versión si sigue siendo incorrecta.",
+    "O registro tem uma versão mais recente. Recarregue a página e corrija essa versão se ela ainda estiver errada.",
+    "L’enregistrement a une version plus récente. Rechargez la page et corrigez cette version si elle est encore erronée.",
   ],
   "error.already-notarized": ALREADY_RECORDED,
   "error.already-published": ALREADY_RECORDED,
@@ -465,9 +465,9 @@ export const errors = {
   ],
   "error.already-approved": [
     "This record is already approved, and is being recorded. If it is not on the ledger within six minutes, you can decline it.",
-    "Este expediente ya está aprobado y se está registrando. Si no consta en el registro en seis minutos, puede rechazarlo.",
-    "Esta ficha já foi aprovada e está sendo registrada. Se não constar no registro em seis minutos, você pode recusá-la.",
-    "Cette fiche est déjà approuvée et en cours d’enregistrement. Si elle n’est pas au registre dans six minutes, vous pouvez la refuser.",
+    "Este registro ya está aprobado y se está asentando. Si no consta en el libro mayor en seis minutos, puede rechazarlo.",
+    "Este registro já foi aprovado e está sendo gravado. Se não constar no livro-razão em seis minutos, você pode recusá-lo.",
+    "Cet enregistrement est déjà approuvé et en cours d’inscription. S’il n’est pas au registre dans six minutes, vous pouvez le refuser.",
   ],
   "error.file-not-here": [
     "This file has not arrived: its owner does not share it or cannot be reached. Try again later.",

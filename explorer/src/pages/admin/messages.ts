@@ -138,15 +138,15 @@ export const messages = {
   events: ["Events", "Eventos", "Eventos", "Événements"],
   "events.ledger": [
     "Changes on the ledger",
-    "Cambios en el registro",
-    "Alterações no registro",
+    "Cambios en el libro mayor",
+    "Alterações no livro-razão",
     "Modifications du registre",
   ],
   "events.received": [
     "Records received from partners",
-    "Expedientes recibidos de los socios",
-    "Fichas recebidas dos parceiros",
-    "Fiches reçues des partenaires",
+    "Registros recibidos de los socios",
+    "Registros recebidos dos parceiros",
+    "Enregistrements reçus des partenaires",
   ],
   topics: ["Topics", "Temas", "Tópicos", "Sujets"],
   topicsHint: [

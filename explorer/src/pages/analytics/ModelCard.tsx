@@ -99,6 +99,9 @@ function Changes({ model: { id, status, card } }: { model: Model }): ReactElemen
         <LinkButton href={`/analytics/score?${new URLSearchParams({ model: card.reference })}`}>
           {t("tryModel")}
         </LinkButton>
+        <LinkButton href={`/analytics/hit-rate?${new URLSearchParams({ model: card.reference })}`}>
+          {t("hitRate")}
+        </LinkButton>
         {can("supervisor") && status !== "retired" && (
           <Button onClick={() => setOpen("retire")}>{t("do.retire")}</Button>
         )}

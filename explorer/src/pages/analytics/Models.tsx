@@ -3,7 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useChanges } from "../../api/live";
-import { useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
@@ -16,13 +15,13 @@ import { BUDGET, type Model, MODELS, recallOf, TONES, useFigures } from "./card"
 import { messages } from "./messages";
 
 export function Models(): ReactElement {
-  const [t, { member }, query] = [useText(messages), useSession(), useQuery(MODELS)];
+  const [t, query] = [useText(messages), useQuery(MODELS)];
   return (
     <>
       <Refresh onRefresh={query.refetch} />
       <Loaded query={query}>{(models) => (models.length > 0 ? <ModelTable models={models} /> : <NoModels />)}</Loaded>
       <p>
-        <Link href={`/controls/charts?member=${member}`}>{t("hitRate")}</Link>
+        <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
       </p>
     </>
   );

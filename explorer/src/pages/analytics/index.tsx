@@ -1,12 +1,14 @@
-import { lazy, type ReactElement } from "react";
+import { lazy, type ReactElement, Suspense } from "react";
 import { Route, Switch } from "wouter";
 import { useText } from "../../text";
+import { Loading } from "../../ui/feedback";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { messages } from "./messages";
 import { Models } from "./Models";
 import { Scoring } from "./Scoring";
 
-// Only this page loads the plotting library.
+// Only these pages load the plotting library.
+const HitRate = lazy(() => import("./HitRate"));
 const ModelCard = lazy(() => import("./ModelCard"));
 
 export default function Analytics(): ReactElement {
@@ -20,6 +22,11 @@ export default function Analytics(): ReactElement {
       <Route path="/analytics/score">
         <Overview>
           <Scoring />
+        </Overview>
+      </Route>
+      <Route path="/analytics/hit-rate">
+        <Overview>
+          <HitRate />
         </Overview>
       </Route>
       <Route path="/analytics/models/:id">{({ id }) => <ModelCard id={id} />}</Route>
@@ -36,9 +43,10 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
         tabs={[
           ["/analytics", t("models")],
           ["/analytics/score", t("scoring")],
+          ["/analytics/hit-rate", t("hitRate")],
         ]}
       />
-      {children}
+      <Suspense fallback={<Loading />}>{children}</Suspense>
     </Page>
   );
 }

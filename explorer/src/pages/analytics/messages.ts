@@ -1,17 +1,13 @@
 import type { Messages } from "../../text";
+import { hitRates } from "./hitRates";
 import { terms } from "./terms";
 
 export const messages = {
+  ...hitRates,
   ...terms,
   title: ["Analytics", "Análisis", "Análise", "Analyse"],
   models: ["Risk models", "Modelos de riesgo", "Modelos de risco", "Modèles de risque"],
   scoring: ["Score declarations", "Puntuar declaraciones", "Pontuar declarações", "Évaluer des déclarations"],
-  hitRate: [
-    "See the hit rate of your controls by month",
-    "Ver la tasa de acierto de sus controles por mes",
-    "Ver a taxa de acerto dos seus controles por mês",
-    "Voir le taux de réussite de vos contrôles par mois",
-  ],
   model: ["Model", "Modelo", "Modelo", "Modèle"],
   modelNamed: ["Model {name}", "Modelo {name}", "Modelo {name}", "Modèle {name}"],
   noModels: [
@@ -101,7 +97,7 @@ export const messages = {
     "Nenhum modelo ficará ativo. Seu sistema de risco não receberá pontuações, a menos que indique um modelo.",
     "Aucun modèle ne sera actif. Votre système de gestion des risques ne recevra plus de scores, sauf s’il désigne un modèle.",
   ],
-  done: ["Recorded on the ledger", "Asentado en el registro", "Gravado no registro", "Inscrit au registre"],
+  done: ["Recorded on the ledger", "Asentado en el libro mayor", "Gravado no livro-razão", "Inscrit au registre"],
   tryModel: ["Score with this model", "Puntuar con este modelo", "Pontuar com este modelo", "Évaluer avec ce modèle"],
 
   performance: ["Performance", "Rendimiento", "Desempenho", "Performance"],
@@ -227,9 +223,9 @@ export const messages = {
   ],
   manifest: [
     "List of training records (root hash)",
-    "Lista de expedientes de entrenamiento (hash raíz)",
-    "Lista de fichas de treinamento (hash raiz)",
-    "Liste des fiches d’entraînement (empreinte racine)",
+    "Lista de registros de entrenamiento (hash raíz)",
+    "Lista de registros de treinamento (hash raiz)",
+    "Liste des enregistrements d’entraînement (empreinte racine)",
   ],
   featureTable: [
     "Exported training table (SHA-256)",

@@ -68,9 +68,9 @@ export const terms = {
   ],
   "warning.stale-table": [
     "Records changed between the export of the training data and the import of the model.",
-    "Hubo cambios en los expedientes entre la exportación de los datos y la importación del modelo.",
-    "Houve alterações nas fichas entre a exportação dos dados e a importação do modelo.",
-    "Des fiches ont changé entre l’export des données et l’import du modèle.",
+    "Hubo cambios en los registros entre la exportación de los datos y la importación del modelo.",
+    "Houve alterações nos registros entre a exportação dos dados e a importação do modelo.",
+    "Des enregistrements ont changé entre l’export des données et l’import du modèle.",
   ],
 
   "feature.rate_importer": ["Importer", "Importador", "Importador", "Importateur"],

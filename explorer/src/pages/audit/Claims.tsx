@@ -1,5 +1,15 @@
 /** The verified claims of a proof, in words. They may be of another network, so nothing links to this node's pages. */
-import type { Authorization, Authorizations, Proven, ProvenTransaction, RecordVersion, Trust } from "precinto";
+import {
+  type Authorization,
+  type Authorizations,
+  describeKey,
+  type IssuedDocument,
+  type Proven,
+  type ProvenTransaction,
+  type RecordVersion,
+  type TableHistory,
+  type Trust,
+} from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { DAY_MS, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
@@ -10,8 +20,8 @@ import { messages as ledgerMessages } from "../ledger/messages";
 import { usePredicate } from "../ledger/parts";
 import { messages as operatorMessages } from "../operators/messages";
 import { identifierText, Standing } from "../operators/parts";
+import { messages as tableMessages } from "../tables/messages";
 import css from "./audit.module.css";
-import { documentsIn, keyOf, type ProvenDocument, versionsIn } from "./listings";
 import { messages } from "./messages";
 
 export function Claim(props: { claim: Proven["claims"][number]; timeMs: bigint; trust: Trust }): ReactNode {
@@ -23,10 +33,11 @@ export function Claim(props: { claim: Proven["claims"][number]; timeMs: bigint; 
     if (found.length === 0) return <NoAuthorization of={claim.authorizations} />;
     return found.map((it, at) => <Granted key={at} of={it} timeMs={timeMs} />);
   }
-  const [versions, documents] = [versionsIn(claim, trust), documentsIn(claim, trust)];
-  if (versions.length > 0) return <Versions of={versions} />;
-  if (documents.length > 0) return documents.map((it) => <Document key={it.digest} of={it} />);
-  const { contract, parts } = keyOf(claim.prefix, trust);
+  const { versions, documents, table } = claim;
+  if (versions?.length) return <Versions of={versions} />;
+  if (documents?.found.length) return documents.found.map((it) => <Document key={it.digest} of={it} />);
+  if (table) return <TableVersions of={table} />;
+  const { contract, parts } = describeKey(claim.prefix, trust);
   return (
     <Section title={contract ? l.code("contract", contract) : t("otherEntries")}>
       <p>
@@ -147,7 +158,7 @@ function Versions({ of }: { of: RecordVersion[] }): ReactElement {
   );
 }
 
-function Document({ of }: { of: ProvenDocument }): ReactElement {
+function Document({ of }: { of: IssuedDocument }): ReactElement {
   const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
   return (
     <Section title={t("document")}>
@@ -161,6 +172,33 @@ function Document({ of }: { of: ProvenDocument }): ReactElement {
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
           [o("validUntil"), of.validUntil === null ? o("noEnd") : <Day at={of.validUntil * DAY_MS} />],
           [t("digest"), <Hash value={of.digest} whole />],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function TableVersions({ of }: { of: TableHistory }): ReactElement {
+  const [t, c] = [useText(tableMessages), useText(common)];
+  return (
+    <Section title={t("tableTitle", { name: of.name })}>
+      <Facts items={[[t("owner"), of.owner ? <Member id={of.owner} /> : t("common")]]} />
+      <Table
+        label={t("versions")}
+        rows={of.versions.toReversed()}
+        empty={t("noVersions")}
+        columns={[
+          {
+            title: t("version"),
+            cell: (it) => (
+              <>
+                {it.label} {it.withdrawn && <Status tone="ended">{t("withdrawn")}</Status>}
+              </>
+            ),
+          },
+          { title: t("effective"), cell: (it) => <Day at={it.effective * DAY_MS} /> },
+          { title: c("recorded"), cell: (it) => <Time at={Number(it.publishedMs)} /> },
+          { title: t("digest"), cell: (it) => <Hash value={it.digest} /> },
         ]}
       />
     </Section>

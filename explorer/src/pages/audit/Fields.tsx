@@ -1,12 +1,11 @@
 /** The fields of a record exactly as they are notarized, under the names of the record's schema. */
-import type { Scalar } from "precinto";
+import type { Difference, Scalar } from "precinto";
 import { type ReactElement, useState } from "react";
 import { useText } from "../../text";
 import { common } from "../../text/common";
 import { Button } from "../../ui/fields";
 import { type Column, Table } from "../../ui/tables";
 import css from "./audit.module.css";
-import type { Difference } from "./exported";
 import { messages } from "./messages";
 
 const FIRST_ROWS = 50;
@@ -30,7 +29,7 @@ function FieldTable<T extends { pointer: string }>({
   rows,
   columns,
 }: {
-  rows: T[];
+  rows: readonly T[];
   columns: Column<T>[];
 }): ReactElement {
   const t = useText(messages);
@@ -62,7 +61,7 @@ export function Fields({ of }: { of: Map<string, Scalar> }): ReactElement {
   );
 }
 
-export function Differences({ of }: { of: Difference[] }): ReactElement {
+export function Differences({ of }: { of: readonly Difference[] }): ReactElement {
   const t = useText(messages);
   return (
     <FieldTable

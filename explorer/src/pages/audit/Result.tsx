@@ -1,5 +1,14 @@
 /** What a file proves, by whom, as of when, and what it does not; or why it is refused. */
-import type { Proven, RecordType, RecordVersion, Refused, Scalar, Trust } from "precinto";
+import {
+  type Exported,
+  listedVersions,
+  type Proven,
+  type RecordType,
+  type RecordVersion,
+  type Refused,
+  type Scalar,
+  type Trust,
+} from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { messages as proofMessages } from "../../proof/messages";
 import { Ring } from "../../proof/Ring";
@@ -12,25 +21,23 @@ import { terms } from "../ledger/terms";
 import css from "./audit.module.css";
 import { type Checked, MAX_MEGABYTES } from "./check";
 import { Claim } from "./Claims";
-import { type Exported, listedVersions } from "./exported";
 import { Differences, Fields } from "./Fields";
 import { messages } from "./messages";
 
 export function Result({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
   const t = useText(messages);
   const file = <small className={css.value}>{name}</small>;
-  if (checked.kind === "verified" && !checked.exported?.altered.length)
-    return <Genuine {...checked} trust={trust} file={file} />;
+  if (checked.kind === "verified") return <Genuine {...checked} trust={trust} file={file} />;
   return (
     <Stack>
       {file}
-      {checked.kind === "verified" && checked.exported && (
+      {checked.kind === "altered" && (
         <>
-          <Verdict tone="ended" then={t("alteredFields", { count: checked.exported.altered.length })}>
+          <Verdict tone="ended" then={t("alteredFields", { count: checked.differences.length })}>
             {t("altered")}
           </Verdict>
           <p>{t("advice")}</p>
-          <Differences of={checked.exported.altered} />
+          <Differences of={checked.differences} />
         </>
       )}
       {checked.kind === "refused" && <Refusal error={checked.error} />}

@@ -3,8 +3,8 @@ import type { Messages } from "../../text";
 export const messages = {
   title: ["Audit", "Auditoría", "Auditoria", "Audit"],
   verify: ["Verify a proof", "Verificar una prueba", "Verificar uma prova", "Vérifier une preuve"],
-  reads: ["Read trail", "Registro de consultas", "Trilha de consultas", "Journal des consultations"],
-  accounts: ["Account trail", "Registro de cuentas", "Trilha de contas", "Journal des comptes"],
+  reads: ["Read trail", "Pista de consultas", "Trilha de consultas", "Journal des consultations"],
+  accounts: ["Account trail", "Pista de cuentas", "Trilha de contas", "Journal des comptes"],
   file: [
     "Proof file or exported record",
     "Archivo de prueba o registro exportado",
@@ -72,8 +72,8 @@ export const messages = {
   ],
   signedBy: [
     "{members} signed the ledger’s content as of {time}.",
-    "Firmas de {members} sobre el contenido del registro al {time}.",
-    "Assinaturas de {members} sobre o conteúdo do registro em {time}.",
+    "Firmas de {members} sobre el contenido del libro mayor al {time}.",
+    "Assinaturas de {members} sobre o conteúdo do livro-razão em {time}.",
     "Contenu du registre au {time}, signé par : {members}.",
   ],
   refused: ["Refused.", "Rechazado.", "Recusado.", "Refusé."],
@@ -152,13 +152,18 @@ export const messages = {
   ],
   record: ["Record", "Registro", "Registro", "Enregistrement"],
   version: ["Version", "Versión", "Versão", "Version"],
-  versions: ["Versions on the ledger", "Versiones en el registro", "Versões no registro", "Versions dans le registre"],
+  versions: [
+    "Versions on the ledger",
+    "Versiones en el libro mayor",
+    "Versões no livro-razão",
+    "Versions dans le registre",
+  ],
   publicFacts: ["Public facts", "Datos públicos", "Dados públicos", "Données publiques"],
   withdrawn: ["Withdrawn", "Retirado", "Retirado", "Retiré"],
   onlyLedger: [
     "This file proves only that this ledger exists.",
-    "Este archivo solo prueba que este registro existe.",
-    "Este arquivo só prova que este registro existe.",
+    "Este archivo solo prueba que este libro mayor existe.",
+    "Este arquivo só prova que este livro-razão existe.",
     "Ce fichier prouve seulement que ce registre existe.",
   ],
   noAuthorization: [
@@ -187,8 +192,8 @@ export const messages = {
   "document.surrendered": ["Surrendered", "Devuelto", "Devolvido", "Remis"],
   entries: [
     "{count, plural, =0 {The ledger has no entry under this key.} one {The ledger has # entry under this key.} other {The ledger has # entries under this key.}}",
-    "{count, plural, =0 {El registro no tiene entradas con esta clave.} one {El registro tiene # entrada con esta clave.} other {El registro tiene # entradas con esta clave.}}",
-    "{count, plural, =0 {O registro não tem entradas com esta chave.} one {O registro tem # entrada com esta chave.} other {O registro tem # entradas com esta chave.}}",
+    "{count, plural, =0 {El libro mayor no tiene entradas con esta clave.} one {El libro mayor tiene # entrada con esta clave.} other {El libro mayor tiene # entradas con esta clave.}}",
+    "{count, plural, =0 {O livro-razão não tem entradas com esta chave.} one {O livro-razão tem # entrada com esta chave.} other {O livro-razão tem # entradas com esta chave.}}",
     "{count, plural, =0 {Le registre n’a aucune entrée sous cette clé.} one {Le registre a # entrée sous cette clé.} other {Le registre a # entrées sous cette clé.}}",
   ],
   noWords: [

@@ -2,9 +2,8 @@
 import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import chapters from "../../../../schemas/codes/hs-chapters.json";
 import { api, ok, type Schemas } from "../../api/client";
-import { useFormat, useLanguage, useText } from "../../text";
+import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -15,6 +14,7 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./controls.module.css";
 import { messages } from "./messages";
+import { useWords } from "./words";
 
 type Summary = Schemas["ControlSummary"];
 type Bar = { name: string; count: number; of?: number };
@@ -127,14 +127,8 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
 }
 
 function Breakdowns({ summary }: { summary: Summary }): ReactElement {
-  const [t, format, language] = [useText(messages), useFormat(), useLanguage()];
+  const [t, format, { chapter }] = [useText(messages), useFormat(), useWords()];
   const ranked = (bars: Bar[]): Bar[] => bars.filter((it) => it.count > 0).sort((a, b) => b.count - a.count);
-  function chapter(number: number): string {
-    const code = String(number).padStart(2, "0");
-    // The titles of the chapters exist only in English.
-    const title = language === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
-    return title ? `${code} ${title}` : t("chapter", { number: code });
-  }
   const categories = ranked(
     summary.categories.map((it) => ({ name: t.code("category", it.category), count: it.count })),
   );

@@ -1,5 +1,5 @@
-/** The list of the control results that this node holds. */
-import { type ReactElement, type ReactNode, useState } from "react";
+/** The list of the control results that this node holds. It reads outlines, so no read is reported to the owners. */
+import { type ReactElement, useState } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
@@ -10,15 +10,13 @@ import { Day, Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./controls.module.css";
-import { get, listAt, textAt } from "./json";
 import { messages } from "./messages";
-import { documentOf, factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
+import { factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
 import { CATEGORIES } from "./schema";
 import { useWords } from "./words";
 
 const FILTERS = ["text", "identifier", "hs", "member", "finding", "category", "from", "until"] as const;
-/** Outlines lack the reference and the date, so every row is a reported read. Short pages keep those few. */
-const PAGE = 25;
+const PAGE = 50;
 
 /** Adds the scheme that an identifier's shape implies. */
 function withScheme(typed: string): string {
@@ -58,17 +56,11 @@ export function Results(): ReactElement {
   const filtered = Object.keys(filters.value).length > 0;
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
-  const field = (it: Result, pointer: string): string => textAt(documentOf(it), pointer);
-  const each = (it: Result, list: string, name: string): string[] =>
-    listAt(documentOf(it), list)
-      .map((entry) => textAt(entry, `/${name}`))
-      .filter(Boolean);
   const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
   const categories = (it: Result): string =>
     factsOf(it)
       .categories.map((code) => t.code("category", code))
       .join(", ");
-  const day = (it: Result): ReactNode => field(it, "/controlled") && <Day at={field(it, "/controlled")} />;
   return (
     <>
       <div className={css.filters} role="search" aria-label={t("title")}>
@@ -105,40 +97,29 @@ export function Results(): ReactElement {
         exportAs="control-results"
         empty={t(filtered ? "noMatches" : "noResults")}
         load={async (cursor) => {
-          const params = { path: { type }, query: { ...query, cursor, limit: PAGE } };
+          const params = { path: { type }, query: { ...query, cursor, limit: PAGE, outline: true } };
           const page = await ok(api.GET("/v1/records/{type}", { params }));
           return { rows: page.records, next: page.next };
         }}
         columns={[
           {
             title: t("field.reference"),
-            text: (it) => field(it, "/reference") || it.id,
+            text: (it) => it.reference ?? it.id,
             cell: (it) => (
               <Link className={css.reference} href={pathOf(it)}>
-                {field(it, "/reference") || `${it.id.slice(0, 8)}…`}
+                {it.reference ?? `${it.id.slice(0, 8)}…`}
               </Link>
             ),
           },
-          { title: t("day"), text: (it) => field(it, "/controlled"), cell: day },
+          { title: t("day"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
           { title: c("administration"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
           { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
           { title: t("category"), text: categories },
           {
-            title: t("field.lines"),
-            text: (it) => each(it, "/lines", "description").join("; "),
-            cell: (it) => <span className={css.clipped}>{each(it, "/lines", "description").join("; ")}</span>,
-          },
-          {
-            title: t("field.hs"),
-            text: (it) => each(it, "/lines", "hs").join(" "),
-            cell: (it) => {
-              const [first, ...others] = new Set(each(it, "/lines", "hs"));
-              return <code>{words.value("/lines/0/hs", first) + (others.length > 0 ? ` +${others.length}` : "")}</code>;
-            },
-          },
-          {
-            title: t("field.selection"),
-            text: (it) => words.value("/selection/reason", get(documentOf(it), "/selection/reason")),
+            title: t("hsChapter"),
+            text: (it) => factsOf(it).chapter || undefined,
+            cell: (it) =>
+              factsOf(it).chapter > 0 && <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>,
           },
         ]}
       />

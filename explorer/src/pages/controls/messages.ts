@@ -35,6 +35,7 @@ export const messages = {
   from: ["Controlled from", "Controlado desde", "Controlado de", "Contrôlé du"],
   until: ["Controlled until", "Controlado hasta", "Controlado até", "Contrôlé jusqu’au"],
   day: ["Date", "Fecha", "Data", "Date"],
+  hsChapter: ["HS chapter", "Capítulo del SA", "Capítulo do SH", "Chapitre du SH"],
   clearFilters: ["Clear the filters", "Quitar los filtros", "Limpar os filtros", "Effacer les filtres"],
   noResults: [
     "This node holds no control results yet.",
@@ -80,8 +81,8 @@ export const messages = {
   decline: ["Decline", "Rechazar", "Recusar", "Refuser"],
   declineHint: [
     "The proposal is discarded. Nothing reaches the ledger.",
-    "La propuesta se descarta. Nada llega al registro.",
-    "A proposta é descartada. Nada chega ao registro.",
+    "La propuesta se descarta. Nada llega al libro mayor.",
+    "A proposta é descartada. Nada chega ao livro-razão.",
     "La proposition est supprimée. Rien n’est inscrit au registre.",
   ],
   declined: [

@@ -1,4 +1,5 @@
 /** Puts the fields and values of a control result into words. */
+import chapters from "../../../../schemas/codes/hs-chapters.json";
 import { usePerson } from "../../api/session";
 import { useFormat, useLanguage, useText } from "../../text";
 import type { Options } from "../../ui/fields";
@@ -13,6 +14,8 @@ export interface Words {
   path: (pointer: string) => string;
   value: (pointer: string, value: Json | undefined) => string;
   options: (pointer: string) => Options | undefined;
+  /** A chapter of the Harmonized System. */
+  chapter: (number: number) => string;
 }
 
 export function useWords(): Words {
@@ -85,5 +88,12 @@ export function useWords(): Words {
     return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language)) : all;
   }
 
-  return { label, path, value, options };
+  function chapter(number: number): string {
+    const code = String(number).padStart(2, "0");
+    // The titles of the chapters exist only in English.
+    const title = language === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
+    return title ? `${code} ${title}` : t("chapter", { number: code });
+  }
+
+  return { label, path, value, options, chapter };
 }

@@ -1,9 +1,11 @@
 /** One document: was this file issued, by whom, and is it valid? */
 import { useQuery } from "@tanstack/react-query";
+import { documentStanding, type Proven } from "precinto";
 import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
-import { useFormat, useText } from "../../text";
+import { Seal } from "../../proof/Seal";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
@@ -13,7 +15,6 @@ import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
 import { messages } from "./messages";
 import { openedFile, toneOf } from "./parts";
-import { ProofFiles } from "./ProofFiles";
 
 type View = Schemas["DocumentView"];
 
@@ -132,11 +133,43 @@ function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
   );
 }
 
+/** Whether the proof has this document as the page shows it or, for an unknown file, shows that there is none. */
+function supports({ claims }: Proven, digest: string, shown: View | null): boolean {
+  const listed = claims.map((it) => (it.kind === "listing" ? it.documents : null)).find((it) => it?.digest === digest);
+  const proven = listed?.found[0];
+  if (!proven || !shown?.as_of) return listed?.found.length === 0 && shown === null;
+  const day = (days: number | null): string | null => (days === null ? null : isoDay(days * DAY_MS));
+  const pairs = [
+    [proven.digest, shown.document],
+    [proven.kind, shown.kind],
+    [proven.issuer, shown.issuer],
+    [documentStanding(proven, BigInt(shown.as_of.time_ms)), shown.standing],
+    [day(proven.validFrom), shown.valid_from],
+    [day(proven.validUntil), shown.valid_until],
+    [proven.transaction, shown.transaction],
+    [Number(proven.issuedMs), shown.issued_ms],
+    [proven.reason, shown.reason],
+    [proven.replaces, shown.replaces],
+    [proven.replacedBy, shown.replaced_by],
+    [proven.title?.holder, shown.title?.holder],
+    [proven.title?.number, shown.title?.number],
+    [proven.title && Number(proven.title.sinceMs), shown.title?.since_ms],
+  ];
+  return pairs.every(([inProof, onPage]) => (inProof ?? null) === (onPage ?? null));
+}
+
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
   const [t, c, { members }] = [useText(messages), useText(common), useSession()];
   const params = { path: { document: digest }, query: { proof: "bundle" } } as const;
   return (
     <>
+      <Seal
+        queryKey={[digest, found?.standing, found?.title?.number]}
+        name={`document-${digest.slice(0, 8)}`}
+        limits={found?.goods && t("proofLimits")}
+        load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
+        supports={(proven) => supports(proven, digest, found)}
+      />
       {found && (
         <Facts
           items={[
@@ -153,10 +186,6 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
           ]}
         />
       )}
-      <ProofFiles
-        name={`document-${digest.slice(0, 8)}`}
-        load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
-      />
     </>
   );
 }

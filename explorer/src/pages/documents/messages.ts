@@ -207,17 +207,10 @@ export const messages = {
     "La révocation est définitive et tous les membres la voient immédiatement. Le même fichier ne pourra plus être délivré.",
   ],
   done: ["Recorded on the ledger", "Registrado", "Registrado", "Inscrit au registre"],
-  downloadProof: ["Download the proof", "Descargar la prueba", "Baixar a prova", "Télécharger la preuve"],
-  downloadTrust: [
-    "Download the trust file",
-    "Descargar el archivo de confianza",
-    "Baixar o arquivo de confiança",
-    "Télécharger le fichier de confiance",
-  ],
-  proofHint: [
-    "This page does not verify the proof. Anyone with both files can verify it offline, with this command:",
-    "Esta página no verifica la prueba. Quien tenga ambos archivos puede verificarla sin conexión, con este comando:",
-    "Esta página não verifica a prova. Quem tiver os dois arquivos pode verificá-la offline, com este comando:",
-    "Cette page ne vérifie pas la preuve. Toute personne ayant les deux fichiers peut la vérifier hors ligne, avec cette commande :",
+  proofLimits: [
+    "The location of the goods.",
+    "La ubicación de las mercancías.",
+    "A localização das mercadorias.",
+    "L’emplacement des marchandises.",
   ],
 } satisfies Messages;

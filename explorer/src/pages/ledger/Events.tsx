@@ -1,9 +1,8 @@
 /** A transaction's events, with links to what they concern. */
 import { hexToBytes } from "@noble/hashes/utils";
-import { Refused, toHex } from "precinto";
+import { eventSubject } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
-import { Reader } from "../../../../sdk/typescript/src/cbor";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
@@ -63,28 +62,13 @@ function Subject({ of }: { of: Event }): ReactNode {
   return fromPayload(of) ?? t.code("contract", of.contract);
 }
 
-/** Reads the subject from the first fields of a payload that the API does not decode (docs/FORMATS.md). */
-function fromPayload({ contract, topic, payload }: Event): ReactNode {
-  const reader = new Reader(hexToBytes(payload), "the event", "malformed");
-  const enter = (): number => reader.array(1, 32);
-  try {
-    enter();
-    if (contract === "agreements" && topic !== "agreements.destroyed") {
-      const id = reader.text();
-      return <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link>;
-    }
-    if (contract === "reference-tables") {
-      const [owner, name] = [reader.text() || "common", reader.text()];
-      return <Link href={`/tables/${encodeURIComponent(owner)}/${encodeURIComponent(name)}`}>{name}</Link>;
-    }
-    if (contract === "documents") {
-      reader.skip();
-      enter();
-      const digest = toHex(reader.bytes(32));
-      return <Hash value={digest} href={`/documents/${digest}`} />;
-    }
-  } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-  }
-  return undefined;
+/** Links to the subject of an event that the API does not decode. */
+function fromPayload({ topic, payload }: Event): ReactNode {
+  const subject = eventSubject(topic, hexToBytes(payload));
+  if (!subject) return undefined;
+  if (subject.kind === "document") return <Hash value={subject.digest} href={`/documents/${subject.digest}`} />;
+  if (subject.kind === "agreement")
+    return <Link href={`/sharing/agreements/${encodeURIComponent(subject.id)}`}>{subject.id}</Link>;
+  const { owner, name } = subject;
+  return <Link href={`/tables/${encodeURIComponent(owner || "common")}/${encodeURIComponent(name)}`}>{name}</Link>;
 }

@@ -3,7 +3,7 @@ import { terms } from "./terms";
 
 export const messages = {
   ...terms,
-  title: ["Ledger", "Registro", "Registro", "Registre"],
+  title: ["Ledger", "Libro mayor", "Livro-razão", "Registre"],
   transactions: ["Transactions", "Transacciones", "Transações", "Transactions"],
   blocks: ["Blocks", "Bloques", "Blocos", "Blocs"],
   nodes: ["Nodes", "Nodos", "Nós", "Nœuds"],
@@ -99,14 +99,14 @@ export const messages = {
   ],
   noBlocks: [
     "The ledger has no blocks yet.",
-    "El registro aún no tiene bloques.",
-    "O registro ainda não tem blocos.",
+    "El libro mayor aún no tiene bloques.",
+    "O livro-razão ainda não tem blocos.",
     "Le registre n’a pas encore de bloc.",
   ],
   emptyBlock: [
     "This block only records the time: an idle ledger writes a block at least every minute.",
-    "Este bloque solo registra la hora: un registro inactivo escribe un bloque al menos cada minuto.",
-    "Este bloco só registra a hora: um registro ocioso grava um bloco pelo menos a cada minuto.",
+    "Este bloque solo registra la hora: un libro mayor inactivo escribe un bloque al menos cada minuto.",
+    "Este bloco só registra a hora: um livro-razão ocioso grava um bloco pelo menos a cada minuto.",
     "Ce bloc n’enregistre que l’heure : un registre inactif écrit un bloc au moins chaque minute.",
   ],
   previous: ["Previous block", "Bloque anterior", "Bloco anterior", "Bloc précédent"],
@@ -199,8 +199,8 @@ export const messages = {
   ],
   lastSigned: [
     "Last signed the ledger",
-    "Última firma del registro",
-    "Última assinatura do registro",
+    "Última firma del libro mayor",
+    "Última assinatura do livro-razão",
     "Dernière signature du registre",
   ],
   address: ["Address", "Dirección", "Endereço", "Adresse"],
@@ -209,8 +209,8 @@ export const messages = {
   software: ["This node’s software", "Software de este nodo", "Software deste nó", "Logiciel de ce nœud"],
   contractsLead: [
     "Contracts hold the rules of the ledger. Every node checks every transaction against them.",
-    "Los contratos contienen las reglas del registro. Cada nodo comprueba con ellos cada transacción.",
-    "Os contratos contêm as regras do registro. Cada nó verifica cada transação segundo eles.",
+    "Los contratos contienen las reglas del libro mayor. Cada nodo comprueba con ellos cada transacción.",
+    "Os contratos contêm as regras do livro-razão. Cada nó verifica cada transação segundo eles.",
     "Les contrats contiennent les règles du registre. Chaque nœud contrôle chaque transaction selon ces règles.",
   ],
   memberDoes: ["An administration…", "Una administración…", "Uma administração…", "Une administration…"],
@@ -269,8 +269,8 @@ export const messages = {
   ],
   "misconduct.unproven": [
     "Contradicts this node’s ledger; not proven to others",
-    "Contradice el registro de este nodo; sin prueba ante terceros",
-    "Contradiz o registro deste nó; sem prova perante terceiros",
+    "Contradice el libro mayor de este nodo; sin prueba ante terceros",
+    "Contradiz o livro-razão deste nó; sem prova perante terceiros",
     "Contredit le registre de ce nœud ; non prouvé pour des tiers",
   ],
   detected: ["Detected at", "Detectado el", "Detectado em", "Détecté le"],

@@ -193,7 +193,7 @@ export const messages = {
     "A anulação invalida a autorização desde o início. Ela só tem efeito se outro supervisor a aprovar em sete dias.",
     "L’annulation invalide l’autorisation dès son origine. Elle ne prend effet que si un superviseur autre que vous l’approuve sous sept jours.",
   ],
-  done: ["Recorded on the ledger", "Asentado en el registro", "Gravado no registro", "Inscrit au registre"],
+  done: ["Recorded on the ledger", "Asentado en el libro mayor", "Gravado no livro-razão", "Inscrit au registre"],
   proposed: [
     "Proposed. A supervisor must approve it.",
     "Propuesta enviada. Un supervisor debe aprobarla.",
@@ -230,14 +230,14 @@ export const messages = {
   ],
   publish: [
     "Publish the identifier on the ledger. This is permanent; never do it for a natural person.",
-    "Publicar el identificador en el registro. Es permanente; nunca lo haga para una persona física.",
-    "Publicar o identificador no registro. Isso é permanente; nunca o faça para uma pessoa física.",
+    "Publicar el identificador en el libro mayor. Es permanente; nunca lo haga para una persona física.",
+    "Publicar o identificador no livro-razão. Isso é permanente; nunca o faça para uma pessoa física.",
     "Publier l’identifiant dans le registre. C’est définitif ; ne le faites jamais pour une personne physique.",
   ],
   onlyDetailsLeft: [
     "The authorization is on the ledger. Only the name and address remain to be saved.",
-    "La autorización ya está en el registro. Solo falta guardar el nombre y la dirección.",
-    "A autorização já está no registro. Falta apenas salvar o nome e o endereço.",
+    "La autorización ya está en el libro mayor. Solo falta guardar el nombre y la dirección.",
+    "A autorização já está no livro-razão. Falta apenas salvar o nome e o endereço.",
     "L’autorisation est inscrite au registre. Il reste à enregistrer le nom et l’adresse.",
   ],
   noApprovals: [

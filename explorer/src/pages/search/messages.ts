@@ -27,7 +27,12 @@ export const messages = {
     "Le nœud indexe encore les noms ; des résultats peuvent manquer. Réessayez dans un instant.",
   ],
   operators: ["Operators", "Operadores", "Operadores", "Opérateurs"],
-  others: ["Records and ledger entries", "Registros y asientos", "Registros e lançamentos", "Dossiers et écritures"],
+  others: [
+    "Records and ledger entries",
+    "Registros y asientos",
+    "Registros e lançamentos",
+    "Enregistrements et écritures",
+  ],
   result: ["Result", "Resultado", "Resultado", "Résultat"],
   kind: ["Kind", "Tipo", "Tipo", "Type"],
   "kind.control-result": ["Control result", "Resultado de control", "Resultado de controle", "Résultat de contrôle"],

@@ -1,14 +1,13 @@
-/** Deliveries to and from each partner, and the partners' access reports. */
-import { useQuery } from "@tanstack/react-query";
+/** Deliveries to and from each partner, outstanding erasures, and the partners' access reports. */
 import type { ReactElement } from "react";
-import { api, ok, type Schemas } from "../../api/client";
+import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
-import { Actions, Section, Stack } from "../../ui/layout";
+import { Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
+import { Erasures, useExchange } from "./Erasures";
 import { messages } from "./messages";
 import { AgreementLink } from "./parts";
 
@@ -17,20 +16,12 @@ type Line = Schemas["Deliveries"] & { member: string; agreement: string };
 type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
-  const [t, c, format] = [useText(messages), useText(common), useFormat()];
-  // Counting is costly for the node, so the page counts again only on request.
-  const query = useQuery({ queryKey: ["exchange"], queryFn: () => ok(api.GET("/v1/exchange")), gcTime: 0 });
   return (
-    <Loaded query={query}>
-      {({ partners, counted_ms }) => (
+    <Loaded query={useExchange()}>
+      {({ partners, erasures = [] }) => (
         <>
           <Counts partners={partners} />
-          <Actions>
-            <small>{t("countedAt", { time: format.time(counted_ms ?? query.dataUpdatedAt) })}</small>
-            <Button kind="link" onClick={() => query.refetch({ cancelRefetch: false })}>
-              {query.isFetching ? c("loading") : t("countAgain")}
-            </Button>
-          </Actions>
+          <Erasures of={erasures} />
           <Reports partners={partners} />
         </>
       )}

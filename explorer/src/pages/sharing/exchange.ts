@@ -1,4 +1,4 @@
-/** The texts of the page on deliveries and access reports. */
+/** The texts of the page on deliveries, erasures and access reports. */
 import type { Messages } from "../../text";
 
 export const exchange = {
@@ -44,8 +44,33 @@ export const exchange = {
     "Nenhum acordo em vigor abrange registros ainda.",
     "Aucun accord en vigueur ne couvre encore d’enregistrements.",
   ],
-  countedAt: ["Counted on {time}.", "Recuento del {time}.", "Contagem de {time}.", "Décompte du {time}."],
-  countAgain: ["Count again", "Volver a contar", "Contar de novo", "Recompter"],
+  erasures: ["Outstanding erasures", "Borrados pendientes", "Eliminações pendentes", "Effacements en attente"],
+  unerased: [
+    "{partner} has not yet confirmed the erasure of {count, plural, one {# record} other {# records}} that your administration withdrew.",
+    "{partner} aún no confirmó el borrado de {count, plural, one {# registro} other {# registros}} que su administración retiró.",
+    "{partner} ainda não confirmou a eliminação de {count, plural, one {# registro} other {# registros}} que sua administração retirou.",
+    "{partner} : l’effacement de {count, plural, one {# enregistrement retiré} other {# enregistrements retirés}} par votre administration n’est pas encore confirmé.",
+  ],
+  someListed: [
+    "The table lists {count} of them.",
+    "La tabla muestra {count} de ellos.",
+    "A tabela mostra {count} deles.",
+    "Le tableau en montre {count}.",
+  ],
+  unerasedRecords: [
+    "Records to be erased",
+    "Registros por borrar",
+    "Registros a eliminar",
+    "Enregistrements à effacer",
+  ],
+  noErasures: [
+    "No erasure awaits a partner’s confirmation.",
+    "Ningún borrado espera la confirmación de un socio.",
+    "Nenhuma eliminação aguarda a confirmação de um parceiro.",
+    "Aucun effacement n’attend la confirmation d’un partenaire.",
+  ],
+  record: ["Record", "Registro", "Registro", "Enregistrement"],
+  withdrawnAt: ["Withdrawn at", "Retirado el", "Retirado em", "Retiré le"],
   reports: ["Access reports", "Informes de acceso", "Relatórios de acesso", "Rapports d’accès"],
   reportsByPartner: [
     "Access reports by partner",

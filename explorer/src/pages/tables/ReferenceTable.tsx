@@ -1,8 +1,10 @@
 /** One table: which version is in force on a day? */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { type Proven, versionInForce } from "precinto";
 import type { ReactElement } from "react";
 import { api, ApiError, ok } from "../../api/client";
-import { isoDay, useFormat, useText } from "../../text";
+import { Seal } from "../../proof/Seal";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
@@ -10,7 +12,6 @@ import { Columns, Facts, Page, Row, Section, Stack } from "../../ui/layout";
 import { Day, Hash, Member, Status, Time, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
-import { ProofFiles } from "../documents/ProofFiles";
 import { Download, Preview, type TableId, type Version } from "./File";
 import { messages } from "./messages";
 
@@ -41,7 +42,7 @@ export function ReferenceTable(table: TableId): ReactElement {
     <Page title={t("tableTitle", { name: table.name })}>
       <Loaded query={query}>
         {({ day, version }) => (
-          <Columns margin={<Provenance table={table} version={version} />}>
+          <Columns margin={<Provenance table={table} day={day} version={version} />}>
             <Stack>
               <Verdict tone={version ? "valid" : "neutral"}>
                 {t(!version ? "noneInForce" : day === isoDay() ? "inForceToday" : "inForce", {
@@ -111,21 +112,50 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
   );
 }
 
-function Provenance({ table, version }: { table: TableId; version?: Version }): ReactElement {
+/** Whether the table's history in the proof puts this version in force on the day, or none if the page shows none. */
+function supports({ claims, timeMs }: Proven, { table, day, version }: InForce): boolean {
+  const history = claims
+    .map((it) => (it.kind === "listing" ? it.table : null))
+    .find((it) => it?.name === table.name && (it.owner || "common") === table.owner);
+  if (!history) return false;
+  const proven = versionInForce(history, Date.parse(day) / DAY_MS, timeMs);
+  if (!proven || !version) return !proven && !version;
+  return (
+    Number(proven.number) === version.number &&
+    proven.label === version.label &&
+    isoDay(proven.effective * DAY_MS) === version.effective &&
+    proven.digest === version.digest &&
+    proven.rows === version.rows &&
+    proven.source === version.source &&
+    Number(proven.publishedMs) === version.published_ms
+  );
+}
+
+interface InForce {
+  table: TableId;
+  day: string;
+  version?: Version;
+}
+
+function Provenance(shown: InForce): ReactElement {
+  const { table, day, version } = shown;
   const [t, c] = [useText(messages), useText(common)];
   const params = { path: table, query: { proof: "bundle" } } as const;
   return (
     <>
+      <Seal
+        queryKey={[table, day, version?.number]}
+        name={`table-${table.owner}-${table.name}`}
+        limits={t("proofLimits")}
+        load={() => ok(api.GET("/v1/tables/{owner}/{name}", { params, parseAs: "arrayBuffer" }))}
+        supports={(proven) => supports(proven, shown)}
+      />
       <Facts
         items={[
           [t("owner"), <Owner id={table.owner} />],
           [c("recorded"), version && <Time at={version.published_ms} />],
           [t("digest"), version && <Hash value={version.digest} />],
         ]}
-      />
-      <ProofFiles
-        name={`table-${table.owner}-${table.name}`}
-        load={() => ok(api.GET("/v1/tables/{owner}/{name}", { params, parseAs: "arrayBuffer" }))}
       />
     </>
   );

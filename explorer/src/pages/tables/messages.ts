@@ -23,7 +23,7 @@ export const messages = {
   "kind.exchange-rates": ["Exchange rates", "Tipos de cambio", "Taxas de câmbio", "Taux de change"],
   "kind.controls": ["Controlled goods", "Mercancías controladas", "Mercadorias controladas", "Marchandises contrôlées"],
   "kind.labels": ["Image labels", "Etiquetas de imágenes", "Rótulos de imagens", "Étiquettes d’images"],
-  "kind.schema": ["Record schema", "Esquema de datos", "Esquema de dados", "Schéma de données"],
+  "kind.schema": ["Record schema", "Esquema de registro", "Esquema de registro", "Schéma d’enregistrement"],
   "kind.correlation": ["Correlation table", "Tabla de correlación", "Tabela de correlação", "Table de concordance"],
   owner: ["Published by", "Publicada por", "Publicada por", "Publiée par"],
   common: [
@@ -84,14 +84,14 @@ export const messages = {
   ],
   matches: [
     "The file matches its digest on the ledger",
-    "El archivo coincide con su huella en el registro",
-    "O arquivo corresponde ao seu hash no registro",
+    "El archivo coincide con su huella en el libro mayor",
+    "O arquivo corresponde ao seu hash no livro-razão",
     "Le fichier correspond à son empreinte dans le registre",
   ],
   mismatch: [
     "The file does not match its digest on the ledger, so it was not saved. Tell the node’s operator.",
-    "El archivo no coincide con su huella en el registro y no se guardó. Avise al operador del nodo.",
-    "O arquivo não corresponde ao seu hash no registro e não foi salvo. Avise o operador do nó.",
+    "El archivo no coincide con su huella en el libro mayor y no se guardó. Avise al operador del nodo.",
+    "O arquivo não corresponde ao seu hash no livro-razão e não foi salvo. Avise o operador do nó.",
     "Le fichier ne correspond pas à son empreinte dans le registre et n’a pas été enregistré. Prévenez l’exploitant du nœud.",
   ],
   tooLarge: [
@@ -123,5 +123,11 @@ export const messages = {
     "Solo la descarga se coteja con la huella.",
     "Apenas o download é conferido com o hash.",
     "Seul le téléchargement est comparé à l’empreinte.",
+  ],
+  proofLimits: [
+    "The first lines and the list of versions: the browser compared only the version in force on the chosen day.",
+    "Las primeras líneas y la lista de versiones: el navegador solo comparó la versión vigente en la fecha elegida.",
+    "As primeiras linhas e a lista de versões: o navegador comparou apenas a versão vigente na data escolhida.",
+    "Les premières lignes et la liste des versions : le navigateur n’a comparé que la version en vigueur à la date choisie.",
   ],
 } satisfies Messages;

@@ -1,5 +1,6 @@
 /** Four-eyes approval of a proposal to file or withdraw a record. */
 import { useMutation } from "@tanstack/react-query";
+import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { api, filed, ok, queries, WAIT } from "../../api/client";
 import { useText } from "../../text";
@@ -10,7 +11,6 @@ import { Dialog } from "../../ui/forms";
 import { Actions, Facts } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { Fields } from "../audit/Fields";
-import { readFields } from "../audit/library";
 import { messages as auditMessages } from "../audit/messages";
 import { messages as operatorMessages } from "../operators/messages";
 import { messages } from "./messages";

@@ -4,6 +4,7 @@ import { useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
 import { Page, Section } from "../../ui/layout";
 import { AuthorizationList } from "../operators/Authorizations";
+import { OutstandingErasures } from "../sharing/Erasures";
 import { Awaiting } from "./Awaiting";
 import { Latest } from "./Latest";
 import { messages } from "./messages";
@@ -14,6 +15,7 @@ export default function Today(): ReactElement {
   return (
     <Page title={t("title")} lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}>
       <Awaiting />
+      <OutstandingErasures />
       {can("officer", "supervisor") && (
         <Section title={t("expiring", { days: SOON_DAYS })}>
           <AuthorizationList
