@@ -35,9 +35,9 @@ pub const MAX_PAGE: u32 = 100;
 /// Items of a page when the request does not say.
 pub const DEFAULT_PAGE: u32 = 50;
 
-/// Calls of the contract that one page of a filtered list may take: each runs some ten milliseconds at
-/// most, so that a filter that finds little is answered in a fifth of a second, with a cursor to go on.
-pub const MAX_LIST_CALLS: usize = 20;
+/// Contract calls for one page of a filtered list. Each examines 100 authorizations in a few milliseconds, so a
+/// filter with few matches gets a response, with a cursor, within 100 ms.
+pub const MAX_LIST_CALLS: usize = 10;
 
 /// Whole blocks in one answer, in bytes: as much as a request may bring, several thousand transactions,
 /// so that a reader far away is not slowed down by the way there and back.

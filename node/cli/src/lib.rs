@@ -35,7 +35,7 @@ pub mod progress;
 pub mod proof;
 pub mod qr;
 pub mod reading;
-mod receipt;
+pub mod receipt;
 pub mod record;
 #[cfg(test)]
 mod reference;

@@ -227,11 +227,10 @@ async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Resu
             }
             Ok(declaration) => {
                 let reference = declaration["reference"].as_str().unwrap_or_default();
-                // A reference may begin with a hyphen, which a spreadsheet takes for a formula.
-                let quote = if reference.starts_with('-') { "'" } else { "" };
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 for (line, features) in counts.features_by_line(&consignment) {
-                    let keys = [format!("{quote}{reference}"), line.to_string()];
+                    let keys =
+                        [precinto_tabular::harmless(reference).into_owned(), line.to_string()];
                     rows.write_record(keys.into_iter().chain(table::cells(&features)))?;
                 }
             }

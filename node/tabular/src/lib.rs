@@ -38,7 +38,7 @@ pub use formula::harmless;
 use kind::Kind;
 pub use table::{Cell, Format, Head, Options, Row};
 use text::Source;
-pub use values::{DayOrder, DecimalSign, Misread, Spelling, fold};
+pub use values::{DayOrder, DecimalSign, Misread, Spelling, composed, fold};
 
 /// Largest file, in bytes.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;

@@ -143,7 +143,7 @@ async fn an_authorization_is_found_by_its_number() {
     assert_eq!((query.member.as_str(), query.number.as_str()), ("uy-dna", "UY-1"));
     api.node.answer("number", &None::<StandingAuthorization>);
     api.get(path).await.problem(404, "unknown-authorization");
-    api.get("/v1/aeo/numbers/uy-dna/uy-1").await.problem(400, "invalid-parameter");
+    api.get("/v1/aeo/numbers/uy-dna/uy_1").await.problem(400, "invalid-parameter");
 }
 
 fn transition() -> Transition {

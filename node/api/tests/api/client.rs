@@ -206,7 +206,7 @@ async fn a_batch_mixes_actions() {
     let client = server.client(OFFICER);
     let rows = [
         BatchRow::Certify(request("UY-2")),
-        BatchRow::Certify(request("uy 3")),
+        BatchRow::Certify(request("uy_3")),
         BatchRow::Suspend(change()),
     ];
     let batch = client.aeo_batch(&rows, BatchMode::SkipBad, WAIT).await.unwrap();

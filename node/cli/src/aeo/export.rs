@@ -138,12 +138,10 @@ fn columns(standing: &StandingAuthorization) -> [String; WIDTH + STATUS_COLUMNS.
         Some(identifier) => (identifier.scheme.clone(), identifier.value.clone()),
         None => Default::default(),
     };
-    // Only the number can begin with a character that a spreadsheet takes for the start of a formula.
-    let guard = if authorization.number.starts_with('-') { "'" } else { "" };
     [
         scheme,
         identifier,
-        format!("{guard}{}", authorization.number),
+        precinto_tabular::harmless(&authorization.number).into_owned(),
         terms.types.join("+"),
         terms.roles.join("+"),
         authorization.valid_from.clone(),

@@ -108,7 +108,7 @@ impl Publish {
                 "sheet": table.head.sheet,
                 "heading_line": table.head.line,
                 "rows": table.rows,
-                "digest": digest,
+                "digest": digest.to_string(),
                 "checks": table.list.map(List::subject),
                 "edition": table.edition,
                 "effective": self.from.to_string(),

@@ -4,12 +4,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use precinto_protocol::{
     aeo::{
-        AeoType, Date, IdentifierError, MAX_NUMBER_BYTES, Scheme, SupplyChainRole,
+        AeoType, Date, MAX_NUMBER_BYTES, Scheme, SupplyChainRole, identifier::IdentifierError,
         normalize_number, parse_types,
     },
     hash::Hash,
 };
-use precinto_tabular::{Cell, Misread, Spelling, fold};
+use precinto_tabular::{Cell, Misread, Spelling, composed, fold};
 
 use super::{
     columns::{Columns, OPERATOR, suggestion},
@@ -149,7 +149,8 @@ impl<'a> Fields<'a> {
 
     /// Returns a text with single spaces between its words.
     fn words(&self, field: &str) -> Option<String> {
-        self.get(field).map(|it| it.text().split_whitespace().collect::<Vec<_>>().join(" "))
+        let text = composed(self.get(field)?.text());
+        Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
     }
 
     /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded number.

@@ -10,6 +10,9 @@ use super::{
 };
 use crate::{Binding, Mapping, RowError, binding::bad_columns};
 
+/// Unknown columns that an error names.
+const MAX_NAMED: usize = 30;
+
 pub(super) struct Layout {
     pub binding: Binding,
     /// Path and type of each bound field.
@@ -58,8 +61,12 @@ impl Layout {
         let unknown =
             binding.unread.iter().filter(|it| mapping.fields.is_empty() && !it.1.is_empty());
         let names = shape.names();
-        let mut problems: Vec<_> =
-            unknown.map(|(_, heading)| unknown_column(heading, &names)).collect();
+        let unknown: Vec<_> =
+            unknown.map(|(_, heading)| unknown_column(heading, &names)).take(MAX_NAMED).collect();
+        let mut problems = Vec::new();
+        if !unknown.is_empty() {
+            problems.push(format!("unknown columns: {}", unknown.join(", ")));
+        }
         let present: Vec<_> = fields.iter().map(|(path, _)| path.as_slice()).collect();
         let missing = missing(record_type, shape, &present);
         if !missing.is_empty() {
@@ -109,7 +116,7 @@ impl Layout {
 
 fn unknown_column(heading: &str, names: &[String]) -> String {
     match nearest(heading, &names.iter().map(String::as_str).collect::<Vec<_>>()).first() {
-        Some(name) => format!("column {heading:?} is unknown (did you mean {name:?}?)"),
-        None => format!("column {heading:?} is unknown"),
+        Some(name) => format!("{heading:?} (did you mean {name:?}?)"),
+        None => format!("{heading:?}"),
     }
 }

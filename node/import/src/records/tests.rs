@@ -176,7 +176,7 @@ fn problems_with_columns_are_one_error() {
     };
     let unmapped = message(NATIONAL, "");
     assert!(
-        unmapped.contains("\"Aduana\" is unknown") && unmapped.contains("reference, result"),
+        unmapped.contains("\"Fecha\", \"Aduana\"") && unmapped.contains("reference, result"),
         "{unmapped}"
     );
     let table = table(&[("A-1", "A1,080390,1,,")]);

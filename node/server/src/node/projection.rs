@@ -59,10 +59,15 @@ struct Counted<T> {
 }
 
 /// A projection with the records that it includes.
-#[derive(Default)]
 pub(super) struct Projected<P: Projection> {
     projection: P,
     counted: BTreeMap<RecordKey, Counted<P::Item>>,
+}
+
+impl<P: Projection> Default for Projected<P> {
+    fn default() -> Self {
+        Projected { projection: P::default(), counted: BTreeMap::new() }
+    }
 }
 
 impl<P: Projection> Projected<P> {

@@ -49,6 +49,11 @@ pub fn fold(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize_iter(folded).collect()
 }
 
+/// Returns a text with composed accents (NFC). Some systems save a letter and its accent as two characters.
+pub fn composed(text: &str) -> String {
+    icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
+}
+
 pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit())
 }

@@ -171,7 +171,7 @@ impl Report {
         }
         let Report { file, rows, valid, invalid, filed, corrected, unchanged, seconds, .. } =
             &*self;
-        output::line(format_args!("{file}: {}", self.format));
+        output::line(format_args!("{file}: read as {}", self.format));
         if !self.unread.is_empty() {
             output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
         }
@@ -187,7 +187,7 @@ impl Report {
         }
         if is_check {
             output::line(format_args!(
-                "{file}: {rows} rows: {valid} valid records, {invalid} invalid"
+                "{file}: {rows} rows; records: {valid} valid, {invalid} invalid"
             ));
             return Ok(());
         }
