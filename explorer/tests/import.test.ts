@@ -180,8 +180,11 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(inspector, "Import 2 rows");
     await see(inspector, "2 rows were imported. 1 was skipped.");
     await follow(inspector, "Show the list");
-    await follow(inspector, `${id}-1`);
-    await see(inspector, "24,000");
+    await inspector.waitForURL("**/controls?member=pe-sunat");
+    const query = new URLSearchParams({ reference: `${id}-1` });
+    const { records } = await (await inspector.request.get(`/v1/records/control-result?${query}`)).json();
+    const masses = records[0].record.lines.map((it: { net_mass: string }) => it.net_mass);
+    assert.deepEqual(masses, ["24000", "310.5"]);
   });
 
   await step("a reference table with a bad code is refused, and a good table is published", async () => {
