@@ -338,7 +338,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("already-withdrawn", 409, "Withdrawn already", "No action is needed."),
     info("too-many-changes", 422, "Too many changes", "Ask about an earlier day, or as known later."),
     info(UNKNOWN_DOCUMENT, 404, "Unknown document", "No member issued a file with this content. Check that the file is the original, and was not saved again."),
-    info("document-exists", 409, "Document exists", "A file can be issued only once. The message names the issuer."),
+    info("document-exists", 409, "Document exists", "A file can be issued only once. Look up the document to see its issuer."),
     info("not-the-issuer", 403, "Not the issuer", "Only the member that issued the document may do this."),
     info("document-revoked", 409, "Document revoked", "A revocation is final. Issue another document."),
     info("document-replaced", 409, "Document replaced", "Use the document that replaced this one."),

@@ -194,6 +194,8 @@ fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
         "identifiers": [{ "scheme": "uy-rut", "value": "211000010012" }],
     });
     assert_eq!(record, expected);
+    let decomposed = only_row(&csv(",Name", &format!("{GOOD},Pen\u{303}a")));
+    assert_eq!(decomposed.name.as_deref(), Some("Peña"));
     assert_eq!(renamed(&record, "Lanas del Sur SA"), None);
     let changed = renamed(&record, "Lanas SA").unwrap();
     assert_eq!(changed["names"][0]["name"], "Lanas SA");
