@@ -397,7 +397,7 @@ mod tests {
             tables += 1;
             assert!(name.contains(MISSING), "{name}");
         }
-        assert_eq!(tables, 17, "a table is missing from the document");
+        assert_eq!(tables, 19, "a table is missing from the document");
     }
 
     #[test]

@@ -19,7 +19,7 @@ ROOT = Path(__file__).resolve().parents[3]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", Path.home() / ".cache/precinto/target"))
 PROGRAM = TARGET / "debug" / "precinto"
 CONTRACTS = TARGET / "contracts"
-READY_SECONDS = 60.0
+READY_SECONDS = 180.0
 
 NODES = {"uy-dna": 1, "br-rfb": 2, "pe-sunat": 3, "cl-sna": 4}
 """Nodes by member, as in network-configs/dev.toml; the last is a learner."""

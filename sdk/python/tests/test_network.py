@@ -188,7 +188,7 @@ def test_what_is_refused_says_why(uruguay: Client, network: Network) -> None:
 
 def test_many_rows_have_a_result_each(uruguay: Client) -> None:
     forms = [certification() for _ in range(1005)]
-    refused = certification(number="not a number")
+    refused = certification(number="not a number!")
     results = list(uruguay.aeo.import_rows([*forms, refused], mode=BatchMode.SKIP_BAD, wait=30))
     assert len(results) == 1006
     committed = [it for it in results[:-1] if isinstance(it, Transaction) and it.status == "committed"]

@@ -49,8 +49,8 @@ static SLOTS: Semaphore = Semaphore::const_new(MAX_NETWORKS);
 const NO_READINGS: (&str, u64) = ("reading-period-ms", 1_000_000_000_000_000);
 
 /// How long nodes may take to start, elect a leader and answer. The first start compiles the contracts,
-/// which takes four nodes on a busy machine half a minute.
-const READY_WITHIN: Duration = Duration::from_secs(60);
+/// which can take four nodes on a busy machine more than a minute.
+const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// A network. Dropping it kills its nodes.
 #[derive(Debug)]

@@ -45,6 +45,9 @@ enum State {
 
 type Class = Arc<[Delivery]>;
 
+/// A record among those of one owner.
+type Key = (RecordType, RecordId);
+
 /// The records of one class.
 #[derive(Default)]
 struct Tally {
@@ -57,9 +60,9 @@ struct Tally {
 pub(super) struct Counters {
     classes: BTreeMap<Class, Tally>,
     /// Class and recorded time of each shared record, by owner.
-    records: BTreeMap<MemberId, BTreeMap<(RecordType, RecordId), (Class, u64)>>,
+    records: BTreeMap<MemberId, BTreeMap<Key, (Class, u64)>>,
     /// For each partner, the withdrawn own records that it has yet to erase, with the time of withdrawal.
-    unerased: BTreeMap<MemberId, BTreeMap<(RecordType, RecordId), u64>>,
+    unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
 }
 
 impl Tracker for Counters {
@@ -152,13 +155,7 @@ fn state(release: Option<&Release>) -> State {
 
 impl Counters {
     /// Moves a record to a class. A record that is shared with nobody is not stored.
-    fn set(
-        &mut self,
-        owner: &MemberId,
-        key: (RecordType, RecordId),
-        class: Vec<Delivery>,
-        time_ms: u64,
-    ) {
+    fn set(&mut self, owner: &MemberId, key: Key, class: Vec<Delivery>, time_ms: u64) {
         let before = self.records.get_mut(owner).and_then(|records| records.remove(&key));
         if let Some((class, time_ms)) = before
             && let Some(tally) = self.classes.get_mut(&class)
@@ -199,12 +196,11 @@ impl Counters {
 
     /// Returns the outstanding erasures of each partner that has any.
     pub(super) fn erasures(&self) -> Vec<OutstandingErasures> {
-        let record =
-            |((record_type, id), since_ms): (&(RecordType, RecordId), &u64)| UnerasedRecord {
-                record_type: record_type.name(),
-                id: id.to_string(),
-                since_ms: *since_ms,
-            };
+        let record = |((record_type, id), since_ms): (&Key, &u64)| UnerasedRecord {
+            record_type: record_type.name(),
+            id: id.to_string(),
+            since_ms: *since_ms,
+        };
         let partners = self.unerased.iter().filter(|(_, records)| !records.is_empty());
         let report = |(member, records): (&MemberId, &BTreeMap<_, _>)| OutstandingErasures {
             member: member.clone(),
