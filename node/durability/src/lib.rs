@@ -54,7 +54,13 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
         Some(_) => DBRecoveryMode::PointInTime,
         None => DBRecoveryMode::TolerateCorruptedTailRecords,
     });
-    let db = DB::open_for_read_only(&options, directory, false)?;
+    let mut db = DB::open_for_read_only(&options, directory, false)?;
+    if db.latest_sequence_number() < synced.unwrap_or(0) {
+        // RocksDB skips a WAL that the opened tables no longer need, although other tables may have writes in it.
+        let tables = DB::list_cf(&options, directory)?;
+        // If the tables do not open together, the missing writes are the cause to report.
+        db = DB::open_cf_for_read_only(&options, directory, tables, false).unwrap_or(db);
+    }
     match synced.unwrap_or(0).saturating_sub(db.latest_sequence_number()) {
         0 => Ok(db),
         missing => Err(VerifyError::Lost(missing)),
