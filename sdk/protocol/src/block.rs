@@ -35,7 +35,7 @@ pub struct Origin {
 /// What a block carries.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockContent {
-    /// Protocol version that executes the block.
+    /// Protocol version that was active at the leader. A binary that does not know this version stops before the block.
     #[n(0)]
     pub version: u32,
     /// Ledger time, milliseconds since 1970: `max(last + 1, leader's clock)`.
@@ -47,7 +47,7 @@ pub struct BlockContent {
 }
 
 impl BlockContent {
-    /// Content for the present protocol version.
+    /// Content for protocol version 1.
     pub fn new(time_ms: u64, items: Vec<Vec<u8>>) -> BlockContent {
         BlockContent {
             version: PROTOCOL_VERSION,
@@ -152,16 +152,19 @@ impl Block {
     #[cfg(feature = "signatures")]
     pub fn sign(content: &BlockContent, place: BlockPlace, key: &crate::keys::SigningKey) -> Block {
         let content = cbor::encode(content);
-        let header = BlockHeader {
-            origin: place.origin,
-            term: place.term,
-            raft_index: place.raft_index,
-            previous: place.previous,
-            content: content_hash(&content),
-            leader: key.key_id(),
-        };
+        let header = BlockHeader::new(place, &content, key.key_id());
         let signature = key.sign(header.digest().as_bytes());
         Block { header, signature, content }
+    }
+
+    /// Returns a block without a leader: the first block of an epoch, which no Raft group orders.
+    pub(crate) fn unsigned(content: &BlockContent, place: BlockPlace) -> Block {
+        let content = cbor::encode(content);
+        Block {
+            header: BlockHeader::new(place, &content, KeyId(Hash::ZERO)),
+            signature: [0; 64],
+            content,
+        }
     }
 
     /// Decodes a block: canonical, within its limits, content matching the header. The signature
@@ -233,6 +236,17 @@ impl Block {
 }
 
 impl BlockHeader {
+    fn new(place: BlockPlace, content: &[u8], leader: KeyId) -> BlockHeader {
+        let BlockPlace { origin, term, raft_index, previous } = place;
+        BlockHeader { origin, term, raft_index, previous, content: content_hash(content), leader }
+    }
+
+    /// Whether the header is that of a [recovery block](crate::governance::RootStatement::recovery_block), which has no leader
+    /// and no signature. Execution checks such a block.
+    pub fn is_recovery(&self) -> bool {
+        self.origin.epoch > 0 && self.leader == KeyId(Hash::ZERO)
+    }
+
     /// What the leader's signature covers.
     pub fn digest(&self) -> Hash {
         tagged("precinto/block", &[&cbor::encode(self)])

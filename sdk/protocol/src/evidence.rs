@@ -24,7 +24,7 @@ use crate::{
     checkpoint::{Checkpoint, SignedCheckpoint},
     hash::Hash,
     identity::{KeyId, NodeId},
-    limits::PROTOCOL_VERSION,
+    limits::{NEWEST_VERSION, PROTOCOL_VERSION},
     proof::{CheckSignature, Cosignature, FileFormat, ProofError, count_members},
     registry::{Node, SignerSet},
     transaction::Transaction,
@@ -236,7 +236,7 @@ impl Case<'_> {
             Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
         self.signed_block(&block.signed_header())?;
         let content = block.content();
-        if content.version != PROTOCOL_VERSION {
+        if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&content.version) {
             return Err(ProofError::Mismatch("the block has a different protocol version"));
         }
         let item = usize::try_from(item).ok().and_then(|item| content.items.get(item));

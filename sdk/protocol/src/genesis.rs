@@ -11,9 +11,10 @@ use minicbor::{Decode, Encode};
 
 use crate::{
     cbor,
+    governance::Configuration,
     hash::{Hash, tagged},
     identity::{KeyId, Role},
-    limits::{MAX_NAME_BYTES, PROTOCOL_VERSION},
+    limits::{GOVERNED_VERSION, MAX_NAME_BYTES, NEWEST_VERSION, PROTOCOL_VERSION},
     membership::Membership,
     policy::Policy,
     registry::{
@@ -75,9 +76,9 @@ impl Genesis {
     /// Everything that is wrong with it, in words; empty when it is sound.
     pub fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        if self.version != PROTOCOL_VERSION {
+        if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&self.version) {
             problems.push(format!(
-                "protocol version {} is not supported: this binary executes version {PROTOCOL_VERSION}",
+                "protocol version {} is not supported: this binary executes versions up to {NEWEST_VERSION}",
                 self.version
             ));
         }
@@ -87,6 +88,21 @@ impl Genesis {
         self.check_contracts(&mut problems);
         if !sorted_by(&self.parameters, |p| &p.name) {
             problems.push("parameters must be sorted by name and unique".into());
+        }
+        problems
+    }
+
+    /// Returns the [problems](Genesis::problems), and everything else that a new channel must not start with. A stored
+    /// genesis opens without these further checks.
+    pub fn founding_problems(&self) -> Vec<String> {
+        let mut problems = self.problems();
+        if self.name.trim().is_empty() || self.name.chars().any(char::is_control) {
+            problems.push("the name must be one line of text".into());
+        }
+        for problem in Configuration::of_genesis(self).problems() {
+            if !problems.contains(&problem) {
+                problems.push(problem);
+            }
         }
         problems
     }
@@ -220,6 +236,7 @@ impl Genesis {
     pub fn signer_set(&self) -> SignerSet {
         let attest = self.parameters.iter().find(|p| p.name == parameter::ATTEST_MEMBERS);
         SignerSet::of(1, attest.map(|p| p.value), &self.nodes)
+            .with_roots(self.version, &self.members)
     }
 
     /// The entries of the first state, sorted by key.
@@ -252,6 +269,9 @@ impl Genesis {
         for parameter in &self.parameters {
             let key = RegistryKey::parameter(&parameter.name).expect(fits);
             entries.insert(key, cbor::encode(&parameter.value));
+        }
+        if self.version >= GOVERNED_VERSION {
+            entries.insert(RegistryKey::protocol(), cbor::encode(&self.version));
         }
         entries
     }

@@ -1,4 +1,32 @@
-//! Calls of the governance contract.
+//! Calls of the governance contract, and the rules by which members change a channel.
+//!
+//! A [`Configuration`] is what members decide on. A [`Proposal`] changes it through [`Action`]s and ballots. A
+//! [`RootStatement`] changes it when the ledger cannot decide. Founding, the contract, execution and clients share
+//! these rules.
+
+mod action;
+mod change;
+pub mod code;
+mod configuration;
+mod newcomer;
+mod proposal;
+mod root;
+mod validation;
+
+pub use action::{Action, Installation};
+pub use change::{Change, Subject};
+pub use configuration::{Configuration, FormerMember, Objection, Quorum};
+pub use newcomer::{Applicant, NewNode};
+pub use proposal::{
+    Ballot, InstallReport, Installed, MAX_ACTIONS, MAX_OPEN_PER_MEMBER, MAX_PROBLEM_BYTES,
+    MAX_PROPOSAL_MS, MAX_REASON_BYTES, Proposal, ProposalEvent, ProposalId, ProposalStatus,
+    Propose, Vote, Waiting,
+};
+pub use root::{
+    MAX_ROOT_CALL_MS, ROOT_STATEMENT, Recovery, RootAction, RootCall, RootChange, RootEvent,
+    RootRequest, RootSignature, RootStatement, SignedStatement,
+};
+pub use validation::{MAX_ADDRESS_BYTES, MAX_ADDRESSES, MAX_ID_STEP, address_problem};
 
 use alloc::{string::String, vec::Vec};
 
@@ -149,7 +177,18 @@ pub struct PromoteNode {
     pub node: NodeId,
 }
 
-/// Event `governance.node`: a node was retired, registered or promoted.
+/// Method `move-node`: the caller's member changes the addresses of one of its nodes.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct MoveNode {
+    /// The node.
+    #[n(0)]
+    pub node: NodeId,
+    /// Addresses at which peers reach the node from now on: `host:port`.
+    #[n(1)]
+    pub addresses: Vec<String>,
+}
+
+/// Event `governance.node`: a node was retired, registered, promoted, demoted or moved.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NodeEvent {
     /// The node.
@@ -158,7 +197,7 @@ pub struct NodeEvent {
     /// Its member.
     #[n(1)]
     pub member: MemberId,
-    /// `retire`, `register` or `promote`.
+    /// `retire`, `register`, `promote`, `demote` or `move`.
     #[n(2)]
     pub change: String,
 }

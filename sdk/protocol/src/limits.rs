@@ -1,8 +1,14 @@
 //! Limits of protocol version 1. Each is consensus-relevant: changing one is a new protocol
 //! version.
 
-/// Version of encodings, limits, fuel table and host interface, as one number.
+/// The first protocol version. All later versions share its encodings, limits, fuel table and host interface.
 pub const PROTOCOL_VERSION: u32 = 1;
+
+/// The protocol version that adds root keys to the signer set, recovery, the removal of members and the demotion of voters.
+pub const GOVERNED_VERSION: u32 = 2;
+
+/// The newest protocol version that this release executes. It also executes all earlier ones.
+pub const NEWEST_VERSION: u32 = GOVERNED_VERSION;
 
 /// A statement, in bytes. A log leaf must stay below 65,536 bytes (C2SP tlog-tiles entry bundles
 /// carry a 16-bit length); the rest is room for what a leaf adds.

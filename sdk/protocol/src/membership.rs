@@ -28,7 +28,7 @@ pub struct Membership {
 /// One step from one membership to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MembershipChange {
-    /// A node that was not in the group becomes a learner.
+    /// A node that was not in the group, or a voter that is registered as a learner, becomes a learner.
     AddLearner(NodeId),
     /// A learner becomes a voter.
     Promote(NodeId),
@@ -72,7 +72,9 @@ impl Membership {
         let mut after = self.clone();
         let asked = match change {
             MembershipChange::AddLearner(id) => {
-                node.is_some() && !self.contains(id) && after.learners.insert(id)
+                let demoted = node.is_some_and(|node| node.role == NodeRole::Learner)
+                    && after.voters.remove(&id);
+                (demoted || (node.is_some() && !self.contains(id))) && after.learners.insert(id)
             }
             MembershipChange::Promote(id) => {
                 node.is_some_and(|node| node.role == NodeRole::Voter)
@@ -100,7 +102,9 @@ impl Membership {
         let promoted = self.learners.intersection(&wanted.voters);
         let added = added.map(|id| MembershipChange::AddLearner(*id));
         let removed = removed.map(|id| MembershipChange::Remove(*id));
-        added.chain(removed).chain(promoted.map(|id| MembershipChange::Promote(*id)))
+        let demoted =
+            self.voters.intersection(&wanted.learners).map(|id| MembershipChange::AddLearner(*id));
+        added.chain(removed).chain(promoted.map(|id| MembershipChange::Promote(*id))).chain(demoted)
     }
 }
 

@@ -84,6 +84,18 @@ impl Policy {
         completions.min_by_key(Vec::len)
     }
 
+    /// Returns the fewest members that can satisfy the policy; `None` if no alternative has a term that the author can meet.
+    pub fn fewest_members(&self) -> Option<usize> {
+        let members = |term: &Term| match term.who {
+            Who::Other => term.count + 1,
+            _ if term.distinct => term.count,
+            _ => 1,
+        };
+        let possible =
+            self.alternatives.iter().filter(|terms| terms.iter().any(|it| it.who != Who::Other));
+        possible.filter_map(|terms| terms.iter().map(members).max()).min()
+    }
+
     /// The most signatures that satisfy it, the author's included: who has as many needs no more.
     pub fn most_signatures(&self) -> usize {
         self.alternatives.iter().map(|terms| signatures(terms)).max().unwrap_or(0)

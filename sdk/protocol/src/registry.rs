@@ -10,6 +10,7 @@ use crate::{
     cbor,
     hash::{Hash, tagged},
     identity::{KeyId, MemberId, NodeId, Role},
+    limits::GOVERNED_VERSION,
     state::{StateKey, StateKeyError},
 };
 
@@ -35,7 +36,7 @@ pub struct Member {
     /// ISO 3166-1 alpha-2 code.
     #[n(2)]
     pub country: String,
-    /// Ed25519 public key kept offline; signs recovery statements only.
+    /// Ed25519 public key kept offline; signs root statements and root calls.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub root_key: [u8; 32],
 }
@@ -219,7 +220,10 @@ pub struct SignerSet {
     pub signers: Vec<Signer>,
 }
 
-/// A node whose checkpoints count.
+/// Signer id of the first root key in a [`SignerSet`]; node ids are lower.
+pub const FIRST_ROOT_SIGNER: NodeId = 1 << 48;
+
+/// A node whose checkpoints count, or a member's root key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Signer {
     /// The node.
@@ -247,6 +251,30 @@ impl SignerSet {
             key: node.attestation_key,
         });
         SignerSet { version, attest_members, signers: signers.collect() }
+    }
+
+    /// From protocol version 2 on, adds the root key of each member that has a node in the set, in the order of `members`.
+    /// A member counts once, whichever of its keys signs.
+    #[must_use]
+    pub fn with_roots(mut self, protocol: u32, members: &[Member]) -> SignerSet {
+        if protocol < GOVERNED_VERSION {
+            return self;
+        }
+        let signs = |member: &&Member| self.signers.iter().any(|it| it.member == member.id);
+        let root = |(member, node): (&Member, NodeId)| Signer {
+            node,
+            member: member.id.clone(),
+            key: member.root_key,
+        };
+        let roots: Vec<Signer> =
+            members.iter().filter(signs).zip(FIRST_ROOT_SIGNER..).map(root).collect();
+        self.signers.extend(roots);
+        self
+    }
+
+    /// Returns the signers that are nodes.
+    pub fn nodes(&self) -> impl Iterator<Item = &Signer> {
+        self.signers.iter().filter(|signer| signer.node < FIRST_ROOT_SIGNER)
     }
 
     /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id,
@@ -409,6 +437,44 @@ impl RegistryKey {
         Self::fixed(MISCONDUCT).component(&node.to_be_bytes()).expect("eight bytes fit a key")
     }
 
+    /// The active protocol version (CBOR unsigned integer); absent under version 1.
+    pub fn protocol() -> StateKey {
+        Self::fixed(b"protocol")
+    }
+
+    /// Prefix of all [`FormerMember`](crate::governance::FormerMember)s.
+    pub fn former_members() -> StateKey {
+        Self::fixed(b"former-member")
+    }
+
+    /// A [`FormerMember`](crate::governance::FormerMember).
+    ///
+    /// # Errors
+    /// If the id is too long for a key.
+    pub fn former_member(id: &str) -> Result<StateKey, StateKeyError> {
+        Self::former_members().component(id.as_bytes())
+    }
+
+    /// A [`Proposal`](crate::governance::Proposal): its number as eight big-endian bytes.
+    pub fn proposal(id: u64) -> StateKey {
+        Self::fixed(b"proposal").component(&id.to_be_bytes()).expect("eight bytes fit a key")
+    }
+
+    /// Number of the newest proposal (CBOR unsigned integer).
+    pub fn proposal_count() -> StateKey {
+        Self::fixed(b"proposal-count")
+    }
+
+    /// The open and accepted proposals: CBOR `[[number, proposer], ...]`, ascending.
+    pub fn pending_proposals() -> StateKey {
+        Self::fixed(b"pending-proposals")
+    }
+
+    /// Record log of all [`SignedStatement`](crate::governance::SignedStatement)s that took effect. Written by execution.
+    pub fn root_statements() -> StateKey {
+        Self::fixed(b"root-statements")
+    }
+
     fn fixed(component: &[u8]) -> StateKey {
         StateKey::new(GOVERNANCE_CONTRACT).component(component).expect("a short name fits a key")
     }
@@ -430,6 +496,16 @@ impl SystemKey {
             .component(&expires_ms.to_be_bytes())
             .and_then(|key| key.component(id.0.as_bytes()))
             .expect("a time and a hash fit a key")
+    }
+
+    /// Number of recoveries (CBOR unsigned integer); absent before the first.
+    pub fn epoch() -> StateKey {
+        StateKey::new(SYSTEM_CONTRACT).component(b"epoch").expect("a short name fits a key")
+    }
+
+    /// Digest of the root statement of a recovery, until the statement's signatures are recorded.
+    pub fn recovery() -> StateKey {
+        StateKey::new(SYSTEM_CONTRACT).component(b"recovery").expect("a short name fits a key")
     }
 
     /// Time of the last block (CBOR unsigned integer, milliseconds since 1970).

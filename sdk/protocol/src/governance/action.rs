@@ -1,0 +1,311 @@
+//! The actions of a proposal, and their effect on a configuration.
+
+use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
+use core::slice;
+
+use minicbor::{Decode, Encode};
+
+use super::{
+    Applicant, CONTRACT, Configuration, FormerMember, MAX_ID_STEP, NewNode, Objection, Quorum,
+    code, validation::VITAL_METHODS,
+};
+use crate::{
+    genesis::Parameter,
+    hash::Hash,
+    identity::{MemberId, NodeId},
+    limits::GOVERNED_VERSION,
+    registry::{ContractEntry, MethodPolicy, Node, NodeRole, SYSTEM_CONTRACT, parameter},
+};
+
+/// A contract version to be installed.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Installation {
+    /// The contract's name. An installed contract with this name is upgraded and keeps its state.
+    #[n(0)]
+    pub name: String,
+    /// The contract's id, from its manifest.
+    #[n(1)]
+    pub id: u32,
+    /// SHA-256 of the module.
+    #[n(2)]
+    pub code_hash: Hash,
+    /// The policies of all its methods, sorted by method.
+    #[n(3)]
+    pub policies: Vec<MethodPolicy>,
+}
+
+/// One step of a proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[allow(clippy::large_enum_variant, reason = "a proposal has few actions")]
+#[non_exhaustive]
+pub enum Action {
+    /// Admits a member with its admin and nodes.
+    #[n(0)]
+    AddMember(#[n(0)] Applicant),
+    /// Removes a member, retires its nodes and ends the validity of its keys.
+    #[n(1)]
+    RemoveMember(#[n(0)] MemberId),
+    /// Registers another node of a member. That member must vote yes.
+    #[n(2)]
+    AddNode(#[n(0)] NewNode),
+    /// Retires a node.
+    #[n(3)]
+    RetireNode(#[n(0)] NodeId),
+    /// Makes a node a voter or a learner.
+    #[n(4)]
+    SetRole {
+        /// The node.
+        #[n(0)]
+        node: NodeId,
+        /// Its new role.
+        #[n(1)]
+        role: NodeRole,
+    },
+    /// Sets a parameter.
+    #[n(5)]
+    SetParameter(#[n(0)] Parameter),
+    /// Sets the policy of an existing method.
+    #[n(6)]
+    SetPolicy {
+        /// The contract's name.
+        #[n(0)]
+        contract: String,
+        /// The method and its new policy.
+        #[n(1)]
+        policy: MethodPolicy,
+    },
+    /// Installs or upgrades a contract.
+    #[n(7)]
+    InstallContract(#[n(0)] Installation),
+    /// Activates the next protocol version.
+    #[n(8)]
+    ActivateProtocol(#[n(0)] u32),
+}
+
+impl Action {
+    /// Returns the quorums that the action must reach. An action that could bypass another quorum must reach that one too.
+    pub fn quorums(&self) -> Vec<Quorum> {
+        match self {
+            Action::AddMember(_) | Action::RemoveMember(_) => [Quorum::Members].into(),
+            Action::AddNode(_) | Action::RetireNode(_) | Action::SetRole { .. } => {
+                [Quorum::Nodes].into()
+            }
+            Action::SetParameter(it) => {
+                it.name.parse().into_iter().chain([Quorum::Parameters]).collect()
+            }
+            Action::SetPolicy { contract: name, .. }
+            | Action::InstallContract(Installation { name, .. })
+                if name == CONTRACT =>
+            {
+                Quorum::ALL.into()
+            }
+            Action::SetPolicy { .. } => [Quorum::Policies].into(),
+            Action::InstallContract(_) => [Quorum::Contracts, Quorum::Policies].into(),
+            Action::ActivateProtocol(_) => [Quorum::Protocol].into(),
+        }
+    }
+
+    /// Returns the nodes that the action registers.
+    pub fn new_nodes(&self) -> &[NewNode] {
+        match self {
+            Action::AddMember(applicant) => &applicant.nodes,
+            Action::AddNode(node) => slice::from_ref(node),
+            _ => &[],
+        }
+    }
+}
+
+impl Configuration {
+    /// Returns the configuration after `actions`, which take effect together at ledger time `time_ms`.
+    ///
+    /// # Errors
+    /// [`code::INVALID_CHANGE`], [`code::WOULD_LOSE_QUORUM`] and [`code::PROTOCOL_TOO_OLD`].
+    pub fn after(&self, actions: &[Action], time_ms: u64) -> Result<Configuration, Objection> {
+        let mut after = self.clone();
+        for action in actions {
+            if after.protocol < GOVERNED_VERSION && !matches!(action, Action::ActivateProtocol(_)) {
+                let message = format!(
+                    "the channel runs protocol version 1: activate version {GOVERNED_VERSION} first"
+                );
+                return Err(Objection::new(code::PROTOCOL_TOO_OLD, message));
+            }
+            after.apply(action, time_ms)?;
+        }
+        self.check_quorum(&after)?;
+        self.check_change(&after)?;
+        Ok(after)
+    }
+
+    fn apply(&mut self, action: &Action, time_ms: u64) -> Result<(), Objection> {
+        match action {
+            Action::AddMember(applicant) => self.add_member(applicant)?,
+            Action::RemoveMember(id) => {
+                let at = self.members.iter().position(|member| member.id == *id);
+                let at = at.ok_or_else(|| Objection::invalid(format!("{id:?} is not a member")))?;
+                self.former
+                    .push(FormerMember { member: self.members.remove(at), removed_ms: time_ms });
+                for node in self.nodes.iter_mut().filter(|node| node.member == *id) {
+                    node.retired_ms.get_or_insert(time_ms);
+                }
+            }
+            Action::AddNode(new) => self.add_node(new)?,
+            Action::RetireNode(id) => self.active_node(*id)?.retired_ms = Some(time_ms),
+            Action::SetRole { node, role } => self.active_node(*node)?.role = chosen(*role)?,
+            Action::SetParameter(it) if it.name == parameter::PROTOCOL_VERSION => {
+                return Err(Objection::invalid(
+                    "protocol-version changes only by the activation of a version",
+                ));
+            }
+            Action::SetParameter(it) => self.set_parameter(&it.name, it.value),
+            Action::SetPolicy { contract, policy } => {
+                let entry = self.contracts.iter_mut().find(|it| it.name == *contract);
+                let known = entry
+                    .and_then(|it| it.policies.iter_mut().find(|it| it.method == policy.method));
+                let unknown = || {
+                    format!("no installed contract {contract:?} has a method {:?}", policy.method)
+                };
+                *known.ok_or_else(|| Objection::invalid(unknown()))? = policy.clone();
+            }
+            Action::InstallContract(installation) => self.install(installation)?,
+            Action::ActivateProtocol(version) => {
+                let next = self.protocol.saturating_add(1);
+                if *version != next {
+                    return Err(Objection::invalid(format!(
+                        "the next protocol version is {next}, not {version}"
+                    )));
+                }
+                self.protocol = next;
+                self.set_parameter(parameter::PROTOCOL_VERSION, next.into());
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn active_node(&mut self, id: NodeId) -> Result<&mut Node, Objection> {
+        let node = self.nodes.iter_mut().find(|node| node.id == id && node.is_active());
+        node.ok_or_else(|| Objection::invalid(format!("node {id} is not an active node")))
+    }
+
+    fn add_member(&mut self, applicant: &Applicant) -> Result<(), Objection> {
+        let id = &applicant.member.id;
+        if self.member(id).is_some() || self.former.iter().any(|it| it.member.id == *id) {
+            return Err(Objection::invalid(format!("the member id {id} is or was in use")));
+        }
+        if applicant.nodes.is_empty() || applicant.nodes.iter().any(|node| node.member != *id) {
+            return Err(Objection::invalid(format!(
+                "member {id} must bring at least one node, and only its own"
+            )));
+        }
+        let at = self.members.partition_point(|member| member.id < *id);
+        self.members.insert(at, applicant.member.clone());
+        applicant.nodes.iter().try_for_each(|node| self.add_node(node))
+    }
+
+    pub(super) fn add_node(&mut self, new: &NewNode) -> Result<(), Objection> {
+        let node = Node { role: chosen(new.role)?, ..new.node() };
+        let (id, highest) = (node.id, self.nodes.last().map_or(0, |node| node.id));
+        let problem = if self.member(&node.member).is_none() {
+            format!("{:?} is not a member", node.member)
+        } else if id == 0 || self.node(id).is_some() || id > highest.saturating_add(MAX_ID_STEP) {
+            format!(
+                "the id is or was in use, or is out of range; the next id is {}",
+                highest.saturating_add(1)
+            )
+        } else if self.nodes.iter().any(|known| known.storage_id == node.storage_id) {
+            "its storage is already registered".into()
+        } else {
+            self.nodes.insert(self.nodes.partition_point(|known| known.id < id), node);
+            return Ok(());
+        };
+        Err(Objection::invalid(format!("node {id}: {problem}")))
+    }
+
+    fn set_parameter(&mut self, name: &str, value: u64) {
+        self.parameters.retain(|it| it.name != name);
+        let at = self.parameters.partition_point(|it| it.name.as_str() < name);
+        self.parameters.insert(at, Parameter { name: name.into(), value });
+    }
+
+    fn install(&mut self, new: &Installation) -> Result<(), Objection> {
+        let Installation { name, id, code_hash, policies } = new.clone();
+        let invalid =
+            |problem: String| Err(Objection::invalid(format!("contract {name}: {problem}")));
+        let version = match self.contracts.iter().find(|it| it.name == name || it.id == id) {
+            Some(it) if it.name != name || it.id != id => {
+                return invalid(format!(
+                    "id {id} conflicts with contract {}, which has id {}",
+                    it.name, it.id
+                ));
+            }
+            Some(it) if it.code_hash == code_hash && it.policies == policies => {
+                return invalid("this module is already active".into());
+            }
+            Some(it) => it.version.saturating_add(1),
+            None if id == SYSTEM_CONTRACT => return invalid("id 0 is reserved".into()),
+            None => 1,
+        };
+        if self.contracts.iter().any(|it| it.id == id && it.name != name) {
+            return invalid(format!("id {id} is in use"));
+        }
+        let lacks =
+            |method: &&str| name == CONTRACT && !policies.iter().any(|it| it.method == *method);
+        if let Some(method) = VITAL_METHODS.into_iter().find(lacks) {
+            return invalid(format!(
+                "without the method {method}, members could never decide again"
+            ));
+        }
+        self.contracts.retain(|it| it.name != name);
+        let at = self.contracts.partition_point(|it| it.name < name);
+        self.contracts.insert(at, ContractEntry { id, name, version, code_hash, policies });
+        Ok(())
+    }
+
+    /// Refuses a change that the Raft group or the signers could not complete. A retired node stops immediately, so the
+    /// others must be a majority of the old group and of the old signer set.
+    fn check_quorum(&self, after: &Configuration) -> Result<(), Objection> {
+        let refuse = |message: String| Err(Objection::new(code::WOULD_LOSE_QUORUM, message));
+        if self.nodes == after.nodes {
+            return Ok(());
+        }
+        let voters = &self.membership.voters;
+        let staying = || after.active_nodes().filter(|node| voters.contains(&node.id));
+        let (left, all) = (staying().count(), voters.len());
+        if 2 * left <= all {
+            return refuse(format!(
+                "only {left} of {all} voters would remain, which is not a majority: add a voter first, or make the \
+                 leaving voter a learner first"
+            ));
+        }
+        if !staying().any(|node| node.role == NodeRole::Voter) {
+            return refuse(
+                "none of the current voters would remain a voter: change them in two proposals"
+                    .into(),
+            );
+        }
+        let signs = |node: &&Node| self.signers.signer(node.id).is_some();
+        let sealing: BTreeSet<_> =
+            after.active_nodes().filter(signs).map(|node| &node.member).collect();
+        if sealing.len() < self.signers.majority() {
+            return refuse(
+                "too few of the current signers would remain to seal the new signer set".into(),
+            );
+        }
+        let operates = |id: &str| after.active_nodes().any(|node| node.member == id);
+        match self
+            .operating_members()
+            .find(|it| after.member(&it.id).is_some() && !operates(&it.id))
+        {
+            Some(member) => {
+                refuse(format!("{} would have no node: remove the member instead", member.id))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn chosen(role: NodeRole) -> Result<NodeRole, Objection> {
+    match role {
+        NodeRole::Joining => Err(Objection::invalid("a node's role must be voter or learner")),
+        role => Ok(role),
+    }
+}

@@ -1,0 +1,89 @@
+//! The difference between two configurations, as members read it before they vote.
+
+use alloc::{
+    collections::BTreeMap,
+    format,
+    string::{String, ToString},
+    vec::Vec,
+};
+
+use minicbor::{Decode, Encode};
+
+use super::Configuration;
+use crate::{names::named, registry::parameter};
+
+named! {
+    /// The kind of thing that a change concerns.
+    #[derive(PartialOrd, Ord)]
+    pub enum Subject {
+        /// A member, by id. The value is its name and country.
+        Member = 0, "member";
+        /// An active node, by id. The value is its role and member.
+        Node = 1, "node";
+        /// A parameter, by name.
+        Parameter = 2, "parameter";
+        /// A contract, by name. The value is its version and code hash.
+        Contract = 3, "contract";
+        /// A method's policy, as `contract.method`.
+        Policy = 4, "policy";
+        /// The protocol version; the name is empty.
+        Protocol = 5, "protocol";
+    }
+}
+
+/// One value before and after a proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Change {
+    /// The kind of thing that changes.
+    #[n(0)]
+    pub subject: Subject,
+    /// Its id or name.
+    #[n(1)]
+    pub name: String,
+    /// The old value; absent for something new.
+    #[n(2)]
+    pub before: Option<String>,
+    /// The new value; absent for something removed.
+    #[n(3)]
+    pub after: Option<String>,
+}
+
+impl Configuration {
+    /// Returns the values that differ in `after`. Addresses and root keys are left out: members change those without a vote.
+    pub fn changes(&self, after: &Configuration) -> Vec<Change> {
+        let mut values: BTreeMap<(Subject, String), [Option<String>; 2]> = BTreeMap::new();
+        for (side, (this, other)) in [(self, after), (after, self)].into_iter().enumerate() {
+            let mut put = |subject, name, value| {
+                values.entry((subject, name)).or_default()[side] = Some(value)
+            };
+            for it in this.members.iter().filter(|it| other.member(&it.id).is_none()) {
+                put(Subject::Member, it.id.clone(), format!("{} ({})", it.name, it.country));
+            }
+            for it in this.active_nodes().filter(|it| !other.nodes.contains(it)) {
+                put(Subject::Node, it.id.to_string(), format!("{}, {}", it.role, it.member));
+            }
+            for it in this.parameters.iter().filter(|it| it.name != parameter::PROTOCOL_VERSION) {
+                put(Subject::Parameter, it.name.clone(), it.value.to_string());
+            }
+            for it in this.contracts.iter().filter(|it| !other.contracts.contains(it)) {
+                put(
+                    Subject::Contract,
+                    it.name.clone(),
+                    format!("v{} {}", it.version, it.code_hash),
+                );
+                for method in &it.policies {
+                    put(
+                        Subject::Policy,
+                        format!("{}.{}", it.name, method.method),
+                        method.policy.clone(),
+                    );
+                }
+            }
+            put(Subject::Protocol, String::new(), this.protocol.to_string());
+        }
+        let differing = values.into_iter().filter(|(_, [before, after])| before != after);
+        differing
+            .map(|((subject, name), [before, after])| Change { subject, name, before, after })
+            .collect()
+    }
+}

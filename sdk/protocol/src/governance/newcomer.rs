@@ -1,0 +1,107 @@
+//! Members and nodes that ask to join, with the proofs that they hold their keys.
+
+use alloc::{format, vec::Vec};
+
+use minicbor::{Decode, Encode};
+
+use super::{Objection, ReplaceNode, code};
+use crate::{
+    cbor,
+    hash::{Hash, tagged},
+    identity::MemberId,
+    proof::CheckSignature,
+    registry::{Member, Node, NodeRole},
+};
+
+/// A node to be registered.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NewNode {
+    /// The member that runs the node.
+    #[n(0)]
+    pub member: MemberId,
+    /// Voter or learner. A voter starts to vote when it has caught up.
+    #[n(1)]
+    pub role: NodeRole,
+    /// Its id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms` have no effect here.
+    #[n(2)]
+    pub request: ReplaceNode,
+}
+
+impl NewNode {
+    /// Returns the node's registry entry.
+    pub fn node(&self) -> Node {
+        let new = &self.request.successor;
+        Node {
+            id: new.id,
+            member: self.member.clone(),
+            role: self.role,
+            identity_key: new.identity_key,
+            network_key: new.network_key,
+            attestation_key: new.attestation_key,
+            addresses: new.addresses.clone(),
+            storage_id: new.storage_id,
+            retired_ms: None,
+        }
+    }
+
+    /// Checks the proofs of possession of the node's three keys.
+    ///
+    /// # Errors
+    /// [`code::NO_POSSESSION`].
+    pub fn verify(&self, channel: &Hash, check: CheckSignature<'_>) -> Result<(), Objection> {
+        let new = &self.request.successor;
+        let message = new.possession(channel);
+        let mut proofs = new.keys().into_iter().zip(self.request.possessions());
+        if proofs.all(|(key, signature)| check(key, message.as_bytes(), signature)) {
+            return Ok(());
+        }
+        let message =
+            format!("node {}: the request was altered, or made for another channel", new.id);
+        Err(Objection::new(code::NO_POSSESSION, message))
+    }
+}
+
+/// An administration that asks to become a member.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Applicant {
+    /// Its id, name, country and root key.
+    #[n(0)]
+    pub member: Member,
+    /// Ed25519 public key of its first admin.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub admin_key: [u8; 32],
+    /// Its nodes: at least one.
+    #[n(2)]
+    pub nodes: Vec<NewNode>,
+    /// The root key's signature over [`Applicant::digest`].
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub root_signature: [u8; 64],
+    /// The admin key's signature over [`Applicant::digest`].
+    #[cbor(n(4), with = "minicbor::bytes")]
+    pub admin_signature: [u8; 64],
+}
+
+impl Applicant {
+    /// SHA-256(tag "precinto/applicant", channel, admin key, CBOR [member, nodes]).
+    pub fn digest(&self, channel: &Hash) -> Hash {
+        let rest = cbor::encode(&(&self.member, &self.nodes));
+        tagged("precinto/applicant", &[channel.as_bytes(), &self.admin_key, &rest])
+    }
+
+    /// Checks all signatures, so that no sponsor can change the request.
+    ///
+    /// # Errors
+    /// [`code::NO_POSSESSION`].
+    pub fn verify(&self, channel: &Hash, check: CheckSignature<'_>) -> Result<(), Objection> {
+        let digest = self.digest(channel);
+        if !check(&self.member.root_key, digest.as_bytes(), &self.root_signature)
+            || !check(&self.admin_key, digest.as_bytes(), &self.admin_signature)
+        {
+            let id = &self.member.id;
+            let message =
+                format!("member {id}: the request was altered, or made for another channel");
+            return Err(Objection::new(code::NO_POSSESSION, message));
+        }
+        self.nodes.iter().try_for_each(|node| node.verify(channel, check))
+    }
+}

@@ -1,0 +1,503 @@
+//! Proposals: their ballots, their installation reports, and the steps from open to enacted.
+
+use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
+
+use minicbor::{Decode, Encode};
+
+use super::{Action, Change, Configuration, Objection, Quorum, Subject, code};
+use crate::{
+    aeo::DAY_MS,
+    cbor,
+    hash::Hash,
+    identity::{MemberId, NodeId},
+    names::named,
+    proof::CheckSignature,
+};
+
+/// Number of a proposal within its channel, from 1. The methods `withdraw` and `advance` take it as their argument, and
+/// `propose` returns it.
+pub type ProposalId = u64;
+
+/// Maximum number of actions of a proposal.
+pub const MAX_ACTIONS: usize = 16;
+/// Maximum length of a proposal's reason, in bytes.
+pub const MAX_REASON_BYTES: usize = 1000;
+/// Maximum length of the problem in an installation report, in bytes.
+pub const MAX_PROBLEM_BYTES: usize = 160;
+/// Maximum time from a proposal to its expiry, in milliseconds.
+pub const MAX_PROPOSAL_MS: u64 = 366 * DAY_MS;
+/// Maximum number of open and accepted proposals of one member.
+pub const MAX_OPEN_PER_MEMBER: usize = 8;
+/// Maximum number of nodes that one proposal registers; each takes fuel and events.
+const MAX_NEW_NODES: usize = 8;
+/// Maximum size of a new proposal. The rest of a state value is reserved for ballots and reports.
+const MAX_PROPOSAL_BYTES: usize = 14 * 1024;
+
+/// Method `propose`. Proposing is not a ballot.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Propose {
+    /// The actions, which take effect together or not at all.
+    #[n(0)]
+    pub actions: Vec<Action>,
+    /// The reason, for the other members.
+    #[n(1)]
+    pub reason: String,
+    /// Ledger time at which the proposal expires unless it has taken effect, milliseconds since 1970.
+    #[n(2)]
+    pub expires_ms: u64,
+    /// Earliest ledger time at which the proposal takes effect; 0 for no limit.
+    #[n(3)]
+    pub not_before_ms: u64,
+    /// Earliest height at which the proposal takes effect; 0 for no limit.
+    #[n(4)]
+    pub not_before_height: u64,
+}
+
+/// Method `vote`: the ballot of the caller's member. A ballot is final.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Vote {
+    /// The proposal.
+    #[n(0)]
+    pub proposal: ProposalId,
+    /// Yes or no.
+    #[n(1)]
+    pub approve: bool,
+}
+
+/// Method `installed`: the calling node reports whether it can execute what a proposal activates.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Installed {
+    /// The proposal.
+    #[n(0)]
+    pub proposal: ProposalId,
+    /// Why the node cannot; absent if it can.
+    #[n(1)]
+    pub problem: Option<String>,
+}
+
+/// A member's ballot.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Ballot {
+    /// The member.
+    #[n(0)]
+    pub member: MemberId,
+    /// Yes or no.
+    #[n(1)]
+    pub approve: bool,
+    /// Ledger time of the ballot, milliseconds since 1970.
+    #[n(2)]
+    pub time_ms: u64,
+}
+
+/// A node's latest report on a proposal.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct InstallReport {
+    /// The node.
+    #[n(0)]
+    pub node: NodeId,
+    /// Ledger time of the report, milliseconds since 1970.
+    #[n(1)]
+    pub time_ms: u64,
+    /// Why the node cannot execute what the proposal activates; absent if it can.
+    #[n(2)]
+    pub problem: Option<String>,
+}
+
+named! {
+    /// The status of a proposal. Only `open` and `accepted` can change.
+    pub enum ProposalStatus {
+        /// Members are voting.
+        Open = 0, "open";
+        /// The quorum is reached, and the proposal is [`Waiting`].
+        Accepted = 1, "accepted";
+        /// The proposal has taken effect.
+        Enacted = 2, "enacted";
+        /// The quorum can no longer be reached.
+        Rejected = 3, "rejected";
+        /// The proposal did not take effect before its expiry.
+        Expired = 4, "expired";
+        /// The proposal was accepted, but another change overtook it.
+        Failed = 5, "failed";
+        /// The proposer withdrew it.
+        Withdrawn = 6, "withdrawn";
+    }
+}
+
+named! {
+    /// The condition for which an accepted proposal waits.
+    pub enum Waiting {
+        /// Too few nodes have installed its modules or support its protocol version.
+        Installs = 0, "installs";
+        /// Its time has not come.
+        Time = 1, "time";
+        /// Its height is not reached.
+        Height = 2, "height";
+        /// The Raft group is completing an earlier change of nodes.
+        NodeChange = 3, "node-change";
+    }
+}
+
+/// A proposal as the registry stores it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Proposal {
+    /// Its number.
+    #[n(0)]
+    pub id: ProposalId,
+    /// The member that made it.
+    #[n(1)]
+    pub proposer: MemberId,
+    /// Ledger time at which it was made, milliseconds since 1970.
+    #[n(2)]
+    pub created_ms: u64,
+    /// Its actions, reason and times.
+    #[n(3)]
+    pub terms: Propose,
+    /// The effect on which members vote. The proposal fails if its effect would be a different one.
+    #[n(4)]
+    pub changes: Vec<Change>,
+    /// Its status.
+    #[n(5)]
+    pub status: ProposalStatus,
+    /// The members entitled to vote, as of the last step.
+    #[n(6)]
+    pub electorate: Vec<MemberId>,
+    /// Number of yes votes needed, as of the last step.
+    #[n(7)]
+    pub needed: u32,
+    /// In the order in which they were cast.
+    #[n(8)]
+    pub ballots: Vec<Ballot>,
+    /// At most one per node.
+    #[n(9)]
+    pub installs: Vec<InstallReport>,
+    /// Ledger time at which its status became final, milliseconds since 1970.
+    #[n(10)]
+    pub closed_ms: Option<u64>,
+    /// Why an accepted proposal failed or expired.
+    #[n(11)]
+    pub failure: Option<String>,
+}
+
+/// Event `governance.proposal`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ProposalEvent {
+    /// The proposal.
+    #[n(0)]
+    pub proposal: ProposalId,
+    /// The method that was called: `propose`, `vote`, `installed`, `withdraw` or `advance`.
+    #[n(1)]
+    pub change: String,
+    /// The proposal's status afterwards.
+    #[n(2)]
+    pub status: ProposalStatus,
+}
+
+impl Propose {
+    /// Checks the terms, and the proofs of possession of new keys, at ledger time `time_ms`.
+    fn check(
+        &self,
+        channel: &Hash,
+        time_ms: u64,
+        check: CheckSignature<'_>,
+    ) -> Result<(), Objection> {
+        let removals = self.actions.iter().filter(|it| matches!(it, Action::RemoveMember(_)));
+        let problem = if !(1..=MAX_ACTIONS).contains(&self.actions.len()) {
+            format!("a proposal must have 1 to {MAX_ACTIONS} actions")
+        } else if removals.count() > 1 {
+            "a proposal can remove at most one member".into()
+        } else if self.actions.iter().flat_map(Action::new_nodes).count() > MAX_NEW_NODES {
+            format!("a proposal can register at most {MAX_NEW_NODES} nodes")
+        } else if self.reason.trim().is_empty()
+            || self.reason.len() > MAX_REASON_BYTES
+            || self.reason.chars().any(|c| c.is_control() && c != '\n')
+        {
+            format!("the reason must be text of 1 to {MAX_REASON_BYTES} bytes")
+        } else if self.expires_ms <= time_ms || self.expires_ms - time_ms > MAX_PROPOSAL_MS {
+            "the expiry must be in the future, and at most a year from now".into()
+        } else if self.not_before_ms >= self.expires_ms {
+            "the proposal would expire before it could take effect".into()
+        } else {
+            return self.actions.iter().try_for_each(|action| match action {
+                Action::AddMember(applicant) => applicant.verify(channel, check),
+                Action::AddNode(node) => node.verify(channel, check),
+                _ => Ok(()),
+            });
+        };
+        Err(Objection::invalid(problem))
+    }
+}
+
+impl Proposal {
+    /// Checks `terms` against the configuration at ledger time `time_ms`, and returns the open proposal.
+    ///
+    /// # Errors
+    /// [`code::NO_POSSESSION`], and those of [`Configuration::after`].
+    pub fn new(
+        (id, proposer): (ProposalId, MemberId),
+        terms: Propose,
+        (channel, time_ms): (&Hash, u64),
+        configuration: &Configuration,
+        check: CheckSignature<'_>,
+    ) -> Result<Proposal, Objection> {
+        terms.check(channel, time_ms, check)?;
+        let changes = configuration.changes(&configuration.after(&terms.actions, time_ms)?);
+        let mut proposal = Proposal {
+            id,
+            proposer,
+            created_ms: time_ms,
+            terms,
+            changes,
+            status: ProposalStatus::Open,
+            electorate: Vec::new(),
+            needed: 0,
+            ballots: Vec::new(),
+            installs: Vec::new(),
+            closed_ms: None,
+            failure: None,
+        };
+        proposal.count_electorate(configuration);
+        if proposal.changes.is_empty() {
+            return Err(Objection::invalid("the proposal would change nothing"));
+        }
+        if proposal.needed as usize > proposal.electorate.len() {
+            return Err(Objection::invalid(
+                "the remaining members are not more than half of all members: leave the channel instead",
+            ));
+        }
+        if cbor::encode(&proposal).len() > MAX_PROPOSAL_BYTES {
+            return Err(Objection::invalid(format!(
+                "the proposal exceeds {MAX_PROPOSAL_BYTES} bytes: split it"
+            )));
+        }
+        Ok(proposal)
+    }
+
+    /// Whether the proposal is open or accepted.
+    pub fn is_pending(&self) -> bool {
+        matches!(self.status, ProposalStatus::Open | ProposalStatus::Accepted)
+    }
+
+    /// Refuses a call on a proposal that is closed, or has expired at ledger time `time_ms`.
+    ///
+    /// # Errors
+    /// [`code::PROPOSAL_EXPIRED`] and [`code::PROPOSAL_CLOSED`].
+    pub fn check_pending(&self, time_ms: u64) -> Result<(), Objection> {
+        let Proposal { id, status, .. } = self;
+        if *status == ProposalStatus::Expired
+            || (self.is_pending() && time_ms >= self.terms.expires_ms)
+        {
+            return Err(Objection::new(
+                code::PROPOSAL_EXPIRED,
+                format!("proposal {id} has expired"),
+            ));
+        }
+        if !self.is_pending() {
+            return Err(Objection::new(
+                code::PROPOSAL_CLOSED,
+                format!("proposal {id} is already {status}"),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the member that the proposal removes. That member does not vote.
+    pub fn removes(&self) -> Option<&MemberId> {
+        self.terms.actions.iter().find_map(|action| match action {
+            Action::RemoveMember(member) => Some(member),
+            _ => None,
+        })
+    }
+
+    /// Returns the members that must vote yes because the proposal registers a node in their name. A node signs for its
+    /// member and receives its member's records.
+    pub fn required(&self) -> BTreeSet<&MemberId> {
+        let nodes = self.terms.actions.iter().filter_map(|action| match action {
+            Action::AddNode(node) => Some(&node.member),
+            _ => None,
+        });
+        nodes.collect()
+    }
+
+    /// Returns a member's ballot.
+    pub fn ballot(&self, member: &str) -> Option<&Ballot> {
+        self.ballots.iter().find(|ballot| ballot.member == member)
+    }
+
+    /// Returns the number of the electorate's yes votes (`true`) or no votes (`false`).
+    pub fn votes(&self, approve: bool) -> usize {
+        let counts = |ballot: &&Ballot| {
+            ballot.approve == approve && self.electorate.contains(&ballot.member)
+        };
+        self.ballots.iter().filter(counts).count()
+    }
+
+    /// Returns the code hashes of the modules that the proposal installs.
+    pub fn modules(&self) -> impl Iterator<Item = &Hash> {
+        self.terms.actions.iter().filter_map(|action| match action {
+            Action::InstallContract(installation) => Some(&installation.code_hash),
+            _ => None,
+        })
+    }
+
+    /// Returns the highest protocol version that the proposal activates.
+    pub fn protocol(&self) -> Option<u32> {
+        self.terms.actions.iter().rev().find_map(|action| match action {
+            Action::ActivateProtocol(version) => Some(*version),
+            _ => None,
+        })
+    }
+
+    /// Whether nodes must report on the proposal before it takes effect.
+    pub fn needs_installs(&self) -> bool {
+        self.modules().next().is_some() || self.protocol().is_some()
+    }
+
+    /// Returns the active nodes that have not reported a successful installation; none if the proposal needs no reports.
+    pub fn lagging(&self, configuration: &Configuration) -> Vec<NodeId> {
+        let installed =
+            |id: &NodeId| self.installs.iter().any(|it| it.node == *id && it.problem.is_none());
+        let nodes =
+            configuration.active_nodes().filter(|node| Some(&node.member) != self.removes());
+        nodes.map(|node| node.id).filter(|id| self.needs_installs() && !installed(id)).collect()
+    }
+
+    /// Returns how many members have installed the proposal on all their nodes, and how many must. Every member must
+    /// support a protocol version.
+    pub fn installed_members(&self, configuration: &Configuration) -> (usize, usize) {
+        let lagging = self.lagging(configuration);
+        let lags = |id: &str| {
+            configuration.active_nodes().any(|it| it.member == id && lagging.contains(&it.id))
+        };
+        let members =
+            || configuration.operating_members().filter(|it| Some(&it.id) != self.removes());
+        let needed = match self.protocol() {
+            Some(_) => members().count(),
+            None => configuration.needed(Quorum::Install, members().count()),
+        };
+        (members().filter(|member| !lags(&member.id)).count(), needed)
+    }
+
+    /// Returns the first condition that keeps an accepted proposal from taking effect at this time and height.
+    pub fn waiting(
+        &self,
+        configuration: &Configuration,
+        time_ms: u64,
+        height: u64,
+    ) -> Option<Waiting> {
+        let (installed, needed) = self.installed_members(configuration);
+        let changes_nodes = self.changes.iter().any(|change| change.subject == Subject::Node);
+        [
+            (installed < needed, Waiting::Installs),
+            (time_ms < self.terms.not_before_ms, Waiting::Time),
+            (height < self.terms.not_before_height, Waiting::Height),
+            (changes_nodes && !configuration.is_settled(), Waiting::NodeChange),
+        ]
+        .into_iter()
+        .find_map(|(waits, waiting)| waits.then_some(waiting))
+    }
+
+    /// Returns the configuration that the proposal would produce now.
+    ///
+    /// # Errors
+    /// [`code::PROPOSAL_CONFLICT`] if the proposal is no longer valid, or would have another effect than was voted on.
+    pub fn effect(
+        &self,
+        configuration: &Configuration,
+        time_ms: u64,
+    ) -> Result<Configuration, Objection> {
+        let conflict = |cause| {
+            Objection::new(
+                code::PROPOSAL_CONFLICT,
+                format!("conflict with a later change: {cause}"),
+            )
+        };
+        let after =
+            configuration.after(&self.terms.actions, time_ms).map_err(|it| conflict(it.message))?;
+        let changes = configuration.changes(&after);
+        let lost = self.changes.iter().find(|change| !changes.contains(change));
+        match lost.or_else(|| changes.iter().find(|change| !self.changes.contains(change))) {
+            Some(Change { subject, name, .. }) => {
+                Err(conflict(format!("{subject} {name} has changed since the proposal was made")))
+            }
+            None => Ok(after),
+        }
+    }
+
+    /// Takes every step that is due at this time and height. Returns the new configuration if the proposal takes effect.
+    pub fn advance(
+        &mut self,
+        configuration: &Configuration,
+        time_ms: u64,
+        height: u64,
+    ) -> Option<Configuration> {
+        if !self.is_pending() {
+            return None;
+        }
+        let was_accepted = self.status == ProposalStatus::Accepted;
+        if time_ms >= self.terms.expires_ms {
+            let (installed, needed) = self.installed_members(configuration);
+            self.failure = was_accepted.then(|| match installed < needed {
+                true => format!(
+                    "only {installed} of the {needed} required members installed the proposal"
+                ),
+                false => "the proposal expired before it could take effect".into(),
+            });
+            self.close(ProposalStatus::Expired, time_ms);
+            return None;
+        }
+        // Members may have joined or left since the last step, and the quorum may have changed.
+        self.count_electorate(configuration);
+        let voted = |member: &&MemberId, approve| {
+            self.ballot(member).is_some_and(|it| it.approve == approve)
+        };
+        let (needed, required) = (self.needed as usize, self.required());
+        if self.electorate.len() - self.votes(false) < needed
+            || required.iter().any(|it| voted(it, false))
+        {
+            self.close(ProposalStatus::Rejected, time_ms);
+            return None;
+        }
+        let accepted = self.votes(true) >= needed && required.iter().all(|it| voted(it, true));
+        self.status = if accepted { ProposalStatus::Accepted } else { ProposalStatus::Open };
+        if !accepted || self.waiting(configuration, time_ms, height).is_some() {
+            return None;
+        }
+        match self.effect(configuration, time_ms) {
+            Ok(after) => {
+                self.close(ProposalStatus::Enacted, time_ms);
+                Some(after)
+            }
+            Err(conflict) => {
+                self.fail(&conflict.message, time_ms);
+                None
+            }
+        }
+    }
+
+    /// Whether [`Proposal::advance`] would change the status, the electorate or the quorum.
+    pub fn is_due(&self, configuration: &Configuration, time_ms: u64, height: u64) -> bool {
+        let mut advanced = self.clone();
+        advanced.advance(configuration, time_ms, height);
+        advanced != *self
+    }
+
+    /// Gives the proposal a final status.
+    pub fn close(&mut self, status: ProposalStatus, time_ms: u64) {
+        (self.status, self.closed_ms) = (status, Some(time_ms));
+    }
+
+    /// Closes an accepted proposal that cannot take effect.
+    pub fn fail(&mut self, cause: &str, time_ms: u64) {
+        self.failure = Some(cause[..cause.floor_char_boundary(MAX_REASON_BYTES)].into());
+        self.close(ProposalStatus::Failed, time_ms);
+    }
+
+    fn count_electorate(&mut self, configuration: &Configuration) {
+        let members = configuration.members.iter().map(|member| &member.id);
+        self.electorate = members.filter(|id| Some(*id) != self.removes()).cloned().collect();
+        let quorums = self.terms.actions.iter().flat_map(Action::quorums);
+        let needed =
+            quorums.map(|quorum| configuration.needed(quorum, self.electorate.len())).max();
+        self.needed = needed.unwrap_or(0).max(configuration.members.len() / 2 + 1) as u32;
+    }
+}

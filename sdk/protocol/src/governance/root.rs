@@ -1,0 +1,336 @@
+//! Documents that members sign offline with their root keys.
+//!
+//! A recovery has two steps. First, the administrator of each surviving node appends the
+//! [recovery block](RootStatement::recovery_block), which contains no signatures, so that all survivors compute the same
+//! block. Then the new Raft group orders the [`SignedStatement`]; until then, execution refuses every other call. The
+//! statement's seal is an ordinary one: root keys belong to the signer set, so verifiers follow a recovery like any other
+//! change of signers.
+
+use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
+
+use minicbor::{Decode, Encode};
+
+use super::{Action, CONTRACT, Configuration, Installation, NewNode, Objection, Quorum, code};
+use crate::{
+    aeo::DAY_MS,
+    block::{Block, BlockContent, BlockPlace, Origin},
+    cbor,
+    checkpoint::Checkpoint,
+    hash::{Hash, tagged},
+    identity::MemberId,
+    limits::GOVERNED_VERSION,
+    membership::Membership,
+    proof::{CheckSignature, Seal},
+    registry::NodeRole,
+};
+
+/// The method of the governance contract that takes a [`SignedStatement`]. Execution handles it without the module.
+pub const ROOT_STATEMENT: &str = "root-statement";
+/// Maximum time from the execution of a [`RootCall`] to its expiry, in milliseconds.
+pub const MAX_ROOT_CALL_MS: u64 = 31 * DAY_MS;
+
+/// A decision that the ledger cannot make.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RootStatement {
+    /// The channel, its epoch, and a state of its log. A recovery cuts the log here.
+    #[n(0)]
+    pub checkpoint: Checkpoint,
+    /// The decision.
+    #[n(1)]
+    pub action: RootAction,
+}
+
+/// The decision of a [`RootStatement`].
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub enum RootAction {
+    /// Activates protocol version 2 and this version of the governance contract. All members must sign.
+    #[n(0)]
+    Enable(#[n(0)] Installation),
+    /// Starts the next epoch with a new Raft group.
+    #[n(1)]
+    Recover(#[n(0)] Recovery),
+}
+
+/// The Raft group with which a channel continues after the loss of a majority of its voters.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Recovery {
+    /// Raft term of the recovery block: above the term of every survivor.
+    #[n(0)]
+    pub term: u64,
+    /// Raft index of the recovery block: beyond the log of every survivor.
+    #[n(1)]
+    pub index: u64,
+    /// The nodes that continue, in their new roles. All other nodes are retired.
+    #[n(2)]
+    pub survivors: Membership,
+    /// Nodes that replace lost ones. The member of each must sign.
+    #[n(3)]
+    pub successors: Vec<NewNode>,
+    /// Number of transactions beyond the cut in the Raft log of the drafting node.
+    #[n(4)]
+    pub cut_off: u64,
+}
+
+/// A member's signature over [`RootStatement::digest`].
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RootSignature {
+    /// The member.
+    #[n(0)]
+    pub member: MemberId,
+    /// Ed25519 signature by its root key.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub signature: [u8; 64],
+}
+
+/// Arguments of the method [`ROOT_STATEMENT`].
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SignedStatement {
+    /// The statement.
+    #[n(0)]
+    pub statement: RootStatement,
+    /// Sorted by member.
+    #[n(1)]
+    pub signatures: Vec<RootSignature>,
+    /// For a recovery: the seal of the new signer set. Its head is the recovery block, cosigned by root keys.
+    #[n(2)]
+    pub seal: Option<Seal>,
+}
+
+/// Event `governance.root`: a root statement or a root call took effect.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RootEvent {
+    /// `enable`, `recover`, `rotate-root` or `enrol-admin`.
+    #[n(0)]
+    pub action: String,
+    /// The members whose root keys signed.
+    #[n(1)]
+    pub members: Vec<MemberId>,
+}
+
+fn unfit(message: impl Into<String>) -> Objection {
+    Objection::new(code::BAD_ROOT_STATEMENT, message)
+}
+
+impl RootStatement {
+    /// SHA-256(tag "precinto/root-statement", encoding).
+    pub fn digest(&self) -> Hash {
+        tagged("precinto/root-statement", &[&cbor::encode(self)])
+    }
+
+    /// Returns the first block of the new epoch, if this is a recovery. `previous` and `previous_ms` are the content hash and
+    /// the time of the block at the cut.
+    pub fn recovery_block(&self, previous: Hash, previous_ms: u64) -> Option<Block> {
+        let RootAction::Recover(recovery) = &self.action else { return None };
+        let epoch = u32::try_from(self.checkpoint.epoch).ok()?.checked_add(1)?;
+        let origin = Origin { channel: self.checkpoint.genesis, epoch };
+        let place =
+            BlockPlace { origin, term: recovery.term, raft_index: recovery.index, previous };
+        let content = BlockContent::new(previous_ms.checked_add(1)?, vec![cbor::encode(self)]);
+        Some(Block::unsigned(&BlockContent { version: GOVERNED_VERSION, ..content }, place))
+    }
+
+    /// Returns the configuration after the statement, which takes effect at ledger time `time_ms`.
+    ///
+    /// # Errors
+    /// The statement does not fit the configuration, or a successor's proofs of possession are invalid.
+    pub fn effect(
+        &self,
+        configuration: &Configuration,
+        time_ms: u64,
+        check: CheckSignature<'_>,
+    ) -> Result<Configuration, Objection> {
+        let governed = configuration.protocol >= GOVERNED_VERSION;
+        match &self.action {
+            RootAction::Enable(_) if governed => {
+                Err(unfit("governance is already enabled on this channel"))
+            }
+            RootAction::Enable(module) if module.name != CONTRACT => {
+                Err(unfit("the statement must install the governance contract"))
+            }
+            RootAction::Enable(module) => {
+                let actions = [
+                    Action::ActivateProtocol(GOVERNED_VERSION),
+                    Action::InstallContract(module.clone()),
+                ];
+                configuration.after(&actions, time_ms)
+            }
+            RootAction::Recover(_) if !governed => {
+                let message =
+                    "a channel can be recovered only if governance was enabled before the loss";
+                Err(Objection::new(code::PROTOCOL_TOO_OLD, message))
+            }
+            RootAction::Recover(recovery) => {
+                recovery
+                    .successors
+                    .iter()
+                    .try_for_each(|it| it.verify(&self.checkpoint.genesis, check))?;
+                recovery.effect(configuration, time_ms)
+            }
+        }
+    }
+
+    /// Returns the number of members that must sign.
+    pub fn needed(&self, configuration: &Configuration) -> usize {
+        let members = configuration.members.len();
+        match self.action {
+            RootAction::Enable(_) => members,
+            RootAction::Recover(_) => configuration.needed(Quorum::Recovery, members),
+        }
+    }
+}
+
+impl Recovery {
+    fn effect(&self, before: &Configuration, time_ms: u64) -> Result<Configuration, Objection> {
+        let Membership { voters, learners } = &self.survivors;
+        if voters.is_empty() || !voters.is_disjoint(learners) {
+            return Err(unfit(
+                "at least one surviving node must be a voter, and no node can have two roles",
+            ));
+        }
+        let mut after = Configuration { membership: self.survivors.clone(), ..before.clone() };
+        for (ids, role) in [(voters, NodeRole::Voter), (learners, NodeRole::Learner)] {
+            for id in ids {
+                after.active_node(*id)?.role = role;
+            }
+        }
+        for node in after.nodes.iter_mut().filter(|node| !self.survivors.contains(node.id)) {
+            node.retired_ms.get_or_insert(time_ms);
+        }
+        for successor in &self.successors {
+            after.add_node(successor)?;
+            after.membership.learners.insert(successor.request.successor.id);
+        }
+        let (operating, members) = (after.operating_members().count(), after.members.len());
+        if 2 * operating <= members {
+            let message = format!(
+                "only {operating} of {members} members would run a node, which is not a majority: add successors for \
+                 the lost nodes"
+            );
+            return Err(Objection::new(code::WOULD_LOSE_QUORUM, message));
+        }
+        before.check_change(&after)?;
+        Ok(after)
+    }
+}
+
+impl SignedStatement {
+    /// Returns the members that have signed.
+    pub fn signers(&self) -> Vec<MemberId> {
+        self.signatures.iter().map(|it| it.member.clone()).collect()
+    }
+
+    /// Checks that enough members signed, and that the seal of a recovery is valid for the signer set in force.
+    ///
+    /// # Errors
+    /// [`code::BAD_ROOT_SIGNATURE`] and [`code::BAD_ROOT_STATEMENT`].
+    pub fn verify(
+        &self,
+        configuration: &Configuration,
+        check: CheckSignature<'_>,
+    ) -> Result<(), Objection> {
+        let refuse = |message: String| Err(Objection::new(code::BAD_ROOT_SIGNATURE, message));
+        if !self.signatures.is_sorted_by(|a, b| a.member < b.member) {
+            return refuse("the signatures must be sorted by member and unique".into());
+        }
+        let digest = self.statement.digest();
+        for RootSignature { member, signature } in &self.signatures {
+            if !configuration
+                .member(member)
+                .is_some_and(|it| check(&it.root_key, digest.as_bytes(), signature))
+            {
+                return refuse(format!(
+                    "the signature of {member:?} is not by a member's current root key"
+                ));
+            }
+        }
+        let signed: BTreeSet<&MemberId> = self.signatures.iter().map(|it| &it.member).collect();
+        let (found, needed) = (signed.len(), self.statement.needed(configuration));
+        if found < needed {
+            let others = configuration.members.iter().filter(|it| !signed.contains(&it.id));
+            let others = others.map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
+            return refuse(format!(
+                "too few members signed: {found} of {needed} required; not signed by {others}"
+            ));
+        }
+        match (&self.statement.action, &self.seal) {
+            (RootAction::Enable(_), None) => Ok(()),
+            (RootAction::Recover(recovery), Some(seal)) => {
+                if let Some(node) =
+                    recovery.successors.iter().find(|it| !signed.contains(&it.member))
+                {
+                    return refuse(format!(
+                        "{} must sign, because the statement registers a node in its name",
+                        node.member
+                    ));
+                }
+                let (channel, signers) =
+                    (&self.statement.checkpoint.genesis, &configuration.signers);
+                match seal.verify(channel, signers, signers.majority(), check) {
+                    Ok(_) => Ok(()),
+                    Err(error) => {
+                        refuse(format!("the seal of the new signer set is invalid: {error}"))
+                    }
+                }
+            }
+            _ => Err(unfit("a recovery must have a seal, and no other statement may have one")),
+        }
+    }
+}
+
+/// A change that a member makes alone, with its root key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub enum RootChange {
+    /// The new key becomes the member's root key.
+    #[n(0)]
+    RotateRoot,
+    /// The new key becomes an admin key without an expiry date.
+    #[n(1)]
+    EnrolAdmin {
+        /// Whether the member's other admin keys are revoked.
+        #[n(0)]
+        revoke_others: bool,
+    },
+}
+
+/// The signed part of a [`RootCall`].
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RootRequest {
+    /// Genesis hash of the channel.
+    #[n(0)]
+    pub channel: Hash,
+    /// The member.
+    #[n(1)]
+    pub member: MemberId,
+    /// The change.
+    #[n(2)]
+    pub change: RootChange,
+    /// The new Ed25519 public key.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub key: [u8; 32],
+    /// Ledger time from which the request is refused, milliseconds since 1970.
+    #[n(4)]
+    pub expires_ms: u64,
+}
+
+impl RootRequest {
+    /// SHA-256(tag "precinto/root-call", encoding).
+    pub fn digest(&self) -> Hash {
+        tagged("precinto/root-call", &[&cbor::encode(self)])
+    }
+}
+
+/// Method `root-call`. Any identity may submit it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RootCall {
+    /// The request.
+    #[n(0)]
+    pub request: RootRequest,
+    /// The signature of the member's root key over [`RootRequest::digest`].
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub signature: [u8; 64],
+    /// The new key's signature over the same digest.
+    #[cbor(n(2), with = "minicbor::bytes")]
+    pub possession: [u8; 64],
+}
