@@ -12,7 +12,9 @@
 //! checkpoints count follows only when those whose checkpoints counted so far have sealed it. Evidence
 //! against a node is kept for all to see; what follows from it is for the members to say.
 //!
-//! Methods: `enrol`, `rotate`, `revoke`, `replace-node`, `promote-node`, `seal`, `report`. Queries:
+//! Changes that concern all members need a proposal and ballots.
+//!
+//! `manifest.toml` lists the methods. Queries:
 //! `members`, `nodes`, `identities`, `contracts`, `parameters`. Arguments and results are defined in
 //! [`precinto_protocol::governance`].
 //!
@@ -25,7 +27,7 @@
 //!   was made becomes valid or invalid afterwards.
 //! * A member keeps an admin who can sign and whose key has no end; it could not help itself otherwise.
 //! * Whoever enrols a key shows that he holds it.
-//! * The number of voters' seats is that of genesis; ids of nodes rise and are never used again; a
+//! * Only a proposal changes the number of voters; ids of nodes are never used again; a
 //!   node stays listed when it is retired.
 //! * A voter is replaced only if the others are a majority of the seats.
 //! * Another signer set comes into force only by a seal of the present one, and every seal is kept.
@@ -38,16 +40,19 @@
 
 extern crate alloc;
 
+mod configuration;
 mod identities;
 mod methods;
 mod misconduct;
 mod nodes;
+mod proposals;
 mod queries;
+mod roots;
 mod scan;
 mod signers;
 
 pub use methods::{MAX_START_AHEAD_MS, MAX_VALIDITY_MS, code};
-pub use nodes::{MAX_ADDRESS_BYTES, MAX_ADDRESSES, MAX_ID_STEP};
+pub use precinto_protocol::governance::{MAX_ADDRESS_BYTES, MAX_ADDRESSES, MAX_ID_STEP};
 
 use alloc::vec::Vec;
 
@@ -64,6 +69,13 @@ impl Contract for Governance {
             "revoke" => methods::revoke(host, args),
             "replace-node" => nodes::replace(host, args),
             "promote-node" => nodes::promote(host, args),
+            "move-node" => nodes::relocate(host, args),
+            "root-call" => roots::call(host, args),
+            "propose" => proposals::propose(host, args),
+            "vote" => proposals::vote(host, args),
+            "installed" => proposals::installed(host, args),
+            "withdraw" => proposals::withdraw(host, args),
+            "advance" => proposals::advance(host, args),
             "seal" => signers::seal(host, args),
             "report" => misconduct::report(host, args),
             other => Err(Rejection::unknown_method(other)),

@@ -1,8 +1,8 @@
 //! Methods that change nodes of the author's member.
 //!
 //! What is written here is what members want; the Raft group follows, one step at a time, and
-//! execution writes what is in force ([`Membership`]) beside it. A voter's seat is never lost and
-//! never won: a node that replaces a voter is `joining` until its member promotes it.
+//! execution writes what is in force ([`Membership`]) beside it. Only a proposal changes the number
+//! of voters: a node that replaces a voter is `joining` until its member promotes it.
 
 use alloc::{format, vec::Vec};
 
@@ -11,13 +11,17 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     call::CallContext,
-    governance::{NodeEvent, PromoteNode, ReplaceNode, Successor},
+    governance::{
+        MAX_ADDRESSES, MAX_ID_STEP, MoveNode, NodeEvent, PromoteNode, ReplaceNode, Successor,
+        address_problem,
+    },
     identity::{KeyId, NodeId, Role},
     membership::Membership,
     registry::{Identity, IdentityStatus, Node, NodeRole, RegistryKey},
 };
 
 use crate::{
+    configuration::{self, rejection},
     identities,
     methods::{add, check_possession, code},
     scan,
@@ -25,16 +29,6 @@ use crate::{
 
 /// Topic of every change of a node.
 const TOPIC: &str = "governance.node";
-
-/// Addresses of a node: one per network it is reached from, with room to spare.
-pub const MAX_ADDRESSES: usize = 8;
-
-/// Bytes of an address: a domain name, a colon and a port.
-pub const MAX_ADDRESS_BYTES: usize = 260;
-
-/// How far a new node's id may lie above the highest so far: room to number nodes by member. Without a
-/// bound one member could take the last id there is, and nobody could replace a node any more.
-pub const MAX_ID_STEP: u64 = 1000;
 
 /// `replace-node`: retires a node of the author's member and registers its successor.
 pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
@@ -98,15 +92,34 @@ pub(crate) fn promote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
+/// `move-node`: changes the addresses of a node of the author's member.
+pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let MoveNode { node, addresses } = decode_args(args)?;
+    Nodes::read(host)?.own_active(&author(&host.context())?.member, node)?;
+    let before = configuration::read(host);
+    let mut after = before.clone();
+    for moved in after.nodes.iter_mut().filter(|it| it.id == node) {
+        moved.addresses.clone_from(&addresses);
+    }
+    before.check_change(&after).map_err(rejection)?;
+    configuration::write(host, &before, &after)?;
+    encode_result(&())
+}
+
 /// Writes a node as it now stands, and the event.
 fn change(host: &mut dyn Host, node: &Node, change: &str) {
     host.write(&Key::from(&RegistryKey::node(node.id)), node);
+    announce(host, node, change);
+}
+
+/// Emits the event of a node's change.
+pub(crate) fn announce(host: &mut dyn Host, node: &Node, change: &str) {
     let event = NodeEvent { node: node.id, member: node.member.clone(), change: change.into() };
     host.publish(TOPIC, &event);
 }
 
 /// The identity key of a retired node signs nothing any more. It may be revoked already.
-fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()> {
+pub(crate) fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()> {
     if let Some(mut identity) = identities::read(host, &KeyId::of(&old.identity_key))?
         && identity.status == IdentityStatus::Active
     {
@@ -137,17 +150,15 @@ fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
     if keys.iter().any(known) || keys[0] == keys[1] || keys[1] == keys[2] || keys[0] == keys[2] {
         return taken("keys");
     }
-    let sound = |address: &str| address.len() <= MAX_ADDRESS_BYTES && is_address(address);
+    let sound = |address: &str| address_problem(address).is_none();
     let addresses = &successor.addresses;
     if !(1..=MAX_ADDRESSES).contains(&addresses.len()) || !addresses.iter().all(|a| sound(a)) {
-        return Err(bad_argument("addresses", "must list 1 to 8 addresses as host:port"));
+        return Err(bad_argument(
+            "addresses",
+            "must list 1 to 8 addresses as host:port, at which peers can reach the node",
+        ));
     }
     Ok(())
-}
-
-fn is_address(text: &str) -> bool {
-    let parts = text.rsplit_once(':');
-    parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
 }
 
 fn check_keys(host: &dyn Host, context: &CallContext, args: &ReplaceNode) -> Result<()> {

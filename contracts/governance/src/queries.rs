@@ -4,13 +4,13 @@ use alloc::{string::String, vec::Vec};
 
 use minicbor::{Decode, Encode};
 use precinto_contract::{
-    Host, Rejection, Result, decode_args, decode_stored, encode_result, page_size,
+    Host, Key, Rejection, Result, decode_args, decode_stored, encode_result, page_size,
 };
 use precinto_protocol::{
     genesis::Parameter,
-    governance::{IdentitiesQuery, IdentityPage},
+    governance::{FormerMember, IdentitiesQuery, IdentityPage},
     identity::KeyId,
-    registry::{ContractEntry, Identity, Member, Node, RegistryKey},
+    registry::{ContractEntry, Identity, IdentityStatus, Member, Node, RegistryKey},
     state::StateKey,
 };
 
@@ -44,16 +44,23 @@ pub(crate) fn parameters(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&parameters.collect::<Result<Vec<_>>>()?)
 }
 
-/// `identities`: a page of one member's identities, by key id; empty for an unknown member.
+/// `identities`: a page of one member's identities, by key id; empty for an unknown member. A removed
+/// member's keys count as revoked.
 pub(crate) fn identities(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let IdentitiesQuery { member, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;
     let mut index = identities::index(host, &member, after.as_ref())?;
-    let items = index
+    let mut items = index
         .by_ref()
         .take(limit)
         .filter_map(|entry| entry.and_then(|(id, _)| identities::read(host, &id)).transpose())
         .collect::<Result<Vec<Identity>>>()?;
+    let former = RegistryKey::former_member(&member).ok().map(|key| host.read(&Key::from(&key)));
+    if let Some(FormerMember { removed_ms, .. }) = former.transpose()?.flatten() {
+        for identity in items.iter_mut().filter(|it| it.status == IdentityStatus::Active) {
+            identity.status = IdentityStatus::Revoked { at_ms: removed_ms };
+        }
+    }
     let last = items.last().map(|identity| KeyId::of(&identity.public_key));
     let next = index.next().and(last);
     encode_result(&IdentityPage { items, next })

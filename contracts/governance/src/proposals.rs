@@ -1,0 +1,209 @@
+//! Proposals and ballots. The rules are those of [`Proposal`]; this module stores the results.
+
+use alloc::{collections::BTreeSet, format, vec::Vec};
+
+use precinto_contract::{
+    Host, Key, Rejection, Result, author, bad_argument, decode_args, encode_result,
+};
+use precinto_protocol::{
+    governance::{
+        Action, Ballot, Configuration, InstallReport, Installed, MAX_OPEN_PER_MEMBER,
+        MAX_PROBLEM_BYTES, Proposal, ProposalEvent, ProposalId, ProposalStatus, Propose, Vote,
+        code,
+    },
+    identity::{KeyId, MemberId, Role},
+    registry::RegistryKey,
+};
+
+use crate::{
+    configuration::{self, permanent, rejection},
+    identities, methods,
+};
+
+/// `propose`: opens a proposal, and returns its number.
+pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let terms: Propose = decode_args(args)?;
+    let context = host.context();
+    let member = author(&context)?.member.clone();
+    let mut pending = pending(host)?;
+    if pending.iter().filter(|(_, proposer)| *proposer == member).count() >= MAX_OPEN_PER_MEMBER {
+        let message = format!(
+            "your administration has {MAX_OPEN_PER_MEMBER} undecided proposals: withdraw one first"
+        );
+        return Err(Rejection::new(code::TOO_MANY_PROPOSALS, message));
+    }
+    let count = Key::from(&RegistryKey::proposal_count());
+    let id = host.read::<ProposalId>(&count)?.unwrap_or(0) + 1;
+    let check =
+        |key: &_, message: &[u8], signature: &_| host.verify_signature(key, message, signature);
+    let at = (&context.channel, context.time_ms);
+    let proposal =
+        Proposal::new((id, member.clone()), terms, at, &configuration::read(host), &check);
+    let proposal = proposal.map_err(rejection)?;
+    check_keys_are_new(host, &proposal)?;
+    pending.push((id, member));
+    host.write(&Key::from(&RegistryKey::pending_proposals()), &pending);
+    host.write(&count, &id);
+    store(host, &proposal, "propose")?;
+    encode_result(&id)
+}
+
+/// `vote`: records the ballot of the author's member.
+pub(crate) fn vote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let Vote { proposal, approve } = decode_args(args)?;
+    let context = host.context();
+    let member = author(&context)?.member.clone();
+    let mut proposal = read(host, proposal)?;
+    if proposal.ballot(&member).is_some() {
+        let message =
+            format!("{member} has already voted on proposal {}; a ballot is final", proposal.id);
+        return Err(Rejection::new(code::ALREADY_VOTED, message));
+    }
+    proposal.check_pending(context.time_ms).map_err(rejection)?;
+    if proposal.removes() == Some(&member) {
+        return Err(Rejection::new(
+            code::NOT_ENTITLED,
+            "a member does not vote on its own removal",
+        ));
+    }
+    proposal.ballots.push(Ballot { member, approve, time_ms: context.time_ms });
+    let configuration = configuration::read(host);
+    step(host, &mut proposal, &configuration, "vote")
+}
+
+/// `installed`: records the report of the calling node, in place of its earlier one.
+pub(crate) fn installed(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let Installed { proposal, problem } = decode_args(args)?;
+    let context = host.context();
+    let (key, configuration) = (author(&context)?.key_id, configuration::read(host));
+    let node = configuration.active_nodes().find(|node| KeyId::of(&node.identity_key) == key);
+    let node = node
+        .ok_or_else(|| {
+            Rejection::new(methods::code::UNKNOWN_NODE, "the author is not an active node")
+        })?
+        .id;
+    let mut proposal = read(host, proposal)?;
+    proposal.check_pending(context.time_ms).map_err(rejection)?;
+    if !proposal.needs_installs() {
+        return Err(bad_argument(
+            "proposal",
+            "installs no module and activates no protocol version",
+        ));
+    }
+    if problem
+        .as_ref()
+        .is_some_and(|it| it.len() > MAX_PROBLEM_BYTES || it.chars().any(char::is_control))
+    {
+        return Err(bad_argument("problem", "must be one line of at most 160 bytes"));
+    }
+    let is_active = |id| configuration.active_nodes().any(|node| node.id == id);
+    proposal.installs.retain(|report| report.node != node && is_active(report.node));
+    proposal.installs.push(InstallReport { node, time_ms: context.time_ms, problem });
+    step(host, &mut proposal, &configuration, "installed")
+}
+
+/// `withdraw`: the proposer closes an open proposal.
+pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let mut proposal = read(host, decode_args(args)?)?;
+    let context = host.context();
+    proposal.check_pending(context.time_ms).map_err(rejection)?;
+    if proposal.proposer != author(&context)?.member || proposal.status != ProposalStatus::Open {
+        let message = format!(
+            "only {} can withdraw this proposal, and only before it is accepted",
+            proposal.proposer
+        );
+        return Err(Rejection::new(code::NOT_ENTITLED, message));
+    }
+    proposal.close(ProposalStatus::Withdrawn, context.time_ms);
+    store(host, &proposal, "withdraw")?;
+    encode_result(&proposal.status)
+}
+
+/// `advance`: takes a step that has become due without a ballot or a report, such as the expiry.
+pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let mut proposal = read(host, decode_args(args)?)?;
+    let (context, configuration) = (host.context(), configuration::read(host));
+    if !proposal.is_due(&configuration, context.time_ms, context.height) {
+        return Err(Rejection::new(
+            code::NOT_DUE,
+            format!("proposal {} has no step to take", proposal.id),
+        ));
+    }
+    step(host, &mut proposal, &configuration, "advance")
+}
+
+/// Takes the steps that are due, stores the proposal, and returns its status.
+fn step(
+    host: &mut dyn Host,
+    proposal: &mut Proposal,
+    before: &Configuration,
+    method: &str,
+) -> Result<Vec<u8>> {
+    let context = host.context();
+    if let Some(after) = proposal.advance(before, context.time_ms, context.height) {
+        match check_keys_are_new(host, proposal) {
+            Ok(()) => enact(host, proposal, before, &after)?,
+            Err(conflict) => proposal.fail(&conflict.message, context.time_ms),
+        }
+    }
+    store(host, proposal, method)?;
+    encode_result(&proposal.status)
+}
+
+fn enact(
+    host: &mut dyn Host,
+    proposal: &Proposal,
+    before: &Configuration,
+    after: &Configuration,
+) -> Result<()> {
+    let now_ms = host.context().time_ms;
+    for action in &proposal.terms.actions {
+        if let Action::AddMember(it) = action {
+            identities::add(host, &permanent(it.admin_key, &it.member.id, Role::Admin, now_ms))?;
+        }
+    }
+    configuration::write(host, before, after)
+}
+
+/// Refuses a proposal that would enrol a key a second time.
+fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
+    let mut seen = BTreeSet::new();
+    for action in &proposal.terms.actions {
+        let admin = if let Action::AddMember(it) = action { Some(&it.admin_key) } else { None };
+        for key in
+            action.new_nodes().iter().map(|node| &node.request.successor.identity_key).chain(admin)
+        {
+            let id = KeyId::of(key);
+            if !seen.insert(id) || identities::read(host, &id)?.is_some() {
+                return Err(Rejection::new(
+                    methods::code::ALREADY_ENROLLED,
+                    format!("key {id} is already enrolled"),
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn read(host: &dyn Host, id: ProposalId) -> Result<Proposal> {
+    let proposal = host.read(&Key::from(&RegistryKey::proposal(id)))?;
+    proposal
+        .ok_or_else(|| Rejection::new(code::UNKNOWN_PROPOSAL, format!("there is no proposal {id}")))
+}
+
+fn pending(host: &dyn Host) -> Result<Vec<(ProposalId, MemberId)>> {
+    Ok(host.read(&Key::from(&RegistryKey::pending_proposals()))?.unwrap_or_default())
+}
+
+fn store(host: &mut dyn Host, proposal: &Proposal, method: &str) -> Result<()> {
+    host.write(&Key::from(&RegistryKey::proposal(proposal.id)), proposal);
+    if !proposal.is_pending() {
+        let mut pending = pending(host)?;
+        pending.retain(|(id, _)| *id != proposal.id);
+        host.write(&Key::from(&RegistryKey::pending_proposals()), &pending);
+    }
+    let event =
+        ProposalEvent { proposal: proposal.id, change: method.into(), status: proposal.status };
+    host.publish("governance.proposal", &event);
+    Ok(())
+}
