@@ -155,10 +155,13 @@ impl<L: LogStore> Replica<L> {
         self.raw.raft.prs().get(peer).is_some() || (!is_answer && registered())
     }
 
-    /// Whether a peer may be a leader, or become one. Who is registered as a learner never votes.
+    /// Whether a peer may be a leader, or become one. A registered learner may not, unless it is said to be
+    /// a voter by now: this node may not have executed the promotion yet.
     fn can_lead(&self, peer: NodeId) -> bool {
         let learns = |node: &Node| node.role == NodeRole::Learner;
-        self.membership.voters.contains(&peer) || !self.nodes.get(&peer).is_some_and(learns)
+        self.membership.voters.contains(&peer)
+            || self.contacts.contains(&peer)
+            || !self.nodes.get(&peer).is_some_and(learns)
     }
 
     /// Whether an append or snapshot builds on, or holds, another entry than the one committed here.

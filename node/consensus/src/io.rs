@@ -50,8 +50,11 @@ pub enum Input {
     /// reported as applied.
     Members(Vec<Node>),
     /// Nodes that peers say are registered, replacing those named before. A node that was away, or
-    /// joins, listens to them; what they send must be signed by nodes of its own registry.
+    /// joins, listens to them; what they send must be signed by nodes of its own registry. A
+    /// registered learner among them is said to be a voter by now.
     Contacts(BTreeSet<NodeId>),
+    /// The active protocol version, which this node's blocks name from now on; 1 until then.
+    Protocol(u32),
     /// What this node is fit for from now on.
     Fitness(Fitness),
     /// Hand leadership to the most advanced voter, if this is the leader (before a shutdown).

@@ -86,7 +86,8 @@ impl<L: LogStore> Replica<L> {
             raft_index: self.raw.raft.raft_log.last_index() + 1,
             previous: previous.content,
         };
-        let content = BlockContent::new(time_ms, transactions);
+        let content =
+            BlockContent { version: self.protocol, ..BlockContent::new(time_ms, transactions) };
         let block = Block::sign(&content, place, &self.signing_key);
         let link = Link { content: block.header.content, time_ms };
         self.raw

@@ -84,7 +84,7 @@ pub(crate) fn membership_of(state: &ConfState) -> Option<Membership> {
 
 impl<L: LogStore> Replica<L> {
     /// Proposes the next step towards what the registry wants, if this node leads and none is
-    /// under way. A leader that was retired hands over: another one removes it.
+    /// under way. A leader that was retired or demoted hands over: another one makes that change.
     pub(crate) fn propose_change(&mut self) {
         let raft = &self.raw.raft;
         // Only who committed in its own term knows which changes are decided.
@@ -97,7 +97,7 @@ impl<L: LogStore> Replica<L> {
         }
         match self.next_change() {
             None => {}
-            Some(MembershipChange::Remove(node)) if node == self.node => self.transfer_leadership(),
+            Some(change) if change.node() == self.node => self.transfer_leadership(),
             Some(change) => {
                 let index = self.raw.raft.raft_log.last_index() + 1;
                 self.raw
@@ -142,8 +142,8 @@ impl<L: LogStore> Replica<L> {
         let change = change.expect("an entry that was handed out with a change was executed");
         if membership != *self.membership {
             let raft = &mut self.raw.raft;
-            if change == MembershipChange::Remove(self.node) && raft.state == StateRole::Leader {
-                // raft cannot lead a group it is not in.
+            if !membership.voters.contains(&self.node) && raft.state == StateRole::Leader {
+                // raft cannot lead a group in which it does not vote.
                 let term = raft.term;
                 raft.become_follower(term, raft::INVALID_ID);
             }

@@ -9,6 +9,7 @@ use precinto_protocol::{
     block::{Block, Origin},
     identity::{KeyId, NodeId},
     keys::{PublicKey, SigningKey},
+    limits::PROTOCOL_VERSION,
     membership::Membership,
     registry::Node,
 };
@@ -43,6 +44,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) membership: Arc<Membership>,
     pub(crate) signing_key: SigningKey,
     pub(crate) origin: Origin,
+    pub(crate) protocol: u32,
     seed: u64,
     pub(crate) margin: Margin,
 
@@ -104,6 +106,7 @@ impl<L: LogStore> Replica<L> {
             membership: config.membership.into(),
             signing_key: config.signing_key,
             origin: config.origin,
+            protocol: PROTOCOL_VERSION,
             seed: config.seed,
             margin: config.margin,
             leadership: Leadership {
@@ -153,6 +156,7 @@ impl<L: LogStore> Replica<L> {
                 self.nodes = by_id(nodes);
             }
             Input::Contacts(contacts) => self.contacts = contacts,
+            Input::Protocol(version) => self.protocol = version,
             Input::Fitness(fitness) => self.set_fitness(fitness),
             Input::TransferLeadership => self.transfer_leadership(),
             Input::Unreachable(node) => self.raw.report_unreachable(node),

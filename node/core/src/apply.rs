@@ -1,6 +1,6 @@
 //! Executing committed entries, in order, and committing what they change.
 
-use std::{collections::BTreeMap, mem};
+use std::{collections::BTreeMap, fmt, mem};
 
 use minicbor::bytes::ByteVec;
 use precinto_consensus::{Applied, Committed, Input};
@@ -11,6 +11,7 @@ use precinto_execution::{
 use precinto_protocol::{
     block::Block,
     cbor,
+    hash::Hash,
     identity::MemberId,
     membership::{Membership, MembershipChange},
     registry::{Node, RegistryKey, SystemKey},
@@ -35,6 +36,12 @@ pub struct Job {
     /// Raft term.
     term: u64,
     what: What,
+}
+
+impl fmt::Debug for Job {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Job({})", self.index)
+    }
 }
 
 enum What {
@@ -77,6 +84,15 @@ pub enum ApplyError {
         /// Why.
         error: Fatal,
     },
+    /// The entry needs a module that this node lacks. The only error after which the node can continue: it fetches the
+    /// module, and applies the job again.
+    #[error("entry {} needs module {hash}, which is missing on this node", job.index)]
+    MissingCode {
+        /// The module's code hash.
+        hash: Hash,
+        /// The entry.
+        job: Job,
+    },
     /// The ledger takes no writes.
     #[error("failed to write the ledger: {0}")]
     Storage(#[from] StorageError),
@@ -89,6 +105,8 @@ pub enum ApplyError {
 pub struct Done {
     /// The registry's nodes, if the job may have changed them. The replica is told first.
     pub nodes: Option<Vec<Node>>,
+    /// The active protocol version, if the job may have changed it.
+    protocol: Option<u32>,
     /// The effects of a block, without those that went into the ledger: writes, leaves, log nodes.
     pub effects: Option<BlockEffects>,
     /// Ledger time.
@@ -122,7 +140,7 @@ impl Done {
     /// What the replica is told, in this order.
     pub fn inputs(&self) -> impl Iterator<Item = Input> + use<> {
         let members = self.nodes.clone().map(Input::Members);
-        members.into_iter().chain(self.applied.clone())
+        members.into_iter().chain(self.protocol.map(Input::Protocol)).chain(self.applied.clone())
     }
 
     /// The transactions that the job finished.
@@ -186,7 +204,7 @@ impl Applier {
                 Ok(self.done(Input::Applied(self.last)))
             }
             What::Change(change) => self.change((index, term), change),
-            What::Block { bytes, block } => self.block((index, term), bytes, &block),
+            What::Block { bytes, block } => self.block((index, term), bytes, block),
         }
     }
 
@@ -204,12 +222,19 @@ impl Applier {
         let nodes = self.nodes()?;
         let installed = Some(self.ledger.view());
         let done = self.done(Input::Applied(self.last));
-        Ok(Done { nodes: Some(nodes), applied: None, installed, ..done })
+        Ok(Done {
+            nodes: Some(nodes),
+            protocol: Some(self.protocol()?),
+            applied: None,
+            installed,
+            ..done
+        })
     }
 
     fn done(&self, applied: Input) -> Done {
         Done {
             nodes: None,
+            protocol: None,
             effects: None,
             time_ms: self.last.time_ms,
             height: self.height,
@@ -249,11 +274,18 @@ impl Applier {
         &mut self,
         (index, term): (u64, u64),
         bytes: Vec<u8>,
-        block: &PreparedBlock,
+        block: Box<PreparedBlock>,
     ) -> Result<Done, ApplyError> {
         let view = StatePort(self.ledger.view());
-        let effects = self.executor.execute(block, &view);
-        let mut effects = effects.map_err(|error| ApplyError::Execution { index, error })?;
+        let mut effects = match self.executor.execute(&block, &view) {
+            Ok(effects) => effects,
+            Err(Fatal::MissingCode(hash)) => {
+                let job = Job { index, term, what: What::Block { bytes, block } };
+                return Err(ApplyError::MissingCode { hash, job });
+            }
+            Err(error) => return Err(ApplyError::Execution { index, error }),
+        };
+        let activated = effects.writes.plain.contains_key(&RegistryKey::protocol());
         let prefix = RegistryKey::nodes();
         let registered = effects.writes.plain.keys().any(|key| prefix.is_prefix_of(key));
         let membership = cbor::encode(self.executor.membership());
@@ -265,7 +297,16 @@ impl Applier {
         self.last = Applied { index, term, content: effects.content, time_ms: effects.time_ms };
         self.height = effects.height;
         let nodes = registered.then(|| self.nodes()).transpose()?;
-        Ok(Done { nodes, effects: Some(effects), ..self.done(Input::Applied(self.last)) })
+        let protocol = activated.then(|| self.protocol()).transpose()?;
+        Ok(Done { nodes, protocol, effects: Some(effects), ..self.done(Input::Applied(self.last)) })
+    }
+
+    /// Returns the active protocol version. The replica must be given it at the start.
+    ///
+    /// # Errors
+    /// The registry cannot be read.
+    pub fn protocol(&self) -> Result<u32, ViewError> {
+        Registry::new(&StatePort(self.ledger.view())).protocol()
     }
 
     fn nodes(&self) -> Result<Vec<Node>, ViewError> {

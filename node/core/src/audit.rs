@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_execution::{Fatal, PreparedBlock, Registry, ViewError};
 use precinto_protocol::{
-    block::{BlockError, Origin},
+    block::BlockError,
     cbor,
     checkpoint::{Checkpoint, Note, SignedCheckpoint},
     genesis::Genesis,
@@ -43,6 +43,9 @@ pub enum Refusal {
     /// It does not follow the last block.
     #[error("{0}")]
     Discontinuous(&'static str),
+    /// Its recovery statement does not fit the ledger.
+    #[error("invalid recovery: {0}")]
+    Recovery(String),
 }
 
 /// Why a block was not executed.
@@ -84,7 +87,6 @@ pub enum Compared {
 pub struct Audit {
     replay: Replay,
     ledger: Ledger,
-    origin: Origin,
     /// Nodes that are or were registered, by the id of the key that signs their blocks; one that is not
     /// here may be registered by now.
     leaders: BTreeMap<KeyId, Node>,
@@ -102,13 +104,17 @@ impl Audit {
         for node in nodes {
             tools.keys.resolve(&KeyId::of(&node.identity_key), &node.identity_key);
         }
-        let origin = Origin { channel: genesis.hash(), epoch: 0 };
-        Ok(Audit { replay, ledger, origin, leaders: BTreeMap::new() })
+        Ok(Audit { replay, ledger, leaders: BTreeMap::new() })
     }
 
     /// The auditor's ledger.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
+    }
+
+    /// Returns the replay, for the current epoch and for dry runs.
+    pub fn replay(&self) -> &Replay {
+        &self.replay
     }
 
     /// Checks and executes the next block; see [`Audit::go_on`]. `said` is the state root that it led to
@@ -119,15 +125,21 @@ impl Audit {
     /// See [`AuditError`].
     pub fn execute(&mut self, block: &PreparedBlock, said: Hash) -> Result<Executed, AuditError> {
         let header = &block.block().header;
-        let leader = self.leader(&header.leader)?.ok_or(Refusal::UnknownLeader(header.leader))?;
-        let key = PublicKey::from_bytes(&leader.identity_key).map_err(|_| BlockError::BadSignature);
-        key.and_then(|key| block.block().verify(&key)).map_err(Refusal::Invalid)?;
+        // A recovery block has no leader. Execution lets nothing follow it but the root signatures that authorize it.
+        if !header.is_recovery() {
+            let leader =
+                self.leader(&header.leader)?.ok_or(Refusal::UnknownLeader(header.leader))?;
+            let key =
+                PublicKey::from_bytes(&leader.identity_key).map_err(|_| BlockError::BadSignature);
+            key.and_then(|key| block.block().verify(&key)).map_err(Refusal::Invalid)?;
+        }
         let (index, term) = self.replay.entry();
         if header.raft_index <= index || header.term < term {
             return Err(Refusal::OutOfOrder.into());
         }
         self.replay.execute(block, Some(said)).map_err(|error| match error {
             ReplayError::Execution(Fatal::Discontinuous(why)) => Refusal::Discontinuous(why).into(),
+            ReplayError::Execution(Fatal::Recovery(why)) => Refusal::Recovery(why).into(),
             other => other.into(),
         })
     }
@@ -190,7 +202,9 @@ impl Audit {
         let note = Note::parse(note).ok()?;
         let signed = SignedCheckpoint::from_note(&note, node, key).ok()??;
         let Checkpoint { genesis, epoch, .. } = signed.checkpoint;
-        let ours = (genesis, epoch) == (self.origin.channel, u64::from(self.origin.epoch));
+        let origin = self.replay.origin();
+        // A survivor's newest checkpoint may be from before the recovery; the log continues across epochs.
+        let ours = genesis == origin.channel && epoch <= u64::from(origin.epoch);
         let key = PublicKey::from_bytes(key).ok()?;
         (ours && signed.verify(&key)).then_some(signed.checkpoint)
     }

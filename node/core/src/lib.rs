@@ -49,6 +49,7 @@ pub mod pending;
 mod ports;
 pub mod provable;
 pub mod prove;
+pub mod recovery;
 pub mod replay;
 mod whole;
 

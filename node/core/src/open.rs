@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use precinto_consensus::Applied;
-use precinto_execution::{Fatal, KeyCache, Ledger as Executor, Persisted, Runtime, Tip, ViewError};
+use precinto_execution::{
+    Fatal, KeyCache, Ledger as Executor, Persisted, Registry, Runtime, Tip, ViewError,
+};
 use precinto_protocol::{block::Origin, cbor, genesis::Genesis, hash::Hash, log::Frontier};
 use precinto_storage::{
     BlockBatch, BlockSummary, Head, Ledger, LedgerInstall, LedgerView, StagedLedger, StorageError,
@@ -105,8 +107,10 @@ fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, 
 /// See [`OpenError`].
 pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Executor, OpenError> {
     let head = view.head()?.ok_or(OpenError::Empty)?;
+    let state = StatePort(view.clone());
+    let epoch = Registry::new(&state).epoch().map_err(Fatal::from)?;
     let tip = Tip {
-        origin: Origin { channel: genesis.hash(), epoch: 0 },
+        origin: Origin { channel: genesis.hash(), epoch },
         height: head.block.height,
         time_ms: head.block.time_ms,
         content: head.block.content,
@@ -128,7 +132,6 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         plain,
         record_logs,
     };
-    let state = StatePort(view.clone());
     Ok(Executor::restore(persisted, &state, tools.runtime.clone(), tools.keys.clone())?)
 }
 
@@ -143,8 +146,26 @@ pub fn verify(
     genesis: &Genesis,
     tools: &Tools,
 ) -> Result<(StagedLedger, Executor), StorageError> {
+    verify_fetching(install, genesis, tools, &|_| {})
+}
+
+/// As [`verify`], but first calls `fetch` with the code hash of each of the snapshot's contracts: members may have installed
+/// modules that this node lacks.
+///
+/// # Errors
+/// As [`verify`].
+pub fn verify_fetching(
+    install: LedgerInstall,
+    genesis: &Genesis,
+    tools: &Tools,
+    fetch: &dyn Fn(&Hash),
+) -> Result<(StagedLedger, Executor), StorageError> {
     let mut executor = None;
     let ledger = install.verify(|view| {
+        let contracts = Registry::new(&StatePort(view.clone())).contracts();
+        for contract in contracts.map_err(|error| StorageError::BadSnapshot(error.to_string()))? {
+            fetch(&contract.code_hash);
+        }
         let restored = restore(view, genesis, tools).map_err(|error| match error {
             OpenError::Storage(error) => error,
             other => StorageError::BadSnapshot(other.to_string()),

@@ -50,6 +50,9 @@ pub enum ProveError {
     /// The ledger cannot be read.
     #[error(transparent)]
     Storage(#[from] StorageError),
+    /// The registry cannot be read.
+    #[error(transparent)]
+    View(#[from] precinto_execution::ViewError),
     /// The ledger holds something else than it should.
     #[error("failed to decode ledger data: {0}")]
     Unreadable(#[from] CborError),

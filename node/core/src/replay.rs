@@ -5,12 +5,17 @@
 //! root than it should, it is executed with the groups that the registry asked for then, one
 //! step further each; the one that gives the root was in force.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
 
 use precinto_execution::{
     BlockEffects, Fatal, Ledger as Executor, PreparedBlock, Registry, ViewError,
 };
-use precinto_protocol::{cbor, genesis::Genesis, hash::Hash, membership::Membership};
+use precinto_protocol::{
+    block::Origin, cbor, genesis::Genesis, hash::Hash, membership::Membership,
+};
 use precinto_storage::{BlockBatch, Ledger, StorageError};
 
 use crate::{
@@ -38,7 +43,7 @@ pub enum ReplayError {
 
 /// A block that was executed again.
 pub struct Executed {
-    executor: Executor,
+    pub(crate) executor: Executor,
     /// What it changes.
     pub effects: BlockEffects,
     /// Raft index and term.
@@ -74,6 +79,11 @@ impl Replay {
         self.executor.tip().content
     }
 
+    /// Returns the channel and the epoch of the newest block.
+    pub fn origin(&self) -> Origin {
+        self.executor.tip().origin
+    }
+
     /// Raft index and term of its entry.
     pub fn entry(&self) -> (u64, u64) {
         self.entry
@@ -97,6 +107,18 @@ impl Replay {
         let header = &block.block().header;
         let (executor, effects) = self.execute_as(block, expected)?;
         Ok(Executed { executor, effects, entry: (header.raft_index, header.term) })
+    }
+
+    /// Returns what the next block would do with other modules, given by contract name. Changes nothing.
+    ///
+    /// # Errors
+    /// See [`ReplayError`].
+    pub fn dry_run(
+        &self,
+        block: &PreparedBlock,
+        substitutes: &BTreeMap<String, Hash>,
+    ) -> Result<BlockEffects, ReplayError> {
+        Ok(self.executor.clone().execute_with(block, &self.state(), substitutes)?)
     }
 
     /// Puts an executed block, of which `bytes` are the encoding, into the ledger.

@@ -1,17 +1,21 @@
 //! One block's execution, item by item.
 
+use std::collections::BTreeMap;
+
 use precinto_protocol::{
     block::Origin,
     call::{CallContext, ContractInput, Signer},
     cbor,
+    governance::RootStatement,
     hash::Hash,
+    keys::verify_signature,
     leaf::{LEAF_VERSION, LeafKind, OutcomeLeaf, events_digest},
     limits::MAX_BLOCK_ITEMS,
     log::Frontier,
     membership::Membership,
     outcome::{Event, Outcome, OutcomeRecord},
-    registry::{GOVERNANCE_CONTRACT, RegistryKey, SignerSet, SystemKey, parameter},
-    state::{StateKey, Trie},
+    registry::{ContractEntry, GOVERNANCE_CONTRACT, RegistryKey, SignerSet, SystemKey, parameter},
+    state::{RecordLogEntry, StateKey, Trie},
     transaction::{TransactionId, endorsements_digest},
 };
 
@@ -21,9 +25,10 @@ use crate::{
     effects::{EmittedEvent, ItemFate, LogWriter},
     judge::{Admitted, Judge, Refused, Terms, Verdict},
     mutated::mutated,
-    overlay::{Changes, Overlay},
+    overlay::{Change, Changes, Overlay},
     precheck::{Checked, KeyCache, Prechecked},
     registry::Registry,
+    root,
     runtime::{ContractCall, Runtime},
     view::{StateView, ViewError},
 };
@@ -46,12 +51,14 @@ pub(crate) struct BlockAt {
 pub(crate) struct Tools<'a> {
     pub(crate) runtime: &'a Runtime,
     pub(crate) keys: &'a KeyCache,
+    /// Modules that run in place of the active ones, by contract name. Empty except in a dry run.
+    pub(crate) substitutes: &'a BTreeMap<String, Hash>,
 }
 
 /// A block in execution.
 pub(crate) struct BlockRun<'a> {
     at: BlockAt,
-    runtime: &'a Runtime,
+    tools: Tools<'a>,
     judge: Judge<'a>,
     state: Overlay<'a>,
     written: Written,
@@ -104,7 +111,7 @@ impl<'a> BlockRun<'a> {
         let terms = Terms::read(base, at.origin.channel, at.time_ms)?;
         Ok(BlockRun {
             at,
-            runtime: tools.runtime,
+            tools,
             judge: Judge::new(terms, tools.keys),
             state: Overlay::new(base),
             written: Written {
@@ -132,6 +139,32 @@ impl<'a> BlockRun<'a> {
         }
     }
 
+    /// Returns the protocol version that was active before the block.
+    pub(crate) fn protocol(&self) -> u32 {
+        self.judge.terms.protocol
+    }
+
+    /// Executes the statement of a recovery block, and returns the new Raft group.
+    pub(crate) fn recover(&mut self, statement: &RootStatement) -> Result<Membership, Fatal> {
+        let before = Registry::new(&self.state).configuration()?;
+        let after = statement.effect(&before, self.at.time_ms, &verify_signature);
+        let after = after.map_err(|objection| Fatal::Recovery(objection.message))?;
+        let entry = self.log_entry(0, statement.digest(), String::new());
+        if !root::recover(&mut self.state, statement, (&before, &after), &entry)? {
+            return Err(Fatal::Recovery(
+                "the identity key of a successor is already enrolled".into(),
+            ));
+        }
+        self.note_membership(&after.membership)?;
+        Ok(after.membership)
+    }
+
+    /// Returns a record log entry of this block, without a payload.
+    fn log_entry(&self, index: u32, transaction: Hash, member: String) -> RecordLogEntry {
+        let BlockAt { height, time_ms, .. } = self.at;
+        RecordLogEntry { height, index, time_ms, transaction, member, payload: Vec::new() }
+    }
+
     /// Executes an item of the block.
     pub(crate) fn item(&mut self, index: u32, item: &Prechecked) -> Result<(), Fatal> {
         let fate = match self.judge.judge(item, &self.state)? {
@@ -157,14 +190,24 @@ impl<'a> BlockRun<'a> {
     /// Calls the contract; its changes stay only if it succeeds.
     fn call(&mut self, index: u32, admitted: &Admitted<'_>) -> Result<End, Fatal> {
         let transaction = &admitted.item.transaction;
+        if let Some(statement) = &admitted.root {
+            let entry =
+                self.log_entry(index, admitted.item.id.0, admitted.signers[0].member.clone());
+            let events = statement.apply(&mut self.state, &entry)?;
+            self.judge.forget();
+            return Ok(End { events, ..End::new(Outcome::Committed) });
+        }
         let call = transaction.statement.call();
+        let substitute = self.tools.substitutes.get(&call.contract);
+        let substitute = substitute
+            .map(|hash| ContractEntry { code_hash: *hash, ..(*admitted.contract).clone() });
         let call = ContractCall {
-            contract: &admitted.contract,
+            contract: substitute.as_ref().unwrap_or(&admitted.contract),
             context: self.context(index, admitted),
             input: ContractInput { method: call.method.clone(), args: call.args.clone() },
             fuel: self.judge.terms.call_fuel,
         };
-        let called = self.runtime.call(call, &self.state)?;
+        let called = self.tools.runtime.call(call, &self.state)?;
         let mut end = match called.output {
             Ok(result) => {
                 self.absorb(called.changes);
@@ -246,8 +289,27 @@ impl<'a> BlockRun<'a> {
     /// the signer set in force after it.
     pub(crate) fn close(mut self) -> Result<(Changes, Written, SignerSet), Fatal> {
         self.state.set(SystemKey::time(), cbor::encode(&self.at.time_ms));
+        self.expect_code()?;
         let signer_set = self.signer_set()?;
         Ok((self.state.into_changes(), self.written, signer_set))
+    }
+
+    /// Fails unless the modules that the block activates are here. A node thus never stores a state that it cannot open.
+    fn expect_code(&self) -> Result<(), Fatal> {
+        let contracts = RegistryKey::contracts();
+        let changed = self
+            .state
+            .changes()
+            .range(&contracts..)
+            .take_while(|(key, _)| contracts.is_prefix_of(key));
+        for (_, change) in changed {
+            if let Change::Plain(Some(value)) = change
+                && let Ok(contract) = cbor::decode::<ContractEntry>(value)
+            {
+                self.tools.runtime.expect(&contract.code_hash)?;
+            }
+        }
+        Ok(())
     }
 
     /// The signer set in force. If the registry asks for another one, that is written beside it, to be
@@ -256,16 +318,20 @@ impl<'a> BlockRun<'a> {
         let (key, next) = (RegistryKey::signer_set(), RegistryKey::next_signer_set());
         let registry = Registry::new(&self.state);
         let current = registry.signer_set()?;
-        let nodes = RegistryKey::nodes();
+        let prefixes = [RegistryKey::nodes(), RegistryKey::members(), RegistryKey::protocol()];
         let attest = RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
         let touched = |changed: &_| {
-            nodes.is_prefix_of(changed) || *changed == attest || *changed == key || *changed == next
+            prefixes.iter().any(|it| it.is_prefix_of(changed))
+                || *changed == attest
+                || *changed == key
+                || *changed == next
         };
         if !self.state.changes().keys().any(touched) {
             return Ok(current);
         }
         let attest_members = registry.parameter(parameter::ATTEST_MEMBERS)?;
-        let wanted = SignerSet::of(current.version + 1, attest_members, &registry.nodes()?);
+        let wanted = SignerSet::of(current.version + 1, attest_members, &registry.nodes()?)
+            .with_roots(registry.protocol()?, &registry.members()?);
         let wanted = (!wanted.same_signers(&current)).then_some(wanted);
         if registry.entry(&next)? != wanted {
             match wanted {

@@ -1,6 +1,9 @@
 //! What the codes of refusals mean and what to do about them, for people.
 
-use precinto_protocol::outcome::{VoidReason, code};
+use precinto_protocol::{
+    governance,
+    outcome::{VoidReason, code},
+};
 
 /// What a rejection by execution itself means.
 pub(crate) fn explain(rejection: &str) -> &'static str {
@@ -11,6 +14,11 @@ pub(crate) fn explain(rejection: &str) -> &'static str {
         code::UNKNOWN_CONTRACT => "no contract with this name is active",
         code::CONTRACT_CHANGED => "another version of the contract is active",
         code::UNKNOWN_METHOD => "the contract has no such method, or nobody may call it",
+        governance::code::RECOVERY_PENDING => "the channel is completing a recovery",
+        governance::code::BAD_ROOT_SIGNATURE => "the root statement lacks valid signatures",
+        governance::code::BAD_ROOT_STATEMENT => {
+            "the root statement does not fit this ledger, or was applied before"
+        }
         _ => "the call was refused",
     }
 }
@@ -26,6 +34,7 @@ pub(crate) fn rejection_hint(rejection: &str) -> &'static str {
         code::UNKNOWN_CONTRACT => "check the name against the channel's list of contracts",
         code::CONTRACT_CHANGED => "check the call against the active version, then sign it again",
         code::UNKNOWN_METHOD => "check the name against the methods in the contract's policies",
+        governance::code::RECOVERY_PENDING => "try again in a few seconds",
         _ => "correct the call and sign it again",
     }
 }

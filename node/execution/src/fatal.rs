@@ -1,6 +1,6 @@
 //! Why a node stops.
 
-use precinto_protocol::hash::Hash;
+use precinto_protocol::{hash::Hash, limits::NEWEST_VERSION};
 
 use crate::view::ViewError;
 
@@ -19,6 +19,15 @@ pub enum Fatal {
     /// The block does not continue this ledger, although it was committed.
     #[error("a committed block does not continue the ledger: {0}")]
     Discontinuous(&'static str),
+    /// The channel has activated a protocol version that this release does not know.
+    #[error(
+        "the channel runs protocol version {0}, but this binary executes versions up to {NEWEST_VERSION}: install a \
+         release that supports version {0}"
+    )]
+    UnsupportedProtocol(u32),
+    /// A recovery block's statement does not fit the ledger.
+    #[error("the recovery does not fit the ledger: {0}")]
+    Recovery(String),
     /// The genesis is unsound, in words.
     #[error("invalid genesis: {}", .0.join("; "))]
     Genesis(Vec<String>),

@@ -19,6 +19,10 @@
 //! | 14 | endorsements: identities in force, valid signatures, exactly what the policy asks for | void `endorsements-do-not-meet-policy` | no |
 //! | 15 | the contract's call succeeds | rejected, with the contract's or the runtime's code | yes |
 //!
+//! Between 10 and 11, execution accepts a valid root statement without a policy (`root.rs`). Under protocol version 1 an
+//! invalid one continues with 11, as in the releases that knew none; later it is rejected with its own code. While a
+//! recovery awaits its signatures, every other call is rejected with `recovery-pending`.
+//!
 //! Why this order:
 //! * Until 4 nothing proves that the author had a hand in the item, so nothing may be consumed in
 //!   her name. Another's statement under one's own key is another id; her statement under a
@@ -33,9 +37,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_protocol::{
     call::Signer,
+    governance,
     hash::Hash,
     identity::{KeyId, Role},
-    limits::{CALL_FUEL, DEFAULT_MAX_EXPIRY_MS},
+    limits::{CALL_FUEL, DEFAULT_MAX_EXPIRY_MS, GOVERNED_VERSION},
     outcome::{VoidReason, code},
     policy::Policy,
     registry::{ContractEntry, Identity, IdentityStatus, SystemKey, parameter},
@@ -46,6 +51,7 @@ use crate::{
     mutated::mutated,
     precheck::{Checked, KeyCache, Prechecked},
     registry::Registry,
+    root::{VerifiedStatement, is_root_call, verify_root_statement},
     view::{StateView, ViewError},
 };
 
@@ -55,6 +61,9 @@ pub(crate) struct Terms {
     pub(crate) time_ms: u64,
     pub(crate) max_expiry_ms: u64,
     pub(crate) call_fuel: u64,
+    pub(crate) protocol: u32,
+    /// Whether a recovery awaits its signatures.
+    recovering: bool,
 }
 
 impl Terms {
@@ -71,6 +80,8 @@ impl Terms {
             time_ms,
             max_expiry_ms: max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS),
             call_fuel: call_fuel.unwrap_or(CALL_FUEL),
+            protocol: registry.protocol()?,
+            recovering: registry.recovery()?.is_some(),
         })
     }
 }
@@ -104,6 +115,8 @@ pub(crate) struct Admitted<'a> {
     pub(crate) contract: Arc<ContractEntry>,
     /// What the method asks for.
     pub(crate) policy: Policy,
+    /// The root statement that execution applies in place of a call.
+    pub(crate) root: Option<Box<VerifiedStatement>>,
 }
 
 /// Judges items one after the other against a state, and remembers what it read of the registry
@@ -195,17 +208,31 @@ impl<'k> Judge<'k> {
         if call.on_behalf.is_some() && !is_node {
             return rejected(author, code::NOT_A_NODE);
         }
+        let mut root = None;
+        if is_root_call(call) {
+            match verify_root_statement(&call.args, state, &call.channel, self.terms.time_ms)? {
+                Ok(verified) => root = Some(Box::new(verified)),
+                Err(objection) if self.terms.protocol >= GOVERNED_VERSION => {
+                    return rejected(author, objection.code);
+                }
+                Err(_) => {}
+            }
+        } else if self.terms.recovering {
+            return rejected(author, governance::code::RECOVERY_PENDING);
+        }
         let Some(contract) = self.contract(state, &call.contract)? else {
             return rejected(author, code::UNKNOWN_CONTRACT);
         };
         if contract.version != call.contract_version {
             return rejected(author, code::CONTRACT_CHANGED);
         }
-        let Some(policy) = policy(&contract, &call.method) else {
+        let policy =
+            if root.is_some() { "anyone".parse().ok() } else { policy(&contract, &call.method) };
+        let Some(policy) = policy else {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {
-            Some(signers) => Verdict::Call(Admitted { item, signers, contract, policy }),
+            Some(signers) => Verdict::Call(Admitted { item, signers, contract, policy, root }),
             None => Verdict::Void(VoidReason::Endorsements),
         })
     }

@@ -1,14 +1,16 @@
 //! The in-memory ledger: everything that carries over from one block to the next.
 
-use std::{iter, sync::Arc};
+use std::{collections::BTreeMap, iter, sync::Arc};
 
 use precinto_protocol::{
     block::Origin,
     cbor,
+    checkpoint::Checkpoint,
     genesis::Genesis,
+    governance::RootStatement,
     hash::Hash,
     leaf::{BlockLeaf, LEAF_VERSION, LeafKind, leader_signature_digest},
-    limits::PROTOCOL_VERSION,
+    limits::{NEWEST_VERSION, PROTOCOL_VERSION},
     log::Frontier,
     membership::{Membership, MembershipChange},
     outcome::Outcome,
@@ -133,7 +135,10 @@ impl Ledger {
         if trie.root() != state_root {
             return Err(Fatal::RootMismatch { expected: state_root, found: trie.root() });
         }
-        for contract in Registry::new(&CheckedView { trie: &trie, view }).contracts()? {
+        let state = CheckedView { trie: &trie, view };
+        let registry = Registry::new(&state);
+        supported(registry.protocol()?)?;
+        for contract in registry.contracts()? {
             runtime.expect(&contract.code_hash)?;
         }
         Ok(Ledger { runtime, keys, tip, trie, log, membership })
@@ -186,14 +191,35 @@ impl Ledger {
         prepared: &PreparedBlock,
         view: &dyn StateView,
     ) -> Result<BlockEffects, Fatal> {
+        self.execute_with(prepared, view, &BTreeMap::new())
+    }
+
+    /// Executes the next block with other modules in place of the active ones, given by contract name: a dry run, for
+    /// which the caller uses a clone.
+    ///
+    /// # Errors
+    /// As [`Ledger::execute`].
+    pub fn execute_with(
+        &mut self,
+        prepared: &PreparedBlock,
+        view: &dyn StateView,
+        substitutes: &BTreeMap<String, Hash>,
+    ) -> Result<BlockEffects, Fatal> {
+        let recovery = self.recovery(prepared)?;
         let at = self.place(prepared)?;
         let before = CheckedView { trie: &self.trie, view };
-        let tools = Tools { runtime: &self.runtime, keys: &self.keys };
+        let tools = Tools { runtime: &self.runtime, keys: &self.keys, substitutes };
         let mut run = BlockRun::new(at, &before, self.log.clone(), tools)?;
+        if !(PROTOCOL_VERSION..=supported(run.protocol())?).contains(&prepared.content.version) {
+            return Err(Fatal::Discontinuous("it has a different protocol version"));
+        }
         run.note_membership(&self.membership)?;
         run.prune(&self.trie);
-        for (index, item) in (0..).zip(&prepared.items) {
-            run.item(index, item)?;
+        let recovered = recovery.map(|statement| run.recover(&statement)).transpose()?;
+        if recovered.is_none() {
+            for (index, item) in (0..).zip(&prepared.items) {
+                run.item(index, item)?;
+            }
         }
         let (changes, written, signer_set) = run.close()?;
         let mut trie = self.trie.clone();
@@ -207,15 +233,41 @@ impl Ledger {
             content: effects.content,
         };
         self.trie = trie;
+        if let Some(membership) = recovered {
+            self.membership = membership;
+        }
         self.log = effects.log.clone();
         Ok(effects)
+    }
+
+    /// Returns the statement of a recovery block, which must name exactly the end of this ledger.
+    fn recovery(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
+        if !prepared.block.header.is_recovery() {
+            return Ok(None);
+        }
+        let Tip { origin, content, time_ms, .. } = self.tip;
+        let (size, root) = (self.log.size(), self.log.root());
+        let end = Checkpoint { genesis: origin.channel, epoch: origin.epoch.into(), size, root };
+        let statement = prepared
+            .content
+            .items
+            .first()
+            .and_then(|item| cbor::decode::<RootStatement>(item).ok());
+        let fits = |it: &RootStatement| {
+            it.checkpoint == end
+                && it.recovery_block(content, time_ms).as_ref() == Some(&prepared.block)
+        };
+        statement
+            .filter(fits)
+            .map(Some)
+            .ok_or(Fatal::Discontinuous("it is not a recovery of the ledger's last block"))
     }
 
     /// Checks that a block continues this ledger. Consensus has checked it before: a block that
     /// does not is a fault of this node, or of everyone's.
     fn place(&self, prepared: &PreparedBlock) -> Result<BlockAt, Fatal> {
         let (header, content) = (&prepared.block.header, &prepared.content);
-        if header.origin != self.tip.origin {
+        if header.origin != self.tip.origin && !header.is_recovery() {
             return Err(Fatal::Discontinuous("it belongs to another channel or epoch"));
         }
         if header.previous != self.tip.content {
@@ -223,9 +275,6 @@ impl Ledger {
         }
         if content.time_ms <= self.tip.time_ms {
             return Err(Fatal::Discontinuous("its time is not after the last block's"));
-        }
-        if content.version != PROTOCOL_VERSION {
-            return Err(Fatal::Discontinuous("it has a different protocol version"));
         }
         Ok(BlockAt { origin: header.origin, height: self.tip.height + 1, time_ms: content.time_ms })
     }
@@ -278,6 +327,11 @@ impl Ledger {
             events,
         }
     }
+}
+
+/// Refuses a protocol version that this release cannot execute.
+fn supported(version: u32) -> Result<u32, Fatal> {
+    if version <= NEWEST_VERSION { Ok(version) } else { Err(Fatal::UnsupportedProtocol(version)) }
 }
 
 /// The first state: the genesis' entries and execution's own.

@@ -3,8 +3,13 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
     cbor,
-    identity::{KeyId, NodeId},
-    registry::{ContractEntry, Identity, Member, Node, RegistryKey, SignerSet},
+    governance::{Configuration, FormerMember, Proposal, ProposalId},
+    hash::Hash,
+    identity::{KeyId, MemberId, NodeId},
+    limits::PROTOCOL_VERSION,
+    registry::{
+        ContractEntry, Identity, IdentityStatus, Member, Node, RegistryKey, SignerSet, SystemKey,
+    },
     state::{StateKey, StateKeyError},
 };
 
@@ -49,9 +54,69 @@ impl<'a> Registry<'a> {
         self.all(&RegistryKey::nodes())
     }
 
-    /// An identity by key id.
+    /// An identity by key id. The keys of a removed member count as revoked at its removal.
     pub fn identity(&self, id: &KeyId) -> Result<Option<Identity>, ViewError> {
-        self.entry(&RegistryKey::identity(id))
+        self.entry(&RegistryKey::identity(id))?.map(|identity| self.effective(identity)).transpose()
+    }
+
+    fn effective(&self, mut identity: Identity) -> Result<Identity, ViewError> {
+        if identity.status == IdentityStatus::Active
+            && let Some(former) = self.former_member(&identity.member)?
+        {
+            identity.status = IdentityStatus::Revoked { at_ms: former.removed_ms };
+        }
+        Ok(identity)
+    }
+
+    /// Returns the removed member with this id.
+    pub fn former_member(&self, id: &str) -> Result<Option<FormerMember>, ViewError> {
+        self.named(RegistryKey::former_member(id))
+    }
+
+    /// Returns all removed members, by id.
+    pub fn former_members(&self) -> Result<Vec<FormerMember>, ViewError> {
+        self.all(&RegistryKey::former_members())
+    }
+
+    /// Returns the active protocol version.
+    pub fn protocol(&self) -> Result<u32, ViewError> {
+        Ok(self.entry(&RegistryKey::protocol())?.unwrap_or(PROTOCOL_VERSION))
+    }
+
+    /// Returns the number of recoveries.
+    pub fn epoch(&self) -> Result<u32, ViewError> {
+        Ok(self.entry(&SystemKey::epoch())?.unwrap_or(0))
+    }
+
+    /// Returns the digest of the recovery statement whose signatures the ledger awaits.
+    pub fn recovery(&self) -> Result<Option<Hash>, ViewError> {
+        self.entry(&SystemKey::recovery())
+    }
+
+    /// Returns everything that members decide on.
+    pub fn configuration(&self) -> Result<Configuration, ViewError> {
+        Configuration::read(|prefix| {
+            let named =
+                |(key, value): (StateKey, _)| (key.components().last().unwrap_or_default(), value);
+            Ok(self.scan(prefix)?.into_iter().map(named).collect())
+        })
+    }
+
+    /// Returns a proposal by its number.
+    pub fn proposal(&self, id: ProposalId) -> Result<Option<Proposal>, ViewError> {
+        self.entry(&RegistryKey::proposal(id))
+    }
+
+    /// Returns the number of the newest proposal; 0 if there is none.
+    pub fn proposal_count(&self) -> Result<ProposalId, ViewError> {
+        Ok(self.entry(&RegistryKey::proposal_count())?.unwrap_or(0))
+    }
+
+    /// Returns the open and accepted proposals, oldest first.
+    pub fn pending_proposals(&self) -> Result<Vec<Proposal>, ViewError> {
+        let pending: Option<Vec<(ProposalId, MemberId)>> =
+            self.entry(&RegistryKey::pending_proposals())?;
+        pending.into_iter().flatten().filter_map(|(id, _)| self.proposal(id).transpose()).collect()
     }
 
     /// At most `limit` identities whose key ids are greater than `after`, by key id.
@@ -62,7 +127,10 @@ impl<'a> Registry<'a> {
     ) -> Result<Vec<Identity>, ViewError> {
         let after = after.map(RegistryKey::identity);
         let page = self.0.scan(&RegistryKey::identities(), after.as_ref(), limit)?;
-        Ok(page.iter().filter_map(|(_, value)| cbor::decode(value).ok()).collect())
+        page.iter()
+            .filter_map(|(_, value)| cbor::decode(value).ok())
+            .map(|it| self.effective(it))
+            .collect()
     }
 
     /// A contract by name.
@@ -108,15 +176,18 @@ impl<'a> Registry<'a> {
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,
     {
-        let mut found = Vec::new();
-        let mut after = None;
+        Ok(self.scan(prefix)?.iter().filter_map(|(_, value)| cbor::decode(value).ok()).collect())
+    }
+
+    fn scan(&self, prefix: &StateKey) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
+        let mut found: Vec<(StateKey, Vec<u8>)> = Vec::new();
         loop {
-            let page = self.0.scan(prefix, after.as_ref(), PAGE)?;
-            found.extend(page.iter().filter_map(|(_, value)| cbor::decode(value).ok()));
-            if page.len() < PAGE {
+            let page = self.0.scan(prefix, found.last().map(|(key, _)| key), PAGE)?;
+            let is_last = page.len() < PAGE;
+            found.extend(page);
+            if is_last {
                 return Ok(found);
             }
-            after = page.into_iter().last().map(|(key, _)| key);
         }
     }
 }

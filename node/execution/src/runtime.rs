@@ -8,7 +8,7 @@ use precinto_protocol::{
     outcome::Event,
     registry::ContractEntry,
 };
-use precinto_vm::{CallResult, Entry, Failure, Module, ModuleCache};
+use precinto_vm::{CallResult, Entry, Failure, LoadError, Module, ModuleCache};
 
 use crate::{Fatal, host::CallHost, overlay::Changes, view::StateView};
 
@@ -57,6 +57,14 @@ impl Runtime {
     /// them perhaps.
     pub fn on_demand(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
         Runtime { modules, code, ahead: false }
+    }
+
+    /// Admits and compiles a module that is not active yet.
+    ///
+    /// # Errors
+    /// The module breaks a rule of admission or a limit of the compiler.
+    pub fn admit(&self, module: &[u8]) -> Result<(), LoadError> {
+        self.modules.load(module).map(drop)
     }
 
     /// Tells of a contract that may be called from now on.

@@ -101,7 +101,10 @@ impl<'a> Simulation<'a> {
     pub fn run(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
         let item = precheck(bytes, self.keys);
         let verdict = self.judge.judge_so_far(&item, self.state)?;
-        let Admitted { item, signers, contract, policy } = admitted(verdict, &item)?;
+        let Admitted { item, signers, contract, policy, root } = admitted(verdict, &item)?;
+        if root.is_some() {
+            return Ok(Proposal { transaction: item.transaction.clone(), signers, policy });
+        }
         let call = item.transaction.statement.call();
         let call = ContractCall {
             contract: &contract,

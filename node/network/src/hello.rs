@@ -13,7 +13,7 @@ pub(crate) const MAX_HELLO_BYTES: usize = 256;
 /// What a node says about itself at the start of every stream, as deterministic CBOR.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Hello {
-    /// Hash of the channel's genesis.
+    /// Hash of the channel's genesis; after a recovery, a hash of the genesis and the epoch.
     #[n(0)]
     pub genesis: Hash,
     /// The protocol version the node executes.
@@ -37,7 +37,7 @@ pub enum Refusal {
     #[error("the peer's first frame is not a hello message")]
     Malformed,
     /// It belongs to another ledger.
-    #[error("the peer has a different genesis, {0}")]
+    #[error("the peer has a different genesis, or is in another epoch of this channel ({0})")]
     Genesis(Hash),
     /// It speaks another protocol version.
     #[error("the peer uses a different protocol version, {0}")]

@@ -46,6 +46,15 @@ pub const WITNESSED_FILE: &str = "witnessed.note";
 /// Name of the list of nodes beside it that a node which joins is given.
 pub const CONTACTS_FILE: &str = "nodes.cbor";
 
+/// File in a node's directory with the epoch that the channel had when the node joined, as a decimal number; absent for 0.
+pub const EPOCH_FILE: &str = "epoch";
+
+/// File in a node's directory with the last recovery statement that its administrator applied.
+pub const RECOVERY_FILE: &str = "recovery.cbor";
+
+/// File in a node's data directory with the channel's configuration, which the running node keeps current.
+pub const CONFIGURATION_FILE: &str = "configuration.cbor";
+
 /// The channel that every network has. It lies in the node's directory itself.
 pub const MAIN_CHANNEL: &str = "main";
 

@@ -90,7 +90,8 @@ impl Auditor {
         let mut goes_on = self.meets_source()?;
         while goes_on {
             // What was signed by now, the source has the blocks of.
-            let cosigned = self.source.checkpoints(&self.steps.signers()?.signers)?;
+            let nodes: Vec<_> = self.steps.signers()?.nodes().cloned().collect();
+            let cosigned = self.source.checkpoints(&nodes)?;
             goes_on = self.catch_up(told)?;
             self.compare(&cosigned, goes_on)?;
             let (height, deadline) = *goal
@@ -320,7 +321,7 @@ impl Auditor {
             state_root: head.state_root.to_hex(),
             confirmed,
             majority: signers.majority(),
-            signers: signers.signers.iter().map(vouched).collect(),
+            signers: signers.nodes().map(vouched).collect(),
             findings: self.findings.all().to_vec(),
         })
     }

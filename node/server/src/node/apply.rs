@@ -1,21 +1,31 @@
 //! The apply thread: executes committed entries in order and tells what came of it.
 
-use std::sync::{Arc, mpsc};
+use std::{
+    sync::{Arc, mpsc},
+    thread,
+    time::Duration,
+};
 
 use precinto_core::{
-    apply::{self, Done},
+    apply::{self, ApplyError, Done},
     evidence,
     pending::Pending,
 };
 use precinto_execution::{BlockEffects, Ledger as Executor};
 use precinto_protocol::registry::Node;
 use precinto_storage::Ledger;
-use tokio::sync::watch;
+use tokio::{runtime::Handle, sync::watch};
 
-use super::{disk::Disk, halt::Halt, metrics::Metrics, owner, raft::RaftHandle, waiters::Waiters};
+use super::{
+    disk::Disk, halt::Halt, metrics::Metrics, modules::Modules, owner, raft::RaftHandle,
+    waiters::Waiters,
+};
 
 /// Blocks between the verify thread and this one: enough to keep both busy.
 pub(super) const QUEUE: usize = 64;
+
+/// Pause before peers are asked again for a module that the next block needs.
+const FETCH_AGAIN_AFTER: Duration = Duration::from_secs(2);
 
 /// What the apply thread is asked.
 pub(super) enum Job {
@@ -61,6 +71,10 @@ pub(super) struct Applier {
     pub disk: Arc<Disk>,
     /// Figures.
     pub metrics: Arc<Metrics>,
+    /// Fetches modules that this node lacks.
+    pub modules: Modules,
+    /// Runs the fetches.
+    pub runtime: Handle,
 }
 
 impl Applier {
@@ -74,22 +88,38 @@ impl Applier {
                     continue;
                 }
                 match job {
-                    Job::Entry { job, bytes } => self.entry(job, bytes),
+                    Job::Entry { job, bytes } => {
+                        let started = std::time::Instant::now();
+                        let Some(done) = self.execute(job) else { return };
+                        self.entry(done, bytes, started);
+                    }
                     Job::Install(install) => self.install(*install),
                 }
             }
         });
     }
 
-    fn entry(&mut self, job: apply::Job, bytes: usize) {
-        let started = std::time::Instant::now();
+    /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops meanwhile.
+    fn execute(&mut self, mut job: apply::Job) -> Option<Done> {
         if let Err(error) = self.disk.before_write() {
             tracing::error!(%error, "failed to check free disk space");
         }
-        let done = match self.steps.apply(job) {
-            Ok(done) => done,
-            Err(error) => owner::halt(&error.to_string()),
-        };
+        loop {
+            let hash;
+            (hash, job) = match self.steps.apply(job) {
+                Ok(done) => return Some(done),
+                Err(ApplyError::MissingCode { hash, job }) => (hash, job),
+                Err(error) => owner::halt(&error.to_string()),
+            };
+            if let Err(error) = self.modules.install_blocking(hash, &self.runtime)? {
+                self.metrics.alarms.with_label_values(&["missing-module"]).inc();
+                tracing::error!(%hash, %error, "failed to obtain a contract module; execution waits for it");
+                thread::sleep(FETCH_AGAIN_AFTER);
+            }
+        }
+    }
+
+    fn entry(&mut self, done: Done, bytes: usize, started: std::time::Instant) {
         match done.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {

@@ -4,7 +4,12 @@ use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 
 use precinto_core::attest::{Attestation, Attester, Notice, SLOT_MS};
 use precinto_network::{Frame, FrameLane, NetworkHandle};
-use precinto_protocol::{cbor, checkpoint::SignedCheckpoint, identity::NodeId, registry::Node};
+use precinto_protocol::{
+    cbor,
+    checkpoint::SignedCheckpoint,
+    identity::NodeId,
+    registry::{Node, NodeRole},
+};
 use precinto_storage::StorageError;
 use tokio::{
     sync::{mpsc, watch},
@@ -41,8 +46,8 @@ pub(super) struct Signed {
 
 /// What attestation needs of the node.
 pub(super) struct Surroundings {
-    /// The highest id of genesis: peers that were away may not know higher ones.
-    pub newest_at_genesis: NodeId,
+    /// The nodes of the genesis: a peer that was offline may know no others.
+    pub at_genesis: Vec<Node>,
     /// All nodes of the channel.
     pub nodes: Registered,
     /// Where peers' word of new nodes goes.
@@ -160,9 +165,8 @@ impl Task {
 
     fn tell_nodes(&self) {
         let nodes = self.around.nodes.borrow();
-        let newer = |node: &&Node| node.is_active() && node.id > self.around.newest_at_genesis;
-        let nodes: Vec<Node> = nodes.iter().filter(newer).cloned().collect();
-        if !nodes.is_empty() {
+        let nodes: Vec<Node> = nodes.iter().filter(|node| node.is_active()).cloned().collect();
+        if nodes != self.around.at_genesis {
             self.gossip(&Gossip::Nodes(nodes));
         }
     }
@@ -180,8 +184,15 @@ impl Task {
     fn hear(&mut self, frame: &Frame) {
         match cbor::decode(&frame.bytes) {
             Ok(Gossip::Checkpoint(signed)) => or_end(self.steps.hear(signed, frame.from)),
-            // Full: a peer repeats itself.
-            Ok(Gossip::Nodes(nodes)) => drop(self.around.heard.try_send(nodes)),
+            Ok(Gossip::Nodes(mut nodes)) => {
+                // Only another voter's word counts for the role and the addresses of a known node.
+                let known = self.around.nodes.borrow().clone();
+                let votes =
+                    known.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
+                nodes.retain(|node| votes || known.iter().all(|it| it.id != node.id));
+                // Full: a peer repeats itself.
+                let _ = self.around.heard.try_send(nodes);
+            }
             Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs)),
             Err(_) => self.dropped("malformed-gossip", frame.from),
         }

@@ -17,12 +17,14 @@ use std::{
     time::Duration,
 };
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use futures::future::join_all;
 use precinto_api::{Accounts, Channels, FurtherChannels, Pages, Router, audit::Trail, with_pages};
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
-use precinto_protocol::{genesis::Genesis, hash::Hash, identity::MemberId};
+use precinto_protocol::{
+    cbor, genesis::Genesis, governance::Configuration, hash::Hash, identity::MemberId,
+};
 use tokio::{
     join,
     runtime::{Builder, Runtime},
@@ -43,7 +45,7 @@ use super::{
 use crate::{
     genesis::read_genesis,
     logging::{self, LogFormat, Whose},
-    node_config::{LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
+    node_config::{CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
 };
 
 /// Further channels of a node at most: the threads that execute blocks, one of each channel, share the places for
@@ -78,6 +80,20 @@ impl ChannelFiles {
         let genesis = read_genesis(&config.genesis)?;
         let contacts = Contacts::read(&config.contacts)?;
         Ok(ChannelFiles { config, genesis, contacts })
+    }
+
+    /// Returns the channel's configuration as the node last exported it; that of the genesis if the node has not run yet.
+    ///
+    /// # Errors
+    /// The exported file cannot be read.
+    pub fn configuration(&self) -> anyhow::Result<Configuration> {
+        let file = self.config.data.join(CONFIGURATION_FILE);
+        if !file.exists() {
+            return Ok(Configuration::of_genesis(&self.genesis));
+        }
+        let damaged =
+            || format!("{} is damaged; the node writes it again at its next start", file.display());
+        cbor::decode(&crate::files::read_small(&file)?).with_context(damaged)
     }
 
     /// The member that runs the node; `None` if nobody has registered it.

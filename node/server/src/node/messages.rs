@@ -6,6 +6,7 @@ use precinto_exchange::{Ask, WantedChunk};
 use precinto_protocol::{
     block::SignedHeader,
     checkpoint::SignedCheckpoint,
+    hash::Hash,
     host::is_code,
     registry::Node,
     transaction::{Endorsement, TransactionId},
@@ -36,6 +37,12 @@ pub(super) enum PeerRequest {
     /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or null if the node has none.
     #[n(6)]
     Receipt(#[n(0)] TransactionId),
+    /// Requests the contract module with this code hash. The reply is a byte string, or null if the node has none.
+    #[n(7)]
+    Module(#[n(0)] Hash),
+    /// Requests the newest protocol version that the node executes. The reply is a number.
+    #[n(8)]
+    Protocol,
 }
 
 /// Transactions to be endorsed.
@@ -107,7 +114,7 @@ pub(super) enum Gossip {
     /// The sender's newest checkpoint.
     #[n(0)]
     Checkpoint(#[n(0)] SignedCheckpoint),
-    /// Active nodes that were registered after genesis: whoever was away may not know them.
+    /// The active nodes, if they differ from those of the genesis: a peer that was offline may not know them.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
     /// A block of the sender's ledger, where somebody's checkpoint contradicts it: who has another one there can

@@ -20,7 +20,7 @@ use self::{
 };
 
 /// Kinds of alarms, there from the start so that the first one is seen as an increase.
-const ALARMS: [&str; 16] = [
+const ALARMS: [&str; 17] = [
     "raft-message",
     "block",
     "two-blocks",
@@ -30,6 +30,7 @@ const ALARMS: [&str; 16] = [
     "contradiction",
     "misconduct",
     "split",
+    "missing-module",
     "bad-checkpoint",
     "disk-full",
     "clock",

@@ -459,7 +459,9 @@ fn node_status(port: &Port, head: Head) -> NodeStatus {
         log_size: head.block.log_size,
         log_root: head.block.log_root,
         state_root: head.block.state_root,
-        protocol_version: precinto_protocol::limits::PROTOCOL_VERSION,
+        protocol_version: Registry::new(&StatePort(port.ledger.view()))
+            .protocol()
+            .unwrap_or_default(),
         halted: port.halt.reason().map(str::to_owned),
         disputed: port.halt.is_forked(),
         convicted: port.docket.borrow().convicted.clone(),

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use minicbor::bytes::ByteVec;
 use precinto_network::Request;
-use precinto_protocol::cbor;
+use precinto_protocol::{cbor, limits::NEWEST_VERSION};
 use tokio::sync::mpsc::Receiver;
 
 use super::{
@@ -11,6 +12,7 @@ use super::{
     endorse::Endorser,
     exchange::Exchange,
     messages::PeerRequest,
+    modules::Modules,
     submit::Submitter,
     tlog::Tlog,
 };
@@ -22,10 +24,11 @@ pub(super) async fn answer_requests(
     endorser: Endorser,
     exchange: Arc<Exchange>,
     tlog: Arc<Tlog>,
+    modules: Modules,
 ) {
     while let Some(request) = requests.recv().await {
         let (submitter, endorser) = (submitter.clone(), endorser.clone());
-        let (exchange, tlog) = (exchange.clone(), tlog.clone());
+        let (exchange, tlog, modules) = (exchange.clone(), tlog.clone(), modules.clone());
         // The asker counts as no answer, and sends again if it must, what it gets no answer for.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
@@ -64,6 +67,13 @@ pub(super) async fn answer_requests(
             }
             Ok(PeerRequest::Receipt(id)) => {
                 let _ = request.respond.respond(cbor::encode(&tlog.receipt_for_peer(id)));
+            }
+            Ok(PeerRequest::Module(hash)) => {
+                let _ =
+                    request.respond.respond(cbor::encode(&modules.read(&hash).map(ByteVec::from)));
+            }
+            Ok(PeerRequest::Protocol) => {
+                let _ = request.respond.respond(cbor::encode(&NEWEST_VERSION));
             }
             Err(error) => {
                 tracing::warn!(from = request.from, %error, "malformed request from a peer")

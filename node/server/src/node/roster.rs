@@ -12,7 +12,12 @@ use anyhow::Context;
 use precinto_consensus::{Input, Status};
 use precinto_network::{NetworkHandle, Peer};
 use precinto_protocol::{
-    cbor, identity::NodeId, keys::PublicKey, membership::Membership, registry::Node,
+    cbor,
+    governance::MAX_ADDRESSES,
+    identity::NodeId,
+    keys::PublicKey,
+    membership::Membership,
+    registry::{Node, NodeRole},
 };
 use tokio::sync::{mpsc, watch};
 
@@ -55,7 +60,13 @@ impl Contacts {
         for node in nodes.into_iter().filter(Node::is_active) {
             let sound = PublicKey::from_bytes(&node.network_key).is_ok();
             if sound && self.0.len() < MAX_CONTACTS {
-                self.0.entry(node.id).or_insert(node);
+                self.0.entry(node.id).or_insert_with(|| node.clone());
+            }
+            // Roles and addresses change; keys never do.
+            if let Some(known) =
+                self.0.get_mut(&node.id).filter(|it| it.network_key == node.network_key)
+            {
+                (known.role, known.addresses) = (node.role, node.addresses);
             }
         }
     }
@@ -65,9 +76,13 @@ impl Contacts {
         self.0.get(&id)
     }
 
-    /// The ids.
-    pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> {
-        self.0.keys().copied()
+    /// Returns the contacts that the registry lacks, and its learners that are said to be voters by now.
+    pub(super) fn ids(&self, registered: &[Node]) -> impl Iterator<Item = NodeId> {
+        let is_news = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
+            Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
+            None => true,
+        };
+        self.0.values().filter(is_news).map(|node| node.id)
     }
 
     /// Who may connect: the registry decides about whom it knows.
@@ -78,6 +93,13 @@ impl Contacts {
             let listed = registered.iter().any(|known| known.id == node.id);
             if !listed && !peers.iter().any(|peer| peer.network_key == node.network_key) {
                 peers.push(peer(node));
+            }
+            // A node may have moved in a block that this node has not executed yet.
+            if let Some(peer) = peers.iter_mut().find(|peer| peer.network_key == node.network_key) {
+                let others =
+                    node.addresses.iter().filter(|address| !peer.addresses.contains(address));
+                let others: Vec<String> = others.take(MAX_ADDRESSES).cloned().collect();
+                peer.addresses.extend(others);
             }
         }
         peers
@@ -146,14 +168,14 @@ impl Roster {
     }
 
     async fn tell(&self, registered: &[Node], group: &Membership) {
-        self.raft.own(Input::Contacts(self.contacts.ids().collect()));
+        self.raft.own(Input::Contacts(self.contacts.ids(registered).collect()));
         let peers = self.contacts.peers(registered, group);
         if let Err(error) = self.network.set_peers(peers).await {
             tracing::error!(%error, "failed to update the peer allow-list");
         }
         let own = registered.iter().find(|node| node.id == self.node);
         if let Some(at_ms) = own.and_then(|node| node.retired_ms) {
-            tracing::error!(at_ms, "this node was retired by its member; shutting down");
+            tracing::error!(at_ms, "this node was retired; shutting down");
             self.retired.send_replace(true);
         }
     }
@@ -200,6 +222,21 @@ mod tests {
     fn contacts_are_bounded() {
         let mut contacts = Contacts::default();
         contacts.add((1..=1_000).map(|id| node(id, id as u8)).collect());
-        assert_eq!(contacts.ids().count(), MAX_CONTACTS);
+        assert_eq!(contacts.ids(&[]).count(), MAX_CONTACTS);
+    }
+
+    #[test]
+    fn a_contact_reports_a_promotion_and_a_move_that_the_registry_lacks() {
+        let learner = |id| Node { role: NodeRole::Learner, ..node(id, id as u8) };
+        let registered = [learner(1), learner(2)];
+        let promoted =
+            Node { role: NodeRole::Voter, addresses: vec!["moved:1".into()], ..learner(2) };
+        let mut contacts = Contacts::default();
+        contacts.add(registered.to_vec());
+        assert_eq!(contacts.ids(&registered).count(), 0);
+        contacts.add(vec![promoted]);
+        assert_eq!(contacts.ids(&registered).collect::<Vec<_>>(), [2]);
+        let peers = contacts.peers(&registered, &Membership::default());
+        assert_eq!(peers[1].addresses.last().map(String::as_str), Some("moved:1"));
     }
 }

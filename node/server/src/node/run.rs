@@ -27,7 +27,7 @@ use tokio::{sync::watch, time::timeout};
 use super::{
     apply::{self, Applier},
     attest::{self, Signed, Surroundings},
-    boot::{self, Channel},
+    boot::{self, Channel, CodeDirectory},
     clock::Clocks,
     disk::Disk,
     endorse::{Endorser, Present},
@@ -37,9 +37,11 @@ use super::{
     housekeeping::House,
     log_writer::{self, LogParts},
     metrics::Metrics,
+    modules::Modules,
     outlet::NodeOutlet,
     own_calls::OwnCalls,
     owner,
+    proposals::{Advancer, Installer, Recoverer, export_configuration},
     raft::{self, RaftHandle, RaftInbox},
     reporter::{Docket, Reporter},
     requests::answer_requests,
@@ -47,14 +49,17 @@ use super::{
     sealer::Sealer,
     signer::NodeSigner,
     snapshots::{SnapshotState, Snapshots},
-    start::{Known, replica_config, start_network, this_node},
+    start::{Known, ledger_name, origin, replica_config, start_network, this_node},
     steward::Steward,
     submit::{Submitter, SubmitterParts},
     tlog::Tlog,
     verify,
     waiters::Waiters,
 };
-use crate::{keyfile, node_config::NodeConfig};
+use crate::{
+    keyfile,
+    node_config::{CONFIGURATION_FILE, NodeConfig, RECOVERY_FILE},
+};
 
 /// How often a leader that stops asks another voter to take over, each time the next one: the first may be unfit to
 /// lead, or not have answered lately.
@@ -87,6 +92,7 @@ struct Shared {
     disk: Arc<Disk>,
     metrics: Arc<Metrics>,
     network: NetworkHandle,
+    modules: Modules,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
     registered: Registered,
@@ -116,7 +122,7 @@ impl Running {
             tokio::task::spawn_blocking(move || boot::open(&data, &genesis, node, &tools)).await??
         };
         let Channel { directory, raft_log, ledger, executor } = opened;
-        let origin = Origin { channel: genesis.hash(), epoch: 0 };
+        let origin = origin(&config, &executor)?;
         let head = ledger.head().expect("an opened channel has a genesis");
         tracing::info!(height = head.block.height, "opened the ledger");
 
@@ -127,8 +133,9 @@ impl Running {
         let replica_config = replica_config(&config, known, origin, &executor)?;
         let replica = Replica::new(replica_config, LogPort(raft_log.clone()), applied(&head))?;
         let (raft, raft_inbox) = raft::channel(&replica);
+        raft.own(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
         let hello = Hello {
-            genesis: origin.channel,
+            genesis: ledger_name(origin),
             protocol_version: PROTOCOL_VERSION,
             engine_fingerprint: host.fingerprint,
             node: node.id,
@@ -138,7 +145,11 @@ impl Running {
         let (network, inbox) = start_network(&config, hello, peers).await?;
         let (nodes, registered) = watch::channel(Arc::new(nodes));
         let (heights, height) = watch::channel(head.block.height);
+        let code = Arc::new(CodeDirectory(config.code.clone()));
+        let modules =
+            Modules { code, runtime: host.tools.runtime.clone(), network: network.clone() };
         let shared = Shared {
+            modules,
             host,
             genesis,
             origin,
@@ -266,6 +277,8 @@ impl Shared {
             halt: self.halt.clone(),
             disk: self.disk.clone(),
             metrics: self.metrics.clone(),
+            modules: self.modules.clone(),
+            runtime: tokio::runtime::Handle::current(),
         };
         applier.start(jobs_inbox);
         let snapshots = Arc::new(Snapshots {
@@ -274,6 +287,7 @@ impl Shared {
             ledger: self.ledger.clone(),
             genesis: self.genesis.clone(),
             tools: self.host.tools.clone(),
+            modules: self.modules.clone(),
             network: self.network.clone(),
             raft: self.raft.clone(),
             disk: self.disk.clone(),
@@ -330,6 +344,18 @@ impl Shared {
 
     /// What this node does for all by itself. Returns the evidence that it keeps.
     fn see_to_duties(&self, config: &NodeConfig, calls: OwnCalls) -> watch::Receiver<Docket> {
+        let (node, ledger) = (self.node.id, self.ledger.clone());
+        let installer = Installer {
+            node,
+            ledger: ledger.clone(),
+            modules: self.modules.clone(),
+            calls: calls.clone(),
+        };
+        owner::spawn_task("installations", installer.run());
+        owner::spawn_task(
+            "configuration",
+            export_configuration(ledger, config.data.join(CONFIGURATION_FILE)),
+        );
         let steward = Arc::new(Steward {
             node: self.node.id,
             calls,
@@ -338,6 +364,9 @@ impl Shared {
         });
         let sealer = Sealer { provable: self.provable.clone() };
         owner::spawn_task("seals", steward.clone().run(sealer));
+        owner::spawn_task("proposals", steward.clone().run(Advancer));
+        let recoverer = Recoverer(config.contacts.with_file_name(RECOVERY_FILE));
+        owner::spawn_task("recovery", steward.clone().run(recoverer));
         let (docket, kept) = watch::channel(Docket::default());
         let reporter = Reporter {
             channel: self.origin.channel,
@@ -409,6 +438,7 @@ impl Shared {
                 endorser.clone(),
                 exchange.clone(),
                 tlog.clone(),
+                self.modules.clone(),
             ),
         );
         owner::spawn_task("snapshots", snapshots.serve(chunks));
@@ -442,7 +472,7 @@ impl Shared {
         };
         let (sender, signed) = watch::channel(Signed::default());
         let around = Surroundings {
-            newest_at_genesis: self.genesis.nodes.last().map_or(0, |node| node.id),
+            at_genesis: self.genesis.nodes.clone(),
             nodes: self.registered.clone(),
             heard,
             network: self.network.clone(),

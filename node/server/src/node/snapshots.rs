@@ -21,7 +21,7 @@ use precinto_core::{
 };
 use precinto_execution::Ledger as Executor;
 use precinto_network::{NetworkHandle, Request};
-use precinto_protocol::{cbor, genesis::Genesis, identity::NodeId};
+use precinto_protocol::{cbor, genesis::Genesis, hash::Hash, identity::NodeId};
 use precinto_storage::{
     ChannelDirectory, Ledger, RaftLog, StorageError,
     snapshot::{Manifest, SNAPSHOT_CHUNK_BYTES},
@@ -37,8 +37,8 @@ use self::{
     staging::{GRACE, Refused, Staged, Staging},
 };
 use super::{
-    apply::Install, disk::Disk, halt::Halt, messages::SnapshotRequest, metrics::Metrics, owner,
-    raft::RaftHandle, verify::Work,
+    apply::Install, disk::Disk, halt::Halt, messages::SnapshotRequest, metrics::Metrics,
+    modules::Modules, owner, raft::RaftHandle, verify::Work,
 };
 
 /// Pause after a snapshot that could not be made: a follower asks for it ten times a second.
@@ -56,6 +56,8 @@ pub(super) struct Snapshots {
     pub genesis: Genesis,
     /// What execution needs.
     pub tools: Tools,
+    /// Fetches the modules of the snapshot's contracts.
+    pub modules: Modules,
     /// The peers.
     pub network: NetworkHandle,
     /// The replica.
@@ -235,7 +237,12 @@ impl Snapshots {
             install = put.await??;
         }
         let (genesis, tools) = (self.genesis.clone(), self.tools.clone());
-        let verified = spawn_blocking(move || open::verify(install, &genesis, &tools)).await??;
+        let (modules, runtime) = (self.modules.clone(), tokio::runtime::Handle::current());
+        // The verification names a module that is still missing afterwards.
+        let fetch = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
+        let verified =
+            spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch))
+                .await??;
         let (ledger, executor) = verified;
         Ok((Applied { index, term, content, time_ms }, Staged { ledger, executor }))
     }

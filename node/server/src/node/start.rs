@@ -4,11 +4,19 @@ use anyhow::Context;
 use precinto_consensus::{Config, Margin};
 use precinto_execution::Ledger as Executor;
 use precinto_network::{Hello, Inbox, Network, NetworkConfig, NetworkHandle, Peer};
-use precinto_protocol::{block::Origin, registry::Node};
+use precinto_protocol::{
+    block::Origin,
+    cbor,
+    hash::{Hash, tagged},
+    registry::Node,
+};
 use precinto_storage::RaftLog;
 
 use super::roster::Contacts;
-use crate::{keyfile, node_config::NodeConfig};
+use crate::{
+    files, keyfile,
+    node_config::{EPOCH_FILE, NodeConfig},
+};
 
 /// Variable that lowers how many Raft entries are kept for followers, so that a test sees a
 /// snapshot without writing thousands of blocks.
@@ -29,7 +37,7 @@ pub(super) fn this_node(
     })?;
     if let Some(at_ms) = node.retired_ms {
         anyhow::bail!(
-            "node {id} was retired by its member (ledger time {at_ms}): a replaced node cannot start again"
+            "node {id} was retired (ledger time {at_ms}): a retired node cannot start again"
         );
     }
     anyhow::ensure!(
@@ -71,12 +79,33 @@ pub(super) fn replica_config(
         node: node.id,
         membership: executor.membership().clone(),
         nodes: nodes.to_vec(),
-        contacts: contacts.ids().collect(),
+        contacts: contacts.ids(nodes).collect(),
         signing_key,
         origin,
         seed: u64::from_be_bytes(keyfile::random()),
         margin,
     })
+}
+
+/// Returns the channel and its epoch: the ledger's, or for a node that joins after a recovery, the one that it was given.
+pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result<Origin> {
+    let (origin, file) = (executor.tip().origin, config.contacts.with_file_name(EPOCH_FILE));
+    if executor.membership().contains(config.node) || !file.exists() {
+        return Ok(origin);
+    }
+    let given: Option<u32> = files::read_small_text(&file)?.trim().parse().ok();
+    let given = given.with_context(|| {
+        format!("{} must contain the channel's epoch, a number", file.display())
+    })?;
+    Ok(Origin { epoch: given.max(origin.epoch), ..origin })
+}
+
+/// Returns the name of the ledger in the hello. It differs between epochs, so that their nodes refuse each other.
+pub(super) fn ledger_name(origin: Origin) -> Hash {
+    match origin.epoch {
+        0 => origin.channel,
+        _ => tagged("precinto/origin", &[&cbor::encode(&origin)]),
+    }
 }
 
 pub(super) async fn start_network(

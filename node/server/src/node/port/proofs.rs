@@ -66,6 +66,8 @@ fn refused(error: ProveError) -> NodeError {
         ProveError::NotCovered(_) => NodeError::new(codes::NOT_ATTESTED, message).retryable(),
         ProveError::NotHeld(_) => NodeError::new(codes::HISTORY_NOT_HELD, message),
         ProveError::TooLarge => NodeError::new(codes::PROOF_TOO_LARGE, message),
-        ProveError::Storage(_) | ProveError::Unreadable(_) => internal(&error.into()),
+        ProveError::Storage(_) | ProveError::View(_) | ProveError::Unreadable(_) => {
+            internal(&error.into())
+        }
     }
 }

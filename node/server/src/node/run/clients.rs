@@ -105,7 +105,7 @@ impl Shared {
             provable: self.provable.clone(),
             nodes: self.registered.clone(),
             network: self.network.clone(),
-            witnessed: watch::Sender::new(Witnessed::recall(config)),
+            witnessed: watch::Sender::new(Witnessed::recall(config, self.origin.epoch)),
         });
         let rounds = Rounds::new(&tlog, config, self.metrics.witnessed.clone())?;
         if !config.witnesses.is_empty() {

@@ -55,7 +55,7 @@ impl Tlog {
     fn note(&self, checkpoint: Checkpoint) -> Result<Noted, NodeError> {
         let view = self.ledger.view();
         let mut signatures = vec![checkpoint.log_signature(&self.key)];
-        for signer in &signer_set(&view)?.signers {
+        for signer in signer_set(&view)?.nodes() {
             let stored = or_internal(view.checkpoint(signer.node, checkpoint.size))?;
             if let Some(stored) = stored.filter(|stored| stored.root == checkpoint.root) {
                 let signed: SignedCheckpoint = or_internal(cbor::decode(&stored.bytes))?;
@@ -81,10 +81,10 @@ impl Tlog {
         let (genesis, epoch) = (self.origin.channel, self.origin.epoch.into());
         let log = Checkpoint { genesis, epoch, size: 0, root: empty_root() };
         let (mut keys, mut groups, mut all) = (String::new(), String::new(), String::new());
-        let members: BTreeSet<_> = signers.signers.iter().map(|signer| &signer.member).collect();
+        let members: BTreeSet<_> = signers.nodes().map(|signer| &signer.member).collect();
         for member in members {
             let _ = write!(groups, "group member/{member} any");
-            for signer in signers.signers.iter().filter(|signer| signer.member == *member) {
+            for signer in signers.nodes().filter(|signer| signer.member == *member) {
                 let (node, log_key) = (signer.node, log.log_key(&signer.key));
                 let cosigner = log.cosigner_key(node, &signer.key);
                 let _ = write!(keys, "log {log_key}\nwitness node/{node} {cosigner}\n");

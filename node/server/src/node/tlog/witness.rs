@@ -76,8 +76,10 @@ impl Witnessed {
     }
 
     /// What was kept before this start, if those who cosigned it are still witnesses.
-    pub(in crate::node) fn recall(config: &NodeConfig) -> Option<Witnessed> {
-        Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses)
+    pub(in crate::node) fn recall(config: &NodeConfig, epoch: u32) -> Option<Witnessed> {
+        let witnessed =
+            Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses);
+        witnessed.filter(|it| it.noted.checkpoint.epoch == u64::from(epoch))
     }
 
     /// What a note says, if one of `witnesses` cosigned it.

@@ -348,7 +348,7 @@ impl World {
             provable: self.provable.clone(),
         };
         let around = Surroundings {
-            newest_at_genesis: 4,
+            at_genesis: self.nodes.borrow().iter().filter(|node| node.id <= 4).cloned().collect(),
             nodes: self.nodes.subscribe(),
             heard: mpsc::channel(1).0,
             network: self.network.clone(),

@@ -1,0 +1,423 @@
+//! Recovery from the loss of a majority of the voters, on the storage of a stopped node.
+//!
+//! [`Survivor::draft`] computes the recovery block without storing it, so that members can sign its result.
+//! [`Survivor::apply`] stores the block and restarts the Raft log after it. Every node that joins later therefore starts from a
+//! snapshot of the new epoch.
+
+use minicbor::{Decode, Encode};
+use precinto_execution::{PreparedBlock, Registry, ViewError};
+use precinto_protocol::{
+    block::{Block, BlockContent},
+    cbor::{self, CborError},
+    checkpoint::{Checkpoint, SignedCheckpoint},
+    genesis::Genesis,
+    governance::{
+        Configuration, NewNode, Objection, Recovery, RootAction, RootSignature, RootStatement,
+        SignedStatement, code,
+    },
+    hash::Hash,
+    identity::MemberId,
+    keys::{SigningKey, verify_signature},
+    log::{Frontier, root_of},
+    membership::Membership,
+    outcome::OutcomeRecord,
+    proof::{Head, Seal},
+    registry::{FIRST_ROOT_SIGNER, RegistryKey, SignerSet},
+    state::Entry,
+    transaction::{Transaction, TransactionId},
+};
+use precinto_storage::{BlockSummary, Ledger, LogBatch, RaftLog, SnapshotMark, StorageError};
+
+use crate::{
+    StatePort,
+    boundary::{Boundary, boundary},
+    open::{OpenError, Tools},
+    replay::{Executed, Replay, ReplayError},
+};
+
+/// Distance of the recovery block's Raft term and index from those of the drafting node. The other survivors are closer.
+const GAP: u64 = 100_000;
+/// Bytes of Raft entries that are read at once.
+const READ_BYTES: u64 = 8 * 1024 * 1024;
+
+/// A root statement on its way from member to member. CBOR `[signed statement, configuration, [transaction id, ...]]`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StatementFile {
+    /// The statement, with the signatures so far.
+    #[n(0)]
+    pub signed: SignedStatement,
+    /// The configuration at the statement's checkpoint, for signers without a node. Nodes use their own.
+    #[n(1)]
+    pub configuration: Configuration,
+    /// The transactions that a recovery cuts off, as far as the drafting node knew them.
+    #[n(2)]
+    pub cut_off: Vec<TransactionId>,
+}
+
+/// The reason why a recovery was not drafted or applied. The ledger is unchanged unless storage failed.
+#[derive(Debug, thiserror::Error)]
+pub enum RecoveryError {
+    /// The statement or its signatures are refused.
+    #[error(transparent)]
+    Refused(#[from] Objection),
+    /// The node has executed transactions beyond the cut, and has signed or may have acknowledged them.
+    #[error(
+        "this node's ledger continues beyond the cut, with {} more transactions: draft the statement at this node, or \
+         replace this node and accept their loss",
+        .0.len()
+    )]
+    BeyondCut(Vec<TransactionId>),
+    /// Execution failed.
+    #[error(transparent)]
+    Replay(#[from] ReplayError),
+    /// The ledger does not open.
+    #[error(transparent)]
+    Open(#[from] OpenError),
+    /// Storage failed.
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    /// The state cannot be read.
+    #[error(transparent)]
+    View(#[from] ViewError),
+    /// Stored data does not decode.
+    #[error("failed to decode ledger data: {0}")]
+    Unreadable(#[from] CborError),
+}
+
+fn unfit(message: impl Into<String>) -> Objection {
+    Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() }
+}
+
+impl StatementFile {
+    /// Adds the signatures of the member whose root key is `key`, and returns that member.
+    ///
+    /// # Errors
+    /// The key is no member's root key, or the file's parts do not belong together.
+    pub fn sign(&mut self, key: &SigningKey) -> Result<MemberId, Objection> {
+        let public = key.public().to_bytes();
+        let member = self.configuration.members.iter().find(|member| member.root_key == public);
+        let unknown = || Objection {
+            code: code::BAD_ROOT_SIGNATURE,
+            message: "the key is no member's root key".into(),
+        };
+        let member = member.ok_or_else(unknown)?.id.clone();
+        let checkpoint = self.sealed_checkpoint()?;
+        let root = self
+            .configuration
+            .signers
+            .signers
+            .iter()
+            .find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
+        if let (Some(seal), Some(checkpoint), Some(root)) =
+            (&mut self.signed.seal, checkpoint, root)
+        {
+            let cosigned =
+                SignedCheckpoint::sign(checkpoint, root.node, seal.head.block.time_ms / 1000, key);
+            seal.head.cosignatures.retain(|it| it.node != root.node);
+            seal.head.cosignatures.push((&cosigned).into());
+            seal.head.cosignatures.sort_by_key(|it| it.node);
+        }
+        let signature = key.sign(self.signed.statement.digest().as_bytes());
+        self.signed.signatures.retain(|it| it.member != member);
+        self.signed.signatures.push(RootSignature { member: member.clone(), signature });
+        self.signed.signatures.sort_by(|a, b| a.member.cmp(&b.member));
+        Ok(member)
+    }
+
+    /// Returns the checkpoint that the seal's signers cosign, after checking that it is the cut plus this statement's block.
+    /// A root key must not be tricked into signing any other history.
+    fn sealed_checkpoint(&self) -> Result<Option<Checkpoint>, Objection> {
+        let statement = &self.signed.statement;
+        let Some(seal) = &self.signed.seal else { return Ok(None) };
+        let (leaf, cut) = (&seal.head.block, statement.checkpoint);
+        let block = statement.recovery_block(leaf.previous, leaf.time_ms.saturating_sub(1));
+        let after = statement.effect(&self.configuration, leaf.time_ms, &verify_signature)?;
+        let next = SignerSet::of(seal.next.version, seal.next.attest_members, &after.nodes);
+        let proven = seal.proof.verify_key(&leaf.state_root, &RegistryKey::next_signer_set());
+        // The last leaf's inclusion path consists of the roots of the subtrees before it.
+        let before: Vec<Hash> = seal.head.path.iter().rev().copied().collect();
+        let fits = block.is_some_and(|it| {
+            (it.header.content, it.header.origin.epoch) == (leaf.content, leaf.epoch)
+        }) && leaf.channel == cut.genesis
+            && cut.size.checked_add(1) == Some(seal.head.size)
+            && root_of(&before) == cut.root
+            && next.with_roots(after.protocol, &after.members) == seal.next
+            && proven == Ok(Some(Entry::plain(&cbor::encode(&seal.next))));
+        let checkpoint = seal.head.checkpoint().ok().filter(|_| fits);
+        checkpoint
+            .map(Some)
+            .ok_or_else(|| unfit("the file was altered: its seal does not belong to its statement"))
+    }
+}
+
+/// The storage of a stopped node.
+pub struct Survivor<'a> {
+    /// Its Raft log.
+    pub raft_log: &'a RaftLog,
+    /// Its ledger.
+    pub ledger: &'a Ledger,
+    /// The channel's genesis.
+    pub genesis: &'a Genesis,
+    /// The contract engine.
+    pub tools: &'a Tools,
+}
+
+impl Survivor<'_> {
+    /// Drafts a recovery that continues from the end of this ledger. Changes nothing.
+    ///
+    /// # Errors
+    /// See [`RecoveryError`].
+    pub fn draft(
+        &self,
+        survivors: Membership,
+        successors: Vec<NewNode>,
+    ) -> Result<StatementFile, RecoveryError> {
+        let replay = self.replay()?;
+        let head = self.ledger.head().ok_or(OpenError::Empty)?;
+        let configuration = Registry::new(&StatePort(self.ledger.view())).configuration()?;
+        let cut_off = self.unexecuted(head.applied.index)?;
+        let (genesis, epoch) = (self.genesis.hash(), replay.origin().epoch.into());
+        let recovery = Recovery {
+            term: self.raft_log.hard_state().term + GAP,
+            index: self.raft_log.last_index() + GAP,
+            survivors,
+            successors,
+            cut_off: cut_off.len() as u64,
+        };
+        let checkpoint =
+            Checkpoint { genesis, epoch, size: head.block.log_size, root: head.block.log_root };
+        let statement = RootStatement { checkpoint, action: RootAction::Recover(recovery) };
+        statement.effect(&configuration, head.block.time_ms + 1, &verify_signature)?;
+        let (_, executed) = self.execute(&replay, &statement, head.block.time_ms)?;
+        let seal = Some(seal(&executed, &head.frontier)?);
+        Ok(StatementFile {
+            signed: SignedStatement { statement, signatures: Vec::new(), seal },
+            configuration,
+            cut_off,
+        })
+    }
+
+    /// Checks a recovery's file against this ledger, which must end at the cut: an auditor's, or another survivor's. A signer
+    /// who skips this check trusts the drafting member with the history and the state.
+    ///
+    /// # Errors
+    /// See [`RecoveryError`].
+    pub fn reproduce(&self, file: &StatementFile) -> Result<(), RecoveryError> {
+        let (replay, cut) = (self.replay()?, file.signed.statement.checkpoint);
+        let last = self.ledger.head().ok_or(OpenError::Empty)?.block;
+        check_history(&last, &cut)?;
+        if Registry::new(&replay.state()).configuration()? != file.configuration {
+            return Err(
+                unfit("the file was altered: its configuration differs from the ledger's").into()
+            );
+        }
+        self.signed_block(&replay, &file.signed, last.time_ms).map(drop)
+    }
+
+    /// Returns the recovery block, after checking that its execution gives the result that the seal names.
+    fn signed_block(
+        &self,
+        replay: &Replay,
+        signed: &SignedStatement,
+        cut_ms: u64,
+    ) -> Result<Block, RecoveryError> {
+        let (block, executed) = self.execute(replay, &signed.statement, cut_ms)?;
+        let sealed = signed.seal.as_ref().and_then(|seal| seal.head.checkpoint().ok());
+        if sealed.map(|checkpoint| checkpoint.root) != Some(executed.effects.log_root) {
+            return Err(unfit(
+                "the result in the file differs from the one that this ledger gives",
+            )
+            .into());
+        }
+        Ok(block)
+    }
+
+    /// Starts the new epoch on this storage. After all checks and before the first write, `record` is called with the
+    /// transactions of the Raft log that are cut off. A call that was interrupted can be repeated.
+    ///
+    /// # Errors
+    /// See [`RecoveryError`], and those of `record`.
+    pub fn apply<E: From<RecoveryError>>(
+        &self,
+        signed: &SignedStatement,
+        record: impl FnOnce(&[TransactionId]) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let statement = &signed.statement;
+        let RootAction::Recover(recovery) = &statement.action else {
+            return Err(RecoveryError::from(unfit("the statement is not a recovery")).into());
+        };
+        let mark = SnapshotMark { index: recovery.index, term: recovery.term };
+        if !self.was_interrupted(statement, mark)? {
+            let (blocks, cut_off) = self.check(signed, recovery)?;
+            record(&cut_off)?;
+            self.commit(blocks)?;
+        }
+        let restart = LogBatch { snapshot: Some(mark), sync: true, ..LogBatch::default() };
+        Ok(self.raft_log.append(&[restart]).map_err(RecoveryError::from)?)
+    }
+
+    /// Whether the ledger has the recovery block, but the Raft log is still that of the old epoch.
+    fn was_interrupted(
+        &self,
+        statement: &RootStatement,
+        mark: SnapshotMark,
+    ) -> Result<bool, RecoveryError> {
+        let pending = Registry::new(&StatePort(self.ledger.view())).recovery()?;
+        Ok(pending == Some(statement.digest()) && self.raft_log.mark().index < mark.index)
+    }
+
+    /// Executes in memory the blocks up to the cut and the recovery block. Returns those blocks, and what is cut off.
+    fn check(
+        &self,
+        signed: &SignedStatement,
+        recovery: &Recovery,
+    ) -> Result<(Vec<Block>, Vec<TransactionId>), RecoveryError> {
+        let cut = signed.statement.checkpoint;
+        let mut replay = self.replay()?;
+        let head = self.ledger.head().ok_or(OpenError::Empty)?;
+        let (node, epoch) = (self.ledger.identity().node, u64::from(replay.origin().epoch));
+        if cut.genesis != self.genesis.hash() {
+            return Err(unfit("the statement is for another channel").into());
+        }
+        if cut.epoch != epoch {
+            let message = format!(
+                "the statement ends epoch {}, but this node is in epoch {epoch}",
+                cut.epoch
+            );
+            return Err(unfit(message).into());
+        }
+        if let Boundary::At(block) = boundary(&self.ledger.view(), cut.size)?
+            && block.log_root == cut.root
+            && block.height < head.block.height
+        {
+            return Err(RecoveryError::BeyondCut(
+                self.executed_after(block.height, head.block.height)?,
+            ));
+        }
+        if !recovery.survivors.contains(node) {
+            return Err(unfit(format!(
+                "the statement retires node {node}, which must join as a new node"
+            ))
+            .into());
+        }
+        // A survivor may hold the last blocks before the cut without knowing that they were committed.
+        let (mut blocks, mut last, mut applied) = (Vec::new(), head.block, head.applied.index);
+        for block in self.blocks_after(applied)? {
+            if last.log_size >= cut.size {
+                break;
+            }
+            let executed =
+                replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;
+            (last, applied) = (replay.go_on(executed)?.summary.clone(), block.header.raft_index);
+            blocks.push(block);
+        }
+        check_history(&last, &cut)?;
+        if recovery.term <= self.raft_log.hard_state().term
+            || recovery.index <= self.raft_log.last_index()
+        {
+            return Err(unfit("this node's Raft log has passed the statement's position: draft the statement again").into());
+        }
+        signed.verify(&Registry::new(&replay.state()).configuration()?, &verify_signature)?;
+        blocks.push(self.signed_block(&replay, signed, last.time_ms)?);
+        Ok((blocks, self.unexecuted(applied)?))
+    }
+
+    fn commit(&self, blocks: Vec<Block>) -> Result<(), RecoveryError> {
+        let mut replay = self.replay()?;
+        for block in blocks {
+            let bytes = block.encode();
+            let executed = replay.execute(&PreparedBlock::new(block, &self.tools.keys), None)?;
+            replay.commit(executed, bytes)?;
+        }
+        self.ledger.sync()?;
+        Ok(())
+    }
+
+    fn replay(&self) -> Result<Replay, OpenError> {
+        Replay::begin(self.ledger.clone(), self.genesis, self.tools)
+    }
+
+    fn execute(
+        &self,
+        replay: &Replay,
+        statement: &RootStatement,
+        cut_ms: u64,
+    ) -> Result<(Block, Executed), RecoveryError> {
+        let block = statement.recovery_block(replay.content(), cut_ms);
+        let block = block.ok_or_else(|| unfit("the statement is not a recovery"))?;
+        let executed =
+            replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;
+        Ok((block, executed))
+    }
+
+    /// Returns the blocks of the Raft log after an index. The leader's limit on uncommitted bytes bounds them.
+    fn blocks_after(&self, mut index: u64) -> Result<Vec<Block>, StorageError> {
+        let (last, mut blocks) = (self.raft_log.last_index(), Vec::new());
+        while index < last {
+            for entry in self.raft_log.entries(index + 1, last + 1, READ_BYTES)? {
+                index = entry.index;
+                blocks.extend(Block::decode(&entry.payload));
+            }
+        }
+        Ok(blocks)
+    }
+
+    /// Returns the transactions in the Raft log after an index.
+    fn unexecuted(&self, index: u64) -> Result<Vec<TransactionId>, StorageError> {
+        let contents: Vec<BlockContent> =
+            self.blocks_after(index)?.iter().map(Block::content).collect();
+        let items = contents.iter().flat_map(|content| &content.items);
+        Ok(items.filter_map(|item| Transaction::decode(item).ok()).map(|it| it.id()).collect())
+    }
+
+    /// Returns the transactions that the blocks after height `cut`, up to `last`, executed.
+    fn executed_after(&self, cut: u64, last: u64) -> Result<Vec<TransactionId>, RecoveryError> {
+        let (view, mut executed) = (self.ledger.view(), Vec::new());
+        for height in cut + 1..=last {
+            let Some(Ok(block)) = view.block(height)?.map(|bytes| Block::decode(&bytes)) else {
+                continue;
+            };
+            for transaction in
+                block.content().items.iter().filter_map(|item| Transaction::decode(item).ok())
+            {
+                let id = transaction.id();
+                let outcome = view
+                    .outcome(&id.0)?
+                    .map(|it| cbor::decode::<OutcomeRecord>(&it.bytes))
+                    .transpose()?;
+                executed.extend(outcome.filter(|it| it.height == height).map(|_| id));
+            }
+        }
+        Ok(executed)
+    }
+}
+
+/// Refuses a ledger whose last block is not the cut.
+fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection> {
+    if (last.log_size, last.log_root) == (cut.size, cut.root) {
+        return Ok(());
+    }
+    Err(unfit(format!(
+        "this ledger does not have the history that the statement names ({} leaves, root {}); it has {} leaves, root {}",
+        cut.size, cut.root, last.log_size, last.log_root
+    )))
+}
+
+/// Returns the unsigned seal of the signer set that an executed recovery block asks for. `log` is the log before the block.
+fn seal(executed: &Executed, log: &Frontier) -> Result<Seal, RecoveryError> {
+    let (effects, key) = (&executed.effects, RegistryKey::next_signer_set());
+    let next = effects.writes.plain.get(&key).cloned().flatten();
+    let next = next.ok_or_else(|| {
+        unfit("the statement retires and registers no node, so there is nothing to recover")
+    })?;
+    let leaf = effects.leaves.last().ok_or(CborError::Malformed)?;
+    let mut path: Vec<Hash> = log.nodes().map(|(.., hash)| hash).collect();
+    path.reverse();
+    let head = Head {
+        size: effects.log.size(),
+        cosignatures: Vec::new(),
+        block: cbor::decode(leaf)?,
+        path,
+    };
+    Ok(Seal { head, next: cbor::decode(&next)?, proof: executed.executor.trie().prove(&key) })
+}

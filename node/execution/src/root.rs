@@ -1,0 +1,169 @@
+//! Root statements. Execution verifies and applies them itself, because they serve when the governance contract cannot.
+
+use precinto_protocol::{
+    cbor,
+    governance::{
+        CONTRACT, Configuration, Objection, ROOT_STATEMENT, RootAction, RootEvent, RootStatement,
+        SignedStatement, SignersEvent, code,
+    },
+    hash::Hash,
+    identity::{KeyId, Role},
+    keys::verify_signature,
+    outcome::Event,
+    registry::{Identity, IdentityStatus, NO_END_MS, RegistryKey, SystemKey},
+    state::{RecordLogEntry, StateKey},
+    statement::Call,
+};
+
+use crate::{
+    overlay::Overlay,
+    registry::Registry,
+    view::{StateView, ViewError},
+};
+
+/// A signed statement that fits the state.
+pub struct VerifiedStatement {
+    signed: SignedStatement,
+    /// The writes to the configuration; a recovery block has made its own already.
+    writes: Vec<(StateKey, Option<Vec<u8>>)>,
+}
+
+/// Whether the call submits a root statement.
+pub(crate) fn is_root_call(call: &Call) -> bool {
+    call.contract == CONTRACT && call.method == ROOT_STATEMENT
+}
+
+/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would.
+///
+/// # Errors
+/// The outer error is a failure to read the state; the inner one refuses the statement.
+pub fn verify_root_statement(
+    args: &[u8],
+    state: &dyn StateView,
+    channel: &Hash,
+    time_ms: u64,
+) -> Result<Result<VerifiedStatement, Objection>, ViewError> {
+    let registry = Registry::new(state);
+    let (configuration, epoch, recovery) =
+        (registry.configuration()?, registry.epoch()?, registry.recovery()?);
+    let next = registry.entry(&RegistryKey::next_signer_set())?;
+    let unfit =
+        |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };
+    let verify = || {
+        let signed: SignedStatement =
+            cbor::decode(args).map_err(|_| unfit("not a signed root statement"))?;
+        let statement = &signed.statement;
+        if statement.checkpoint.genesis != *channel {
+            return Err(unfit("the statement is for another channel"));
+        }
+        let mut writes = Vec::new();
+        if let RootAction::Recover(_) = statement.action {
+            if recovery != Some(statement.digest()) {
+                return Err(unfit(
+                    "the ledger does not await this recovery: it is complete, or was not applied",
+                ));
+            }
+            let seals_next = signed.seal.as_ref().filter(|seal| seal.head.block.epoch == epoch);
+            if seals_next.map(|seal| &seal.next) != next.as_ref() {
+                return Err(unfit("the seal is not that of the recovered signer set"));
+            }
+        } else {
+            writes = configuration.writes(&statement.effect(
+                &configuration,
+                time_ms,
+                &verify_signature,
+            )?);
+        }
+        signed.verify(&configuration, &verify_signature)?;
+        Ok(VerifiedStatement { signed, writes })
+    };
+    Ok(verify())
+}
+
+impl VerifiedStatement {
+    /// Applies the statement, and returns its events. `entry` is the template of the record log entries.
+    pub(crate) fn apply(
+        &self,
+        state: &mut Overlay<'_>,
+        entry: &RecordLogEntry,
+    ) -> Result<Vec<Event>, ViewError> {
+        let event = |topic: &str, payload| Event {
+            contract: CONTRACT.into(),
+            topic: topic.into(),
+            payload,
+        };
+        write(state, self.writes.clone());
+        append(state, RegistryKey::root_statements(), entry, cbor::encode(&self.signed))?;
+        let action = if self.signed.seal.is_some() { "recover" } else { "enable" };
+        let root = RootEvent { action: action.into(), members: self.signed.signers() };
+        let mut events = vec![event("governance.root", cbor::encode(&root))];
+        if let Some(seal) = &self.signed.seal {
+            state.remove(SystemKey::recovery());
+            state.set(RegistryKey::signer_set(), cbor::encode(&seal.next));
+            append(state, RegistryKey::seals(), entry, cbor::encode(seal))?;
+            events.push(event(
+                "governance.signers",
+                cbor::encode(&SignersEvent { version: seal.next.version }),
+            ));
+        }
+        Ok(events)
+    }
+}
+
+/// Writes what a recovery block changes: the nodes, their identities and the epoch. `entry` is the template of the record
+/// log entries. Returns `false` if a successor's identity key is already enrolled.
+pub(crate) fn recover(
+    state: &mut Overlay<'_>,
+    statement: &RootStatement,
+    (before, after): (&Configuration, &Configuration),
+    entry: &RecordLogEntry,
+) -> Result<bool, ViewError> {
+    write(state, before.writes(after));
+    state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
+    state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
+    for node in &after.nodes {
+        let id = KeyId::of(&node.identity_key);
+        let identity = match (before.node(node.id), Registry::new(state).identity(&id)?) {
+            (None, Some(_)) => return Ok(false),
+            (None, None) => Identity {
+                public_key: node.identity_key,
+                member: node.member.clone(),
+                roles: vec![Role::Node],
+                valid_from_ms: entry.time_ms,
+                valid_until_ms: NO_END_MS,
+                status: IdentityStatus::Active,
+            },
+            (Some(_), Some(known))
+                if !node.is_active() && known.status == IdentityStatus::Active =>
+            {
+                Identity { status: IdentityStatus::Revoked { at_ms: entry.time_ms }, ..known }
+            }
+            (Some(_), _) => continue,
+        };
+        let index =
+            RegistryKey::member_identity(&node.member, &id).expect("a member's id fits a key");
+        state.set(index, cbor::encode(&identity.roles));
+        state.set(RegistryKey::identity(&id), cbor::encode(&identity));
+        let entry = RecordLogEntry { member: node.member.clone(), ..entry.clone() };
+        append(state, RegistryKey::identity_history(&id), &entry, cbor::encode(&identity))?;
+    }
+    Ok(true)
+}
+
+fn write(state: &mut Overlay<'_>, writes: Vec<(StateKey, Option<Vec<u8>>)>) {
+    for (key, value) in writes {
+        match value {
+            Some(value) => state.set(key, value),
+            None => state.remove(key),
+        }
+    }
+}
+
+fn append(
+    state: &mut Overlay<'_>,
+    key: StateKey,
+    entry: &RecordLogEntry,
+    payload: Vec<u8>,
+) -> Result<(), ViewError> {
+    state.append(key, cbor::encode(&RecordLogEntry { payload, ..entry.clone() })).map(drop)
+}
