@@ -95,6 +95,9 @@ pub trait NodePort: Send + Sync + 'static {
     /// The channel's members by id.
     fn members(&self) -> PortFuture<'_, Vec<Member>>;
 
+    /// Returns the channel's removed members, by id.
+    fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>>;
+
     /// The channel's nodes by id, with what this node sees of them.
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>>;
 

@@ -289,7 +289,7 @@ struct PartyAnswer {
     /// Time at which the party suspended the agreement; present only during the suspension.
     #[serde(skip_serializing_if = "Option::is_none")]
     suspended_ms: Option<u64>,
-    /// Time at which the party left the agreement permanently.
+    /// Time at which the party left the agreement permanently, or was removed from the channel.
     #[serde(skip_serializing_if = "Option::is_none")]
     left_ms: Option<u64>,
 }
@@ -331,13 +331,14 @@ pub(crate) async fn list(
 }
 
 async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
+    let former = node.former_members().await?;
     let (mut all, mut after) = (Vec::new(), Vec::new());
     loop {
         let query = ListQuery { after, limit: PAGE };
         let local = ConsistencyParam::default();
         let (page, _): (AgreementPage, _) =
             ask_contract(node, (CONTRACT, "list"), &query, local).await?;
-        all.extend(page.items);
+        all.extend(page.items.into_iter().map(|it| it.after_removals(&former)));
         after = page.next;
         if after.is_empty() {
             return Ok(all);
@@ -365,7 +366,8 @@ pub(crate) async fn show(
         ask_contract(&*node, (CONTRACT, "agreement"), &query, local).await?;
     let unknown =
         || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
-    found.map(|it| Json(it.into())).ok_or_else(unknown)
+    let former = node.former_members().await?;
+    found.map(|it| Json(it.after_removals(&former).into())).ok_or_else(unknown)
 }
 
 /// Who would have whose records.

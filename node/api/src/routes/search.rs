@@ -133,7 +133,8 @@ pub(crate) async fn search(
     if !(1..=MAX_LIMIT).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
     }
-    let members = state.node.members().await?.into_iter().map(|it| it.id).collect();
+    let former = state.node.former_members().await?.into_iter().map(|it| it.member);
+    let members = state.node.members().await?.into_iter().chain(former).map(|it| it.id).collect();
     let mut search = Search {
         state: &state,
         caller: &caller,

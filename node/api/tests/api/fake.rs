@@ -342,6 +342,10 @@ impl NodePort for FakeNode {
         cbor::encode(&genesis())
     }
 
+    fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>> {
+        ready(Ok(Vec::new()))
+    }
+
     fn members(&self) -> PortFuture<'_, Vec<Member>> {
         ready(Ok(vec![Member {
             id: "uy-dna".into(),

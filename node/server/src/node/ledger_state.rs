@@ -13,6 +13,7 @@ use precinto_protocol::{
         Reading, RecordRef, covering, granted, reading::PERIOD_MS,
     },
     cbor,
+    governance::{Change, ProposalStatus, Subject},
     hash::Hash,
     identity::NodeId,
     outcome::code,
@@ -185,20 +186,45 @@ impl Notarized {
         Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
+    /// Whether a reporting period ends at `until_ms`, under the current length or under one that a proposal has replaced since.
+    pub(super) fn ends_reading_period(&self, until_ms: u64) -> Result<bool, NodeError> {
+        if until_ms.is_multiple_of(self.reading_period_ms()?) {
+            return Ok(true);
+        }
+        let registry = Registry::new(&self.state);
+        let fitted = |change: &Change| {
+            let before = change.before.as_ref().and_then(|it| it.parse::<u64>().ok());
+            change.subject == Subject::Parameter
+                && change.name == parameter::READING_PERIOD_MS
+                && until_ms.is_multiple_of(before.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
+        };
+        for id in (1..=read(registry.proposal_count())?).rev() {
+            if read(registry.proposal(id))?.is_some_and(|it| {
+                it.status == ProposalStatus::Enacted
+                    && it.closed_ms >= Some(until_ms)
+                    && it.changes.iter().any(fitted)
+            }) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Ledger time, milliseconds since 1970.
     pub(super) fn time_ms(&self) -> Result<u64, NodeError> {
         Ok(read(self.view().head())?.map_or(0, |head| head.block.time_ms))
     }
 
     /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
-    /// proposes. None, if the network does not have their contract.
+    /// proposes. None, if the network does not have their contract. A removed member has left them at its removal.
     pub(super) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
         let Ok(contract) = self.contract(agreements::CONTRACT) else { return Ok(Vec::new()) };
+        let former = read(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
             let agreement: Agreement = read(cbor::decode(bytes))?;
             if agreement.party(member).is_some_and(|party| party.signed_ms.is_some()) {
-                signed.push(agreement);
+                signed.push(agreement.after_removals(&former));
             }
             Ok(true)
         })?;

@@ -257,6 +257,12 @@ impl NodePort for SharedPort {
         self.read(|_, view| Ok(Registry::new(&StatePort(view)).members()?))
     }
 
+    fn former_members(
+        &self,
+    ) -> BoxFuture<'_, Result<Vec<precinto_protocol::governance::FormerMember>, NodeError>> {
+        self.read(|_, view| Ok(Registry::new(&StatePort(view)).former_members()?))
+    }
+
     fn nodes(&self) -> BoxFuture<'_, Result<Vec<NodeView>, NodeError>> {
         self.read(|port, view| {
             let nodes = Registry::new(&StatePort(view)).nodes()?;

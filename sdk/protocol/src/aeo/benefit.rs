@@ -5,7 +5,7 @@ use alloc::string::String;
 use minicbor::{Decode, Encode};
 
 use super::{AeoType, AsOf, Mra, Standing, StandingAuthorization, SupplyChainRole};
-use crate::{hash::Hash, identity::MemberId, names::named};
+use crate::{governance::FormerMember, hash::Hash, identity::MemberId, names::named};
 
 /// Query `benefit`: whether `member` owes a benefit to an operator that `partner` authorized. The
 /// result is [`BenefitAnswer`].
@@ -101,6 +101,27 @@ impl BenefitAnswer {
     /// Whether a benefit is due.
     pub fn is_due(&self) -> bool {
         self.reason == BenefitReason::Due
+    }
+
+    /// Returns the answer in which a removed member has left the arrangement at its removal. The contract cannot see the
+    /// registry, so nodes apply this to its answers.
+    #[must_use]
+    pub fn after_removals(self, query: &BenefitQuery, former: &[FormerMember]) -> BenefitAnswer {
+        let is_party =
+            |it: &&FormerMember| it.member.id == query.member || it.member.id == query.partner;
+        let removed_ms = former.iter().filter(is_party).map(|it| it.removed_ms).min();
+        let known_ms = self.as_of.effective_ms.min(self.as_of.recorded_ms);
+        let Some(removed_ms) = removed_ms.filter(|it| *it <= known_ms) else { return self };
+        if self.reason < BenefitReason::MraEnded {
+            return self;
+        }
+        let ended_ms = self.since_ms.filter(|_| self.reason == BenefitReason::MraEnded);
+        BenefitAnswer {
+            reason: BenefitReason::MraEnded,
+            since_ms: Some(ended_ms.map_or(removed_ms, |it| it.min(removed_ms))),
+            authorization: None,
+            as_of: self.as_of,
+        }
     }
 }
 

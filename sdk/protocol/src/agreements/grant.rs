@@ -6,6 +6,7 @@ use super::{Agreement, Party, Share};
 use crate::{
     aeo::{AeoType, SupplyChainRole},
     commitment::RecordType,
+    governance::FormerMember,
     names::named,
     records::Category,
 };
@@ -133,6 +134,17 @@ impl Agreement {
     /// How a member stands to it; `None` if it is no party.
     pub fn party(&self, member: &str) -> Option<&Party> {
         self.parties.iter().find(|party| party.member == member)
+    }
+
+    /// Returns the agreement in which each removed member has left at its removal. The contract cannot see the registry,
+    /// so nodes apply this to every agreement that they read.
+    #[must_use]
+    pub fn after_removals(mut self, former: &[FormerMember]) -> Agreement {
+        for party in &mut self.parties {
+            let removed = former.iter().find(|it| it.member.id == party.member);
+            party.left_ms = party.left_ms.or(removed.map(|it| it.removed_ms));
+        }
+        self
     }
 
     /// What it says of the records that are asked for.

@@ -120,6 +120,7 @@ pub(crate) async fn benefit(
     };
     let (answer, at): (aeo::BenefitAnswer, _) =
         ask(&*node, "benefit", &query, params.consistency).await?;
+    let answer = answer.after_removals(&query, &node.former_members().await?);
     let asked = json!({
         "operator": query.tag.to_hex(), "mra": query.mra, "partner": query.partner,
     });

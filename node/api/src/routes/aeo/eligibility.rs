@@ -140,6 +140,7 @@ async fn evaluate(
 ) -> Result<Option<ArrangementEligibility>, ApiError> {
     let authorization = &standing.authorization;
     let (mut types, mut roles) = (BTreeSet::new(), BTreeSet::new());
+    let former = node.former_members().await?;
     let mut best = (BenefitReason::UnknownMra, None);
     for &aeo_type in &authorization.terms.types {
         for &role in &authorization.terms.roles {
@@ -160,6 +161,7 @@ async fn evaluate(
                 answer =
                     aeo::benefit::benefit(&query, as_of, Some(mra), std::slice::from_ref(standing));
             }
+            let answer = answer.after_removals(&query, &former);
             if answer.is_due() {
                 types.insert(aeo_type);
                 roles.insert(role);

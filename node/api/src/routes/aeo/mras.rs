@@ -10,9 +10,10 @@ use axum::{
 use precinto_protocol::{
     aeo::{
         AcceptMra, LeaveMra, Mra, MraTerms, PairActivation, ProposeMra,
-        mra::MAX_MRA_ID_BYTES,
+        mra::{Departure, MAX_MRA_ID_BYTES},
         query::{MraPage, MraQuery, MrasQuery},
     },
+    governance::FormerMember,
     identity::Role,
 };
 use serde::{Deserialize, Serialize};
@@ -248,8 +249,27 @@ pub(crate) async fn list(
     let query = MrasQuery { after: after.unwrap_or_default(), limit: read_limit(params.limit)? };
     let (page, as_of): (MraPage, _) = ask(&*node, "mras", &query, params.consistency).await?;
     let next = page.items.last().filter(|_| page.more).map(|mra| mra.id.clone());
-    let mras = page.items.into_iter().map(MraAnswer::from).collect();
+    let former = node.former_members().await?;
+    let mras = page.items.into_iter().map(|mra| with_removals(mra, &former)).collect();
     Ok(Json(MrasAnswer { mras, next, as_of }))
+}
+
+/// Shows the removal of a party from the channel as its departure, unless it had left by then.
+fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
+    for FormerMember { member, removed_ms } in former {
+        let (member, removed_ms) = (member.id.clone(), *removed_ms);
+        mra.departures.retain(|it| it.member != member || it.effective_ms <= removed_ms);
+        let has_left = mra.departures.iter().any(|it| it.member == member);
+        if mra.terms.parties.contains(&member) && !has_left {
+            mra.departures.push(Departure {
+                member,
+                effective_ms: removed_ms,
+                recorded_ms: removed_ms,
+            });
+        }
+    }
+    mra.departures.sort_by_key(|it| it.recorded_ms);
+    mra.into()
 }
 
 /// How fresh the answer must be.
@@ -298,7 +318,10 @@ pub(crate) async fn show(
         ApiError::new(codes::UNKNOWN_MRA, detail)
     })?;
     match params.proof {
-        None => Ok(Json(OneMraAnswer { mra: found.into(), as_of }).into_response()),
+        None => {
+            let mra = with_removals(found, &node.former_members().await?);
+            Ok(Json(OneMraAnswer { mra, as_of }).into_response())
+        }
         Some(ProofParam::Bundle) => {
             let what = vec![proof::of_mra(&query.id)];
             proof::bundle(&*node, &mra, what).await

@@ -148,9 +148,9 @@ impl Exchange {
     /// Takes what a node tells if it is what it has notarized.
     fn hear(&self, it: Unheard, told: Option<ToldList>) -> Result<(), NodeError> {
         let Unheard { member, reading, transaction, mut teller } = it;
-        let period_ms = Notarized::newest(&self.ledger)?.reading_period_ms()?;
+        let is_due = Notarized::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
         // Whoever notarized at other times could do so all the time, and fill this disk.
-        let told = told.filter(|_| reading.until_ms % period_ms == 0);
+        let told = told.filter(|_| is_due);
         let opened = told.and_then(|told| told.open(&self.member, &reading.root).zip(Some(told)));
         let Some((read, list)) = opened else {
             teller.told_nothing();

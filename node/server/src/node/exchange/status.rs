@@ -34,9 +34,19 @@ impl Status {
 
     async fn follow(self: Arc<Self>) {
         self.exchange.caught_up().await;
+        let mut known: BTreeSet<MemberId> = BTreeSet::new();
         loop {
             match self.read().await {
-                Ok(status) => self.exchange.metrics.outstanding(&status.partners),
+                Ok(ExchangeStatus { mut partners, .. }) => {
+                    // A removed member's gauges drop to zero; otherwise their alerts would never end.
+                    for member in &known {
+                        if !partners.iter().any(|it| it.member == *member) {
+                            partners.push(Partner { member: member.clone(), ..Partner::default() });
+                        }
+                    }
+                    known.extend(partners.iter().map(|it| it.member.clone()));
+                    self.exchange.metrics.outstanding(&partners);
+                }
                 Err(error) => {
                     tracing::error!(%error, "failed to determine the outstanding records");
                     sleep(RETRY_AFTER).await;

@@ -15,6 +15,7 @@ use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{
     agreements::{self, Destruction, RecordRef},
     cbor,
+    governance::{self, ProposalEvent, ProposalStatus},
     identity::{MemberId, NodeId},
     outcome::Event,
     records::Version,
@@ -157,8 +158,8 @@ impl Exchange {
         let agreements = if is_idle { Vec::new() } else { ledger.agreements(&self.member)? };
         let agreed = Agreed { ledger, agreements };
         let nodes = self.nodes.borrow().clone();
-        let members = nodes.iter().filter(|it| it.is_active()).map(|it| it.member.clone());
-        let members: BTreeSet<MemberId> = members.collect();
+        // Removed members are included: copies of their records must still be erased.
+        let members: BTreeSet<MemberId> = nodes.iter().map(|it| it.member.clone()).collect();
         let askable = |it: &&MemberId| !self.nodes_of(it).is_empty();
         let mut lacking: Lacking =
             members.iter().filter(askable).map(|it| (it.clone(), Vec::new())).collect();
@@ -352,6 +353,11 @@ pub(in crate::node) struct News {
 
 /// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
 fn changes_agreements(event: &Event) -> bool {
+    if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
+        // An enacted proposal may have removed a member, which ends its agreements.
+        let proposal = cbor::decode::<ProposalEvent>(&event.payload);
+        return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
+    }
     event.contract == agreements::CONTRACT && event.topic != DESTROYED
 }
 
@@ -401,5 +407,21 @@ mod tests {
         assert!(changes("agreements", "agreements.resumed"));
         assert!(!changes("agreements", "agreements.destroyed"));
         assert!(!changes("aeo", "aeo.suspended"));
+    }
+
+    #[test]
+    fn only_an_enacted_proposal_can_end_agreements() {
+        for &status in ProposalStatus::ALL {
+            let event = Event {
+                contract: governance::CONTRACT.into(),
+                topic: "governance.proposal".into(),
+                payload: cbor::encode(&ProposalEvent {
+                    proposal: 1,
+                    change: "vote".into(),
+                    status,
+                }),
+            };
+            assert_eq!(changes_agreements(&event), status == ProposalStatus::Enacted);
+        }
     }
 }
