@@ -1,15 +1,21 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts build run test lint simulate mutations properties chaos fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run test lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
-	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
+	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-16s %s\n", $$1, $$2 }'
 
 setup: ## install missing build dependencies, or list what to install
 	@scripts/setup.sh
 
 contracts: setup ## build the contracts to WASM
 	@scripts/build-contracts.sh
+
+reproducible: setup ## check that a contract's module is the same when built elsewhere (CONTRACT=name)
+	@scripts/check-reproducible.sh $(CONTRACT)
+
+verify-proposal: ## rebuild the modules and compare them with a proposal (PROPOSAL=n, ARGS="--url ...")
+	@scripts/verify-proposal.sh "$(PROPOSAL)" $(ARGS)
 
 build: ## build everything
 	@scripts/build.sh

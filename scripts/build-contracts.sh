@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Builds the contracts to $CARGO_TARGET_DIR/contracts/<name>.wasm, with their manifests beside them as
-# <name>.toml.
+# <name>.toml. Arguments name the contracts to build; the default is all of them.
+#
+# The same sources and compiler give the same bytes in any directory (scripts/check-reproducible.sh).
 #
 # The target is wasm32v1-none: WASM 1.0, exactly what the engine admits (its standard library is not
 # compiled for later features, as that of wasm32-unknown-unknown is). Two recipes: rustup's target
@@ -16,11 +18,19 @@ CONTRACTS=(probe)
 for manifest in contracts/*/manifest.toml; do
   CONTRACTS+=("$(basename "$(dirname "$manifest")")")
 done
+for contract in "$@"; do
+  if [[ " ${CONTRACTS[*]} " != *" $contract "* ]]; then
+    echo "build-contracts: there is no contract '$contract'; the contracts are: ${CONTRACTS[*]}" >&2
+    exit 2
+  fi
+done
+if [ $# -gt 0 ]; then
+  CONTRACTS=("$@")
+fi
 # A contract's own stack, in bytes: many times what one uses, and a small part of what an instance
 # must clear between calls.
 readonly STACK_BYTES=131072
 
-root="$PWD"
 build_dir="$CARGO_TARGET_DIR/wasm"
 out_dir="$CARGO_TARGET_DIR/contracts"
 
@@ -35,18 +45,19 @@ has_debian_recipe() {
   [ -x "$debian_rustc" ] && [ -e "$(debian_src)/core/Cargo.toml" ] && command -v wasm-ld >/dev/null
 }
 
-# Paths of this machine must not be readable in the modules. The same sources, compiler and path of
-# the clone give the same bytes; another path gives other bytes of the same meaning, because cargo
-# hashes the path of ../sdk into symbols.
+export RUSTC_WRAPPER="$PWD/scripts/reproducible-rustc.sh"
 flags=(
   -Ctarget-cpu=mvp
   "-Clink-arg=-zstack-size=$STACK_BYTES"
-  "--remap-path-prefix=$root=precinto"
-  "--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=cargo"
+  # Cargo rebuilds when a flag changes, but not when the wrapper does.
+  "--cfg=wrapper_$(sha256sum <"$RUSTC_WRAPPER" | cut -c1-16)"
 )
 options=(--release --locked --lib --target "$TARGET" --manifest-path contracts/Cargo.toml)
 if has_rustup_target; then
   recipe="rustup's $TARGET, $(rustc --version)"
+  # If rust-src is installed, the compiler embeds its path in place of the standard library's usual one.
+  commit="$(rustc --version --verbose | sed -n 's/^commit-hash: //p')"
+  flags+=("--remap-path-prefix=$(rustc --print sysroot)/lib/rustlib/src/rust=/rustc/$commit")
 elif has_debian_recipe; then
   recipe="Debian's compiler, $("$debian_rustc" --version)"
   export RUSTC="$debian_rustc" RUSTC_BOOTSTRAP=1
