@@ -1,6 +1,9 @@
 //! Tests of the contract `governance`: each runs on the contract compiled into it and on the built
 //! module.
 
+mod actions;
+mod ballots;
+mod council;
 mod enrol;
 mod manifest;
 mod misconduct;
@@ -8,6 +11,7 @@ mod model;
 mod nodes;
 mod queries;
 mod revoke;
+mod roots;
 mod rotate;
 mod signers;
 

@@ -4,6 +4,8 @@
 mod audit;
 mod blame;
 mod determinism;
+mod modules;
 mod provable;
+mod recovery;
 mod whole;
 mod world;

@@ -4,6 +4,7 @@ mod admission;
 mod chain;
 mod decisions;
 mod determinism;
+mod governance;
 mod leaves;
 mod memory;
 mod queries;

@@ -7,6 +7,7 @@ mod aeo;
 mod blocks;
 mod documents;
 mod genesis;
+mod governance;
 mod leaves;
 mod operators;
 mod properties;

@@ -6,13 +6,13 @@ use precinto_protocol::{
     cbor,
     genesis::{Genesis, Parameter},
     governance::{
-        CONTRACT, Enrol, IdentitiesQuery, PromoteNode, ReplaceNode, Revoke, Rotate, Successor,
-        key_possession,
+        Action, CONTRACT, Enrol, IdentitiesQuery, MoveNode, PromoteNode, Propose, ReplaceNode,
+        Revoke, Rotate, Successor, Vote, key_possession,
     },
     hash::Hash,
     identity::{KeyId, Role},
     keys::SigningKey,
-    limits::PROTOCOL_VERSION,
+    limits::GOVERNED_VERSION,
     registry::{
         ContractEntry, GOVERNANCE_CONTRACT, Identity, IdentityStatus, Member, Node, NodeRole,
         parameter,
@@ -71,7 +71,7 @@ fn genesis(created_ms: u64) -> Genesis {
         policies: Vec::new(),
     };
     Genesis {
-        version: PROTOCOL_VERSION,
+        version: GOVERNED_VERSION,
         name: "fuzzed".into(),
         created_ms,
         members,
@@ -122,7 +122,7 @@ fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
     };
     let call = |method, args| Step { method, args, query: false };
     let query = |method, args| Step { method, args, query: true };
-    match take.below(10) {
+    match take.below(16) {
         0 | 1 => {
             let key = any_key(take);
             call(
@@ -157,6 +157,25 @@ fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
         5 => call("promote-node", cbor::encode(&PromoteNode { node: take.below(6) as u64 })),
         6 => query(take.one(&["members", "contracts", "parameters"]), cbor::encode(&())),
         7 => query("nodes", cbor::encode(&())),
+        10 => {
+            let terms = Propose {
+                actions: take.list(3, action),
+                reason: "fuzzed".into(),
+                expires_ms: time(take, now_ms),
+                not_before_ms: take.one(&[0, now_ms + 5_000]),
+                not_before_height: 0,
+            };
+            call("propose", cbor::encode(&terms))
+        }
+        11..=13 => {
+            let ballot = Vote { proposal: take.below(4) as u64, approve: take.below(4) > 0 };
+            call("vote", cbor::encode(&ballot))
+        }
+        14 => call(take.one(&["advance", "withdraw"]), cbor::encode(&(take.below(4) as u64))),
+        15 => {
+            let addresses = take.list(3, |take| take.one(&["a.example:1", "0.0.0.0:1"]).into());
+            call("move-node", cbor::encode(&MoveNode { node: take.below(6) as u64, addresses }))
+        }
         _ => {
             let after = take.option(|take| any_key(take).key_id());
             let limit = take.one(&[0, 1, 2, 100, u32::MAX]);
@@ -165,6 +184,20 @@ fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
                 cbor::encode(&IdentitiesQuery { member: member.into(), after, limit }),
             )
         }
+    }
+}
+
+fn action(take: &mut Take<'_>) -> Action {
+    let node = take.below(6) as u64;
+    match take.below(5) {
+        0 => Action::RemoveMember(take.one(&MEMBERS).into()),
+        1 => Action::RetireNode(node),
+        2 => Action::SetRole { node, role: take.one(&[NodeRole::Voter, NodeRole::Learner]) },
+        3 => Action::ActivateProtocol(take.below(4) as u32),
+        _ => Action::SetParameter(Parameter {
+            name: take.one(&[parameter::ATTEST_MEMBERS, "quorum-nodes", ""]).into(),
+            value: take.one(&[0, 1, 3, 51, 100, u64::MAX]),
+        }),
     }
 }
 
