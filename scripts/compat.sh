@@ -25,4 +25,6 @@ for kit in tests/compat/*/; do
   echo "compat: $kit: commands, routes and Python names"
   "$venv/bin/python" tests/compat/check.py --surface "$kit" "$binary" . || status=1
 done
+echo "compat: enabling governance on the first release's network"
+"$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
 exit $status

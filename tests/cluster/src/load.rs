@@ -8,8 +8,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_client::{Client, types::Status};
-use precinto_protocol::transaction::{Transaction, TransactionId};
+use precinto_client::{Client, NewCall, types::Status};
+use precinto_protocol::{
+    aeo,
+    outcome::code::CONTRACT_CHANGED,
+    transaction::{Transaction, TransactionId},
+};
 use tokio::{
     sync::watch,
     task::JoinHandle,
@@ -54,11 +58,16 @@ pub struct Load {
 impl Load {
     /// Starts one writer per client.
     pub fn start(author: Author, clients: Vec<Client>) -> Load {
+        Self::start_paced(author, clients, Duration::ZERO)
+    }
+
+    /// Starts one writer per client, which pauses after each commit. This keeps the ledger of a long test short.
+    pub fn start_paced(author: Author, clients: Vec<Client>, pause: Duration) -> Load {
         let (author, stop) = (Arc::new(author), Arc::new(AtomicBool::new(false)));
         let (count, acknowledged) = watch::channel(0);
         let start = |(number, client)| {
             let writer = Writer { author: author.clone(), client, number, count: count.clone() };
-            tokio::spawn(writer.run(stop.clone()))
+            tokio::spawn(writer.run(stop.clone(), pause))
         };
         let writers = clients.into_iter().enumerate().map(start).collect();
         Load { stop, acknowledged, writers }
@@ -93,27 +102,44 @@ struct Writer {
 }
 
 impl Writer {
-    async fn run(self, stop: Arc<AtomicBool>) -> Vec<Acknowledged> {
-        let mut done = Vec::new();
+    async fn run(self, stop: Arc<AtomicBool>, pause: Duration) -> Vec<Acknowledged> {
+        let (mut done, mut contract_version) = (Vec::new(), 1);
         while !stop.load(Ordering::Relaxed) {
             let identifier = format!("W{}N{}", self.number, done.len());
-            let transaction = self.author.certify(&identifier);
+            let call = self.author.certification(&self.author.operator(&identifier));
+            let transaction = self.author.signer.sign(NewCall { contract_version, ..call });
             let committed = timeout(COMMITTED_WITHIN, self.submit(&transaction)).await;
             let late = |_| panic!("{identifier} is not committed in {COMMITTED_WITHIN:?}");
-            let height = committed.unwrap_or_else(late);
+            let Some(height) = committed.unwrap_or_else(late) else {
+                contract_version = self.active_version().await;
+                continue;
+            };
             done.push(Acknowledged { id: transaction.id(), height, at: Instant::now() });
             self.count.send_modify(|count| *count += 1);
+            if !pause.is_zero() {
+                sleep(pause).await;
+            }
         }
         done
     }
 
-    /// Submits the same bytes until they are committed; the height of their block.
-    async fn submit(&self, transaction: &Transaction) -> u64 {
+    /// Returns the version of the AEO contract that is active at the writer's node.
+    async fn active_version(&self) -> u32 {
+        sleep(PAUSE).await;
+        let contracts = self.client.contracts().await.expect("the node has just replied").contracts;
+        contracts.iter().find(|it| it.name == aeo::CONTRACT).expect("aeo is installed").version
+    }
+
+    /// Submits the same bytes until they are committed; the height of their block, or `None` after an upgrade of the
+    /// contract.
+    async fn submit(&self, transaction: &Transaction) -> Option<u64> {
         loop {
             match self.client.submit(transaction, Some(WAIT)).await {
                 Ok(answer) if answer.status == Status::Committed => {
-                    return answer.height.expect("what is committed has a height");
+                    return Some(answer.height.expect("what is committed has a height"));
                 }
+                Ok(answer) if answer.code.as_deref() == Some(CONTRACT_CHANGED) => return None,
+                Err(error) if error.code() == Some(CONTRACT_CHANGED) => return None,
                 Ok(answer) => assert!(!answer.status.is_final(), "{answer:?}"),
                 Err(error) => assert!(error.retryable(), "{error:?}"),
             }

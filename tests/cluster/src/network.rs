@@ -61,6 +61,7 @@ pub struct Network {
     environment: Vec<(String, String)>,
     address: Ipv4Addr,
     directory: Option<TempDir>,
+    home: PathBuf,
     _slot: SemaphorePermit<'static>,
 }
 
@@ -119,12 +120,30 @@ impl Network {
         parameters: &[(&str, u64)],
         address: impl Fn(u64) -> Ipv4Addr,
     ) -> Network {
-        let slot = SLOTS.acquire().await.expect("the semaphore is never closed");
-        let directory = TempDir::with_prefix("precinto-").expect("a temporary directory");
-        let program = Program::find();
+        let init =
+            |program: &Program, root: &Path| Self::init(program, root, name, parameters, &address);
+        Self::make_in(address(VOTERS[0]), init).await
+    }
+
+    /// Returns the network that `found` creates, with no node running. `found` gets the binary, an empty directory and
+    /// the network's loopback address, and returns a member's network directory, which becomes [`Network::directory`].
+    /// The other members' nodes are added with [`Network::adopt`].
+    pub async fn founded_by(found: impl FnOnce(&Program, &Path, Ipv4Addr) -> PathBuf) -> Network {
+        let address = own_address();
+        Self::make_in(address, |program, root| found(program, root, address)).await
+    }
+
+    /// Runs `network init` in `root`, and returns the network directory.
+    fn init(
+        program: &Program,
+        root: &Path,
+        name: &str,
+        parameters: &[(&str, u64)],
+        address: impl Fn(u64) -> Ipv4Addr,
+    ) -> PathBuf {
         let config = Path::new(NETWORK_FILES).join(name).with_extension("toml");
         let config = std::fs::read_to_string(config).expect("a network that ships");
-        let file = directory.path().join("network.toml");
+        let file = root.join("network.toml");
         let mut config = placed(&config, &address);
         // The file ends with the table of parameters.
         let default = Some(&NO_READINGS).filter(|it| parameters.iter().all(|set| set.0 != it.0));
@@ -132,7 +151,7 @@ impl Network {
             config += &format!("{name} = {value}\n");
         }
         std::fs::write(&file, config).expect("the directory is ours");
-        let network = directory.path().join("network");
+        let network = root.join("network");
         let made = program
             .command(["network", "init", "--dir"])
             .arg(&network)
@@ -143,16 +162,34 @@ impl Network {
             .output()
             .expect("the program can be started");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        share_compiled_contracts(&network);
+        network
+    }
+
+    async fn make_in(
+        address: Ipv4Addr,
+        create: impl FnOnce(&Program, &Path) -> PathBuf,
+    ) -> Network {
+        let slot = SLOTS.acquire().await.expect("the semaphore is never closed");
+        let directory = TempDir::with_prefix("precinto-").expect("a temporary directory");
+        let program = Program::find();
+        let network = create(&program, directory.path());
         let genesis = std::fs::read(network.join("genesis.cbor")).expect("a network's genesis");
         let genesis: Genesis = cbor::decode(&genesis).expect("a genesis file holds a genesis");
-        let node = |id: u64| (id, Node::new(network.join("nodes").join(id.to_string())));
+        let mut nodes = BTreeMap::new();
+        for entry in &genesis.nodes {
+            let node = network.join("nodes").join(entry.id.to_string());
+            if node.exists() {
+                share_compiled_contracts(&node);
+                nodes.insert(entry.id, Node::new(node));
+            }
+        }
         Network {
-            nodes: genesis.nodes.iter().map(|entry| node(entry.id)).collect(),
+            nodes,
             genesis,
             program,
             environment: Vec::new(),
-            address: address(VOTERS[0]),
+            address,
+            home: network,
             directory: Some(directory),
             _slot: slot,
         }
@@ -199,7 +236,7 @@ impl Network {
 
     /// The network's directory, as `precinto --dir` takes it.
     pub fn directory(&self) -> PathBuf {
-        self.root().join("network")
+        self.home.clone()
     }
 
     /// Takes in the node in `directory`; not started.
@@ -376,12 +413,10 @@ fn own_address() -> Ipv4Addr {
 }
 
 /// Lets all nodes of all tests compile each contract once: it takes a node some seconds of processor time, and with
-/// hundreds of nodes most of a test run.
-fn share_compiled_contracts(network: &Path) {
+/// hundreds of nodes most of a test run. `directory` is that of a node or an audit that has not run yet.
+pub fn share_compiled_contracts(directory: &Path) {
     let shared = build_directory().join("test-modules");
     std::fs::create_dir_all(&shared).expect("the build's directory can be written");
-    for node in std::fs::read_dir(network.join("nodes")).expect("every network has nodes") {
-        let modules = node.expect("the directory is ours").path().join("data/modules");
-        symlink(&shared, modules).expect("a new node has compiled nothing");
-    }
+    std::fs::create_dir_all(directory.join("data")).expect("the directory is ours");
+    symlink(&shared, directory.join("data/modules")).expect("a new node has compiled nothing");
 }

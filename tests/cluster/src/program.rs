@@ -65,7 +65,7 @@ pub fn built(name: &str) -> Command {
 }
 
 /// Directory of the built contracts.
-pub(crate) fn contracts() -> PathBuf {
+pub fn contracts() -> PathBuf {
     let target = build_directory().parent().map(Path::to_owned);
     let contracts = target.expect("a build is in a target directory").join("contracts");
     assert!(

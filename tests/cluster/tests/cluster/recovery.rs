@@ -1,0 +1,153 @@
+//! Two of three voters are lost, and the members recover the network from the survivor with their root keys.
+
+use std::fs;
+
+use precinto_cluster_tests::{Author, Load, Network, audit};
+
+use crate::founding::{BR, PE, UY, adopt, certify, found, shell, verify, voters};
+
+/// Brazil's directory at the time of the loss, which turns up later.
+const SAVED: &str = "saved";
+const SURVIVOR: &str = "uy-dna/nodes/1";
+
+/// Leaves the backups and the root keys of Brazil and Peru, and a copy of Brazil's disk.
+fn destroy_two_voters(network: &mut Network) {
+    network.kill(2);
+    network.kill(3);
+    let root = network.root().to_owned();
+    for member in [UY, BR, PE] {
+        let key = root.join(format!("{member}/members/{member}/root.key"));
+        fs::rename(key, root.join(format!("{member}.root"))).unwrap();
+    }
+    fs::rename(root.join(BR), root.join(SAVED)).unwrap();
+    fs::remove_dir_all(root.join(PE)).unwrap();
+    network.adopt(2, root.join(SAVED).join("nodes/2"));
+}
+
+/// A statement from a longer ledger names a history that the survivor does not have.
+fn a_foreign_history_is_refused(network: &Network) {
+    let shell = shell(network);
+    shell.ok(UY, &format!("root recover {SAVED}/nodes/2 --voter 1 --voter 2 --to foreign.root"));
+    let sign = |member: &str| format!("root sign foreign.root --root-key {member}.root");
+    let cause = "does not have the history";
+    shell.refused(UY, &format!("{} --against {SURVIVOR}", sign(UY)), cause);
+    for member in [UY, BR, PE] {
+        shell.ok(UY, &format!("{} --unverified", sign(member)));
+    }
+    shell.refused(UY, &format!("root apply foreign.root {SURVIVOR}"), cause);
+}
+
+/// Restores nodes 4 and 5 from the backups, and applies a recovery in which they succeed nodes 2 and 3.
+fn recover(network: &mut Network) {
+    let (address, mut successors) = (network.address(), String::new());
+    for (member, node) in [(BR, 4), (PE, 5)] {
+        let (to, p2p) = (format!("{member}/nodes/{node}"), format!("{address}:770{node}"));
+        let options = format!("--node {node} --p2p {p2p} --api {address}:870{node}");
+        shell(network).ok(member, &format!("node restore {member}.backup --to {to} {options}"));
+        adopt(network, member, node);
+        successors += &format!(" --successor {to}/replace-node.cbor");
+    }
+    let shell = shell(network);
+    shell.ok(UY, &format!("root recover {SURVIVOR} --voter 1 {successors} --to recovery.root"));
+    let sign = |member: &str| {
+        shell.ok(
+            UY,
+            &format!("root sign recovery.root --root-key {member}.root --against {SURVIVOR}"),
+        );
+    };
+    let apply = |directory: &str| format!("root apply recovery.root {directory}");
+    sign(UY);
+    shell.refused(UY, &apply(SURVIVOR), "too few members signed");
+    sign(BR);
+    sign(PE);
+    for directory in [SURVIVOR, "br-rfb/nodes/4", "pe-sunat/nodes/5"] {
+        shell.ok(UY, &apply(directory));
+    }
+}
+
+async fn the_old_epoch_stays_outside(network: &mut Network) {
+    network.boot(2);
+    // The read waits five seconds for a leader, during which the node dials its old peers.
+    shell(network).until(SAVED, "aeo show aeo BEYOND --check", |_| true).await;
+    shell(network).refused(SAVED, "aeo show aeo BEYOND --linearizable", "no-leader");
+    for (at, peer) in [(2, 1), (1, 2)] {
+        let nodes = network.client(at).nodes().await.unwrap().nodes;
+        assert!(!nodes.iter().any(|it| it.id == peer && it.connected), "{nodes:?}");
+    }
+    network.kill(2);
+}
+
+fn a_lost_admin_key_is_replaced(network: &Network) {
+    let shell = shell(network);
+    let keys = format!("--root-key {BR}.root --new-key admin.new --revoke-others");
+    let member = format!("--genesis {UY}/genesis.cbor --member {BR}");
+    shell.ok(BR, &format!("root enrol-admin {member} {keys} --to admin.call"));
+    shell.ok(UY, "--account admin root submit admin.call");
+    let propose = "proposal new --reason test --set attest-members=3 --admin-key";
+    let old = format!("{propose} {SAVED}/members/{BR}/admin.key");
+    shell.refused(UY, &old, "identity-revoked");
+    assert_eq!(shell.json(UY, &format!("{propose} admin.new"))["proposer"], BR);
+}
+
+#[tokio::test]
+async fn a_network_is_recovered_from_one_of_three_voters() {
+    let mut network = found(&["governance", "aeo"]).await;
+    network.boot_all().await;
+    shell(&network).certify_and_prove("BEFORE").await;
+    for (member, node) in [(BR, 2), (PE, 3)] {
+        shell(&network)
+            .ok(member, &format!("node backup {member}/nodes/{node} --to {member}.backup"));
+    }
+    let clients = vec![network.client(1), network.client(2), network.client(3)];
+    let mut load = Load::start(Author::enrol(&network, 1).await, clients);
+    load.goes_on(20).await;
+    let acknowledged = load.finish().await;
+    audit::assert_agreement(&network, &[1, 2, 3]).await;
+
+    // The two voters that will be lost acknowledge a transaction that the survivor never sees.
+    network.terminate(1);
+    assert!(network.ended(1).await.success());
+    network.leader_among(&[2, 3]).await;
+    let beyond = shell(&network).json(BR, &certify("BEYOND"));
+    network.terminate(2);
+    assert!(network.ended(2).await.success());
+    destroy_two_voters(&mut network);
+
+    a_foreign_history_is_refused(&network);
+    recover(&mut network);
+    let saved = format!("root apply recovery.root {SAVED}/nodes/2");
+    shell(&network).refused(UY, &saved, beyond["id"].as_str().unwrap());
+    for node in [1, 4, 5] {
+        network.boot(node);
+    }
+    network.ready(&[1, 4, 5]).await;
+    voters(&network, &[1, 4, 5]).await;
+
+    shell(&network).certify_and_prove("AFTER").await;
+    for (operator, epoch) in [("BEFORE", 0), ("AFTER", 1)] {
+        assert_eq!(shell(&network).json(UY, &verify(operator))["epoch"], epoch);
+    }
+    the_old_epoch_stays_outside(&mut network).await;
+    let cut_off = shell(&network).run(UY, "aeo show aeo BEYOND --linearizable --check");
+    assert_eq!(
+        cut_off.status.code(),
+        Some(5),
+        "the transaction beyond the cut is not on the ledger"
+    );
+    a_lost_admin_key_is_replaced(&network);
+
+    // The successors started from a snapshot, so only the survivor has every block.
+    audit::assert_nothing_lost(&network, &[1], &acknowledged).await;
+    let height = audit::assert_agreement(&network, &[1, 4, 5]).await;
+    let summary = shell(&network).audit(network.node(1).url()).await;
+    assert!(summary["confirmed"].as_u64().unwrap() >= height, "{summary}");
+
+    network.terminate(1);
+    assert!(network.ended(1).await.success());
+    shell(&network).refused(UY, &format!("root apply recovery.root {SURVIVOR}"), "already applied");
+    shell(&network).ok(UY, &format!("fsck {SURVIVOR} --replay"));
+    // The successors are a majority of the new group.
+    network.leader_among(&[4, 5]).await;
+    let node = format!("--url {} --token-file {BR}/nodes/4/tokens/officer", network.node(4).url());
+    shell(&network).ok(BR, &format!("{node} {}", certify("WITHOUT")));
+}

@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+"""Enables governance on the stored network of the first release, replaces keys, and installs a contract.
+
+    govern.py KIT_DIR PRECINTO_BINARY CONTRACTS
+
+The steps are those of docs/GOVERNANCE.md. The exit code is 0 only if all of them succeed.
+"""
+
+import argparse
+import json
+import signal
+import sys
+from pathlib import Path
+from typing import Any
+
+from check import Network, unpacked, until
+
+MEMBERS = ("uy-dna", "br-rfb", "pe-sunat", "cl-sna")
+UY = "--at uy-dna"
+ADMIN = f"{UY} --account admin"
+SUBMIT = f"{ADMIN} root submit enable.root"
+GENESIS = "--genesis network/genesis.cbor"
+
+
+def refused(network: Network, cli: str, cause: str) -> None:
+    """Runs a command that must fail, and name the cause."""
+    got = network.ask({"cli": cli})
+    if not got["exit"] or cause not in json.dumps(got):
+        raise RuntimeError(f"{cli}: expected a refusal with {cause!r}, got {got}")
+
+
+def expect(network: Network, path: str, answer: Any) -> None:
+    """Waits until every running node gives this response."""
+    for node in (node for node, process in network.nodes.items() if process.poll() is None):
+        step = {"node": node, "get": path, "expect": {"status": 200, "answer": answer}}
+        if faults := until(lambda step=step: network.faults(step)):  # type: ignore[misc]
+            raise RuntimeError(f"{path} at node {node}: {faults}")
+
+
+def draft(network: Network, contracts: Path) -> None:
+    """Drafts the statement that enables governance."""
+    (network.folder / "contracts").symlink_to(contracts.resolve())
+    network.do(f"{ADMIN} root enable --install contracts/governance.wasm --to enable.root")
+
+
+def sign(network: Network, members: tuple[str, ...]) -> None:
+    """Adds the signatures of these members' root keys."""
+    for member in members:
+        network.do(f"root sign enable.root --root-key network/members/{member}/root.key")
+
+
+def submit(network: Network) -> None:
+    """Submits the signed statement, and waits until governance is enabled at every node."""
+    network.do(SUBMIT)
+    expect(network, "/v1/governance", {"enabled": True, "protocol_version": 2})
+
+
+def audit(network: Network, to: str) -> None:
+    """Audits the whole ledger of node 2, which must be clean."""
+    token = "--token-file network/nodes/2/tokens/auditor"
+    source = f"--from http://127.0.0.1:{network.plan['api']['2']}"
+    network.await_answer(f"audit {source} {token} {GENESIS} --to {to}", {"verdict": "clean"})
+
+
+def await_signers(network: Network, version: int) -> None:
+    """Waits until this signer set proves the ledger, and leaves such a proof in new.precinto."""
+
+    def faults() -> list[str]:
+        network.ask({"cli": f"{UY} aeo show duns 250000000 --proof new.precinto"})
+        proven = {"exit": 0, "answer": {"signer_set": version}}
+        return network.faults({"cli": "verify new.precinto --check", "expect": proven})
+
+    if found := until(faults):
+        raise RuntimeError(f"signer set {version}: {found}")
+
+
+def enable(network: Network, contracts: Path) -> None:
+    """Enables governance, which needs every member and works once."""
+    proposal = f"{ADMIN} proposal new --reason early --set attest-members=3"
+    refused(network, proposal, "governance-not-enabled")
+    draft(network, contracts)
+    sign(network, MEMBERS[:-1])
+    refused(network, SUBMIT, "too few members signed")
+    sign(network, MEMBERS[-1:])
+    submit(network)
+    refused(network, SUBMIT, "already enabled")
+    await_signers(network, 2)
+
+
+def replace_keys(network: Network) -> None:
+    """Replaces the root key, the admin key and the node of Chile, all of which the founder may still hold."""
+    old, member = "network/members/cl-sna", f"{GENESIS} --member cl-sna"
+    network.do(f"root rotate {member} --root-key {old}/root.key --new-key root.new --to rotate.call")
+    network.do(f"{ADMIN} root submit rotate.call")
+    await_signers(network, 3)
+    network.do(f"root enrol-admin {member} --root-key {old}/root.key --new-key stale.key --to stale.call")
+    refused(network, f"{ADMIN} root submit stale.call", "bad-root-signature")
+    keys = "--root-key root.new --new-key admin.new --revoke-others"
+    network.do(f"root enrol-admin {member} {keys} --to admin.call")
+    network.do(f"{ADMIN} root submit admin.call")
+
+    # The successor takes the addresses of node 4, because the kit reserves no others.
+    network.stop("4")
+    network.do("node prepare network/nodes/5 --from network/nodes/4 --node 5")
+    replace = f"{UY} node replace --request network/nodes/5/replace-node.cbor --admin-key"
+    refused(network, f"{replace} {old}/admin.key", "identity-revoked")
+    network.do(f"{replace} admin.new")
+    modules = network.folder / "network/nodes/4/data/modules"
+    (network.folder / "network/nodes/5/data/modules").symlink_to(modules.resolve())
+    network.plan["api"]["5"] = network.plan["api"]["4"]
+    network.start("5")
+    network.wait("5")
+    await_signers(network, 4)
+    network.do("verify new.precinto --remember pinned.json")
+    network.do("verify operator.precinto")
+    refused(network, "verify operator.precinto --trust pinned.json", "known history")
+
+
+def install_models(network: Network) -> None:
+    """Installs the contract `models` by a proposal, and registers a model."""
+    proposal = network.do(f"{ADMIN} proposal new --reason risk-models --install contracts/models.wasm")["id"]
+    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
+    for member in MEMBERS[:3]:
+        network.do(f"--at {member} --account admin proposal vote {proposal} yes")
+    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
+
+    sizes = "--control-results 600 --images 0 --from 2025-01-01 --until 2026-01-01"
+    network.do(f"sample training --member br-rfb {sizes}")
+    network.do("--at br-rfb record file control-result training/control-results.jsonl")
+    trained = network.do("--at br-rfb --account analyst model train")
+    network.do(f"--at br-rfb --account supervisor model activate {trained['card']['reference']}")
+    network.await_answer("--at br-rfb model show risk/1", {"status": "active"})
+
+
+def main() -> int:
+    """Runs the steps on a copy of the stored network."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name in ("kit", "binary", "contracts"):
+        parser.add_argument(name, type=lambda text: Path(text).resolve())
+    given = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    with unpacked(given.kit, given.binary) as network, network.running():
+        enable(network, given.contracts)
+        replace_keys(network)
+        install_models(network)
+        audit(network, "out/audit")
+        audit(network, "audit-then")
+    print("governance enabled, keys replaced, model registered, audits clean")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
