@@ -30,6 +30,11 @@ groups:
         expr: increase(precinto_alarms_total{kind=~"block|stalled"}[10m]) > 0
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: a leader's block was refused; the leader's clock or software is faulty"}
+      - alert: PrecintoModuleMissing
+        expr: increase(precinto_alarms_total{kind="missing-module"}[2m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} executes no blocks: no peer supplies a contract module that it needs"}
       - alert: PrecintoDiskFull
         expr: precinto_disk_full == 1
         labels: {severity: critical}
