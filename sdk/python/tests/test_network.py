@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 from collections.abc import Iterator
+from contextlib import ExitStack
 from datetime import UTC, date, datetime, timedelta
 
 import pandas as pd
@@ -32,6 +33,7 @@ from precinto import (
     Transaction,
     lookup_tag,
 )
+from precinto.governance import ProposalStatus, SetParameter
 from precinto.verify import Trust, verify
 
 _COUNT = itertools.count(1)
@@ -353,3 +355,33 @@ def test_frames(uruguay: Client) -> None:
     nobody = uruguay.aeo.frame(member="cl-sna", standing="annulled")
     assert len(nobody) == 0
     assert nobody.dtypes.equals(uruguay.aeo.frame(member="cl-sna", standing="annulled").dtypes)
+
+
+def test_members_change_a_parameter_by_vote(network: Network) -> None:
+    actions, reason = [SetParameter(name="reading-period-ms", value=1_800_000)], "Report reads sooner"
+    with ExitStack() as stack:
+        admins = [stack.enter_context(network.client(node, "admin")) for node in (1, 2, 3)]
+        own = admins[0].governance
+        preview = own.preview(actions, reason)
+        proposal = own.propose(actions, reason)
+        assert (proposal.status, proposal.yes, proposal.needed) == (ProposalStatus.OPEN, 0, 3)
+        assert proposal.changes == preview.changes
+        assert [(it.name, it.after) for it in proposal.changes] == [("reading-period-ms", "1800000")]
+
+        assert own.vote(proposal.id, approve=True).yes == 1
+        with pytest.raises(PrecintoError, match="already-voted"):
+            own.vote(proposal.id, approve=False)
+        height = admins[0].status().height
+        eventually(
+            "all nodes have the proposal", lambda: all(it.status().height >= height for it in admins)
+        )
+        for admin in admins[1:]:
+            admin.governance.vote(proposal.id, approve=True)
+        eventually("the proposal is enacted", lambda: own.get(proposal.id).status is ProposalStatus.ENACTED)
+        assert {it.name: it.value for it in own.show().parameters}["reading-period-ms"] == 1_800_000
+
+        second = own.propose([SetParameter(name="reading-period-ms", value=900_000)], reason)
+        assert own.withdraw(second.id).status is ProposalStatus.WITHDRAWN
+        assert [it.id for it in own.list(page_size=1)] == [second.id, proposal.id]
+        assert [it.id for it in own.list(status=ProposalStatus.ENACTED)] == [proposal.id]
+        assert b"reading-period-ms" in own.configuration().encoded

@@ -14,7 +14,17 @@ from typing import Any
 import pytest
 
 from network import ROOT
-from precinto import PrecintoError, aeo_forms, aeo_types, documents, events, records, tables, types
+from precinto import (
+    PrecintoError,
+    aeo_forms,
+    aeo_types,
+    documents,
+    events,
+    governance,
+    records,
+    tables,
+    types,
+)
 from precinto.analytics import types as analytics
 from precinto.decode import _fields, read
 
@@ -54,6 +64,13 @@ RESPONSES = {
     records.Holder: "get /v1/records/{type}/{id}/holders holders",
     records.Version: "get /v1/records/{type}/{id}/versions versions",
     records.AccessReport: "get /v1/exchange/reading/{id}",
+    governance.Overview: "get /v1/governance",
+    governance.Configuration: "get /v1/governance/configuration",
+    governance.ProposalPage: "get /v1/proposals",
+    governance.Proposal: "get /v1/proposals/{id} proposal",
+    governance.ProposalPreview: "post /v1/proposals/preview",
+    governance.Module: "post /v1/governance/modules",
+    governance.RootResult: "post /v1/governance/root-calls",
 }
 """The operation that returns each type, and the field of the response that holds the type."""
 RECORDS = (

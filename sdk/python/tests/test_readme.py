@@ -54,6 +54,7 @@ def test_the_quick_start(
         "committed at height",
         "1 suspend examination",
         "never |",
+        "open 1 of 3 votes",
         "filed version 1 []",
         "NaN            1",
         "0  080390      right            NaN  19440.5",

@@ -40,6 +40,7 @@ from precinto.client import Client
 from precinto.documents import Document, DocumentKind, Documents, DocumentStanding
 from precinto.errors import PrecintoError, Retry
 from precinto.events import Event
+from precinto.governance import Governance
 from precinto.records import (
     ControlResult,
     Fault,
@@ -96,6 +97,7 @@ __all__ = [
     "Finding",
     "Found",
     "FoundOperator",
+    "Governance",
     "HistoryEntry",
     "Identifier",
     "ItemResult",

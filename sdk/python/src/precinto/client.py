@@ -16,6 +16,7 @@ from precinto.aeo import Aeo
 from precinto.analytics import Analytics
 from precinto.decode import read, to_ms
 from precinto.documents import Documents
+from precinto.governance import Governance
 from precinto.items import item_result
 from precinto.records.client import ControlResults, Records
 from precinto.records.types import ReferenceData
@@ -67,6 +68,8 @@ class Client:
         """Reference tables."""
         self.analytics = Analytics(self._transport)
         """Scores of declarations, and the member's risk models."""
+        self.governance = Governance(self._transport)
+        """Proposals, ballots and the channel's rules."""
 
     @classmethod
     def from_token_file(cls, base_url: str, token_file: str | Path) -> Client:

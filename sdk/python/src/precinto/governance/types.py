@@ -1,0 +1,253 @@
+"""What a node answers about governance."""
+
+from __future__ import annotations
+
+from base64 import b64decode
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+
+from precinto.types import Answer
+
+
+class ProposalStatus(StrEnum):
+    """The status of a proposal. Only `OPEN` and `ACCEPTED` can change."""
+
+    OPEN = "open"
+    ACCEPTED = "accepted"
+    """The quorum is reached; `Proposal.waiting` says why the proposal has not taken effect."""
+    ENACTED = "enacted"
+    REJECTED = "rejected"
+    EXPIRED = "expired"
+    FAILED = "failed"
+    """The proposal was accepted, but another change overtook it."""
+    WITHDRAWN = "withdrawn"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Quorum:
+    """The number of members that a kind of decision needs."""
+
+    name: str
+    percent: int | None
+    """`None` means two thirds."""
+    needed: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FormerMember:
+    """A member that was removed."""
+
+    id: str
+    name: str
+    country: str
+    removed: datetime
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Parameter:
+    """A parameter of the channel."""
+
+    name: str
+    value: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RootStatement:
+    """A decision that members signed with their root keys, and the state of the log that it names."""
+
+    action: str
+    """`enable` or `recover`."""
+    epoch: int
+    """The epoch in which the members signed."""
+    size: int
+    root: str
+    members: tuple[str, ...]
+    cut_off: int
+    """Number of transactions that a recovery is known to have cut off."""
+    height: int
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Overview(Answer):
+    """The channel's rules."""
+
+    enabled: bool
+    """Whether the channel takes proposals."""
+    protocol_version: int
+    newest_protocol_version: int
+    """The newest version that the node can execute."""
+    epoch: int
+    """Number of recoveries."""
+    recovery_pending: bool
+    quorums: tuple[Quorum, ...]
+    members: int
+    former_members: tuple[FormerMember, ...]
+    parameters: tuple[Parameter, ...]
+    root_statements: tuple[RootStatement, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LogEnd:
+    """The size and root of the log."""
+
+    epoch: int
+    size: int
+    root: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Configuration(Answer):
+    """The members, nodes, contracts and parameters, for drafting a root statement."""
+
+    configuration: str
+    """CBOR in base64."""
+    checkpoint: LogEnd
+
+    @property
+    def encoded(self) -> bytes:
+        """The configuration's CBOR."""
+        return b64decode(self.configuration)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Difference:
+    """One value before and after a proposal; `None` where the value does not exist."""
+
+    subject: str
+    """`member`, `node`, `parameter`, `contract`, `policy` or `protocol`."""
+    name: str
+    before: str | None
+    after: str | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProposalWarning:
+    """A reason why the node advises against a pending proposal."""
+
+    code: str
+    """`proposal-conflict` or `would-lose-quorum`."""
+    message: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProposedModule:
+    """A module that a proposal installs."""
+
+    contract: str
+    code_hash: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NewKey:
+    """A key that a proposal registers. Compare its id with the owner before you vote."""
+
+    member: str
+    node: int | None
+    purpose: str
+    key_id: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NewAddresses:
+    """The addresses of a node that a proposal registers."""
+
+    node: int
+    addresses: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Ballot:
+    """A member's ballot."""
+
+    member: str
+    approve: bool
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeInstall:
+    """Whether a node can execute what a proposal activates."""
+
+    node: int
+    member: str
+    status: str
+    """`installed`, `failed` or `pending`."""
+    problem: str | None
+    time: datetime | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Installs:
+    """The number of members whose nodes are ready for a proposal, and the number needed."""
+
+    installed: int
+    needed: int
+    nodes: tuple[NodeInstall, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Proposal:
+    """A proposal with its ballots."""
+
+    id: int
+    proposer: str
+    reason: str
+    status: ProposalStatus
+    created: datetime
+    expires: datetime
+    not_before: datetime | None
+    not_before_height: int | None
+    closed: datetime | None
+    failure: str | None
+    changes: tuple[Difference, ...]
+    modules: tuple[ProposedModule, ...]
+    new_keys: tuple[NewKey, ...]
+    new_addresses: tuple[NewAddresses, ...]
+    electorate: tuple[str, ...]
+    needed: int
+    """Number of yes votes that the proposal needs."""
+    required: tuple[str, ...]
+    """Members that must vote yes."""
+    yes: int
+    no: int
+    ballots: tuple[Ballot, ...]
+    installs: Installs | None
+    waiting: str | None
+    """What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`."""
+    warnings: tuple[ProposalWarning, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProposalPage(Answer):
+    """Proposals, the newest first."""
+
+    proposals: tuple[Proposal, ...]
+    next: int | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProposalPreview(Answer):
+    """What a proposal would change, and who would vote on it."""
+
+    changes: tuple[Difference, ...]
+    electorate: tuple[str, ...]
+    needed: int
+    required: tuple[str, ...]
+    warnings: tuple[ProposalWarning, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Module:
+    """A module that the node has checked and stored."""
+
+    code_hash: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RootResult:
+    """The committed transaction of a root statement or root call."""
+
+    transaction: str
+    height: int
