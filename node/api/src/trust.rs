@@ -17,12 +17,12 @@ pub struct TrustFile {
     pub channel: String,
     /// The genesis parameter `attest-members`.
     pub attest_members: Option<u64>,
-    /// The nodes of the genesis.
+    /// The first signer set: the nodes of the genesis and, if the genesis has protocol version 2, their members' root keys.
     pub signers: Vec<SignerEntry>,
     /// Number of members that must have signed; more than half of them if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<usize>,
-    /// Ids of the contracts by name.
+    /// Ids of the contracts by name. A node lists the current contracts, including those installed after the genesis.
     #[serde(default)]
     pub contracts: BTreeMap<String, u32>,
     /// The state that an earlier proof established.
@@ -30,15 +30,15 @@ pub struct TrustFile {
     pub pin: Option<PinEntry>,
 }
 
-/// A node that signs checkpoints.
+/// A node that signs checkpoints, or a member's root key, which signs the checkpoint of a recovery.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignerEntry {
-    /// Id of the node.
+    /// Id of the node; from 2^48 on, the number of a root key.
     pub node: u64,
-    /// Id of the node's member.
+    /// Id of the signer's member.
     pub member: String,
-    /// Ed25519 attestation key.
+    /// Ed25519 public key: the node's attestation key, or the root key.
     pub key: String,
 }
 

@@ -179,5 +179,10 @@ function other(prefix: Uint8Array, records: StateRecord[]): HTMLElement {
     "article",
     element("h3", "Other records"),
     element("p", found, element("code", toHex(prefix)), "."),
+    element(
+      "p.hint",
+      "If these records belong to a contract that was installed after your trust file or genesis was created, ",
+      "request a current trust file from a member administration.",
+    ),
   );
 }

@@ -55,7 +55,7 @@ function network({ channel, signers }: Trust): HTMLElement {
   const members = [...new Set(signers.signers.map(({ member }) => member))].sort();
   return element(
     "p.hint",
-    `Network members: ${list(members)}. Network fingerprint: `,
+    `Founding members: ${list(members)}. Network fingerprint: `,
     element("code", toHex(channel)),
   );
 }

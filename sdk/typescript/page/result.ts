@@ -16,7 +16,7 @@ export function refusal({ reason, message }: Refused): HTMLElement {
 }
 
 export function answer(proven: Proven): HTMLElement {
-  const { claims, signedBy, timeMs } = proven;
+  const { claims, epoch, signedBy, timeMs } = proven;
   const present = { effectiveMs: timeMs, knownMs: timeMs };
   const said = element("div", ...say(proven, present));
   said.ariaLive = "polite";
@@ -35,9 +35,18 @@ export function answer(proven: Proven): HTMLElement {
         `${list(signedBy.map(({ member }) => member))} signed the ledger's content as of ${time(timeMs)}:`,
       ),
     ),
+    ...(epoch > 0n ? [recovered(epoch)] : []),
     ...(hasHistory ? [question(Number(timeMs), asked)] : []),
     said,
     limits(proven),
+  );
+}
+
+function recovered(epoch: bigint): HTMLElement {
+  return element(
+    "p",
+    `Epoch ${epoch}: the administrations recovered this network after a loss of nodes. `,
+    "Transactions acknowledged just before a recovery may be missing.",
   );
 }
 

@@ -28,7 +28,9 @@ export interface Proven {
   /** The time of the newest block that it speaks of, and its height. */
   timeMs: bigint;
   height: bigint;
-  /** Who signed the log up to that block: one node for each member. */
+  /** Number of recoveries. Transactions acknowledged just before a recovery may be missing. */
+  epoch: bigint;
+  /** Who signed the log up to that block: one signer for each member. */
   signedBy: Cosigner[];
   claims: (ProvenTransaction | ProvenListing)[];
   /** Fields of a private record, and the version that they are of; null if none are shown. */
@@ -88,6 +90,7 @@ export function verify(file: Uint8Array, trust: Trust): Proven {
   return {
     timeMs: block.timeMs,
     height: block.height,
+    epoch: block.epoch,
     signedBy,
     claims: proven,
     disclosed: disclosure && { version: versionOf(disclosure, proven), disclosure },

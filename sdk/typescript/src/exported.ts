@@ -98,6 +98,13 @@ export function verifyExported(json: string, trust: Trust): { proven: Proven; ex
   const secret = fromHex(value("secret"), 32) ?? refuse("the secret is not 32 bytes in hexadecimal");
 
   const proven = verify(base64("proof"), trust);
+  if (!trust.contracts.has(CONTRACTS[type])) {
+    throw new Refused(
+      "unproven",
+      `the proof does not show this version of the record, because the trust file lacks the contract ${CONTRACTS[type]}: ` +
+        "use a current trust file from a node that you trust (GET /v1/trust)",
+    );
+  }
   // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
   const version = listedVersions(proven, type, trust).find(
     (it) => it.member === member && it.id === id && it.number === number,

@@ -5,7 +5,7 @@ import { isSigned } from "./ed25519.js";
 import { type BlockLeaf, readBlockLeaf } from "./leaves.js";
 import { rootFromPath } from "./log.js";
 import { Refused } from "./refused.js";
-import { majority, type Signer, type SignerSet, signerSetHash } from "./signers.js";
+import { majority, type Signer, signerName, type SignerSet, signerSetHash } from "./signers.js";
 import type { Trust } from "./trust.js";
 
 /** The latest time that can be signed, in seconds. */
@@ -69,7 +69,7 @@ export function checkHead(
   head.cosignatures.forEach(({ node, timeS, signature }, at) => {
     const { key, member } = signedBy[at] as Signer;
     if (!isSigned(utf8(cosignedText(checkpoint, timeS)), signature, key)) {
-      throw new Refused("signatures", `the signature of node ${node} (${member}) is not valid`);
+      throw new Refused("signatures", `the signature of ${signerName(node)} (${member}) is not valid`);
     }
   });
   return { root, signedBy: signedBy.map(({ node, member }) => ({ node, member })) };
@@ -83,7 +83,7 @@ function cosigners({ block, cosignatures }: Head, { signers }: SignerSet, wanted
   const found = cosignatures.map(({ node }, at) => {
     const before = cosignatures[at - 1];
     if (before !== undefined && before.node >= node) refuse("the signatures are not in order");
-    return signers.find((it) => it.node === node) ?? refuse(`node ${node} is not in the signer set`);
+    return signers.find((it) => it.node === node) ?? refuse(`${signerName(node)} is not in the signer set`);
   });
   const members = new Set(found.map(({ member }) => member));
   if (members.size < found.length) refuse("two signatures are from the same member");

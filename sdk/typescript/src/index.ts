@@ -31,7 +31,7 @@ export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from
 export type { Facts, RecordVersion } from "./notarized.js";
 export { fromQrText, toQrText } from "./qr.js";
 export { type Reason, Refused } from "./refused.js";
-export type { Signer, SignerSet } from "./signers.js";
+export { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";
 export { type TableHistory, type TableVersion, versionInForce } from "./tables.js";
 export type { ProvenTransaction } from "./transaction.js";
 export { type Pin, readTrust, type Trust } from "./trust.js";

@@ -1,11 +1,15 @@
-/** Signer sets: the nodes whose signatures of the log count. */
+/** Signer sets: the nodes and root keys whose signatures of the log count. */
 import { tagged } from "./bytes.js";
 import { encode, type Encodable, type Reader } from "./cbor.js";
 
+/** Signers with this number or a higher one are members' root keys, not nodes. */
+export const FIRST_ROOT_SIGNER = 1n << 48n;
+
 export interface Signer {
+  /** The node's id; from `FIRST_ROOT_SIGNER` on, the number of a root key. */
   node: bigint;
   member: string;
-  /** The node's attestation key. */
+  /** The node's attestation key, or the member's root key. */
   key: Uint8Array;
 }
 
@@ -16,6 +20,11 @@ export interface SignerSet {
   attestMembers: bigint | null;
   /** In order of their nodes. */
   signers: readonly Signer[];
+}
+
+/** What people call the signer with this number. */
+export function signerName(number: bigint): string {
+  return number >= FIRST_ROOT_SIGNER ? "a root key" : `node ${number}`;
 }
 
 export function readSignerSet(reader: Reader): SignerSet {

@@ -3,7 +3,7 @@ import { tagged } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { Fields } from "./fields.js";
 import { Refused } from "./refused.js";
-import type { Signer, SignerSet } from "./signers.js";
+import { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";
 
 /** The first byte of a genesis, an array of 8; no text begins with it. */
 const GENESIS = 0x88;
@@ -15,7 +15,7 @@ export interface Trust {
   signers: SignerSet;
   /** How many members must have signed, at least 1; null: more than half. */
   members: number | null;
-  /** Contract ids by name. */
+  /** Contract ids by name. A genesis lacks those that members installed later; a node's trust file has them. */
   contracts: ReadonlyMap<string, number>;
   pin: Pin | null;
 }
@@ -89,11 +89,19 @@ function parse(json: string): unknown {
  */
 function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
   reader.array(8);
-  if (reader.number() !== 1) reader.fail("version 1 is expected");
+  const version = reader.number();
+  if (version !== 1 && version !== 2) {
+    throw new Refused("trust", `the genesis has protocol version ${version}, which needs a newer verifier`);
+  }
   reader.text(); // name
   reader.u64(); // created_ms
-  reader.list(() => readMember(reader));
-  const signers = reader.list(() => readNode(reader));
+  const members = reader.list(() => readMember(reader));
+  const nodes = reader.list(() => readNode(reader));
+  const operating = new Set(nodes.map(({ member }) => member));
+  const roots = members
+    .filter(({ member }) => operating.has(member))
+    .map((root, at) => ({ node: FIRST_ROOT_SIGNER + BigInt(at), ...root }));
+  const signers = version === 1 ? nodes : [...nodes, ...roots];
   reader.list(() => readIdentity(reader));
   const contracts = new Map(reader.list(() => readContract(reader)));
   const parameters = new Map(reader.list(() => readParameter(reader)));
@@ -107,10 +115,13 @@ function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
   };
 }
 
-function readMember(reader: Reader): void {
+/** A member with its root key. */
+function readMember(reader: Reader): Omit<Signer, "node"> {
   reader.array(4);
-  for (let texts = 0; texts < 3; texts += 1) reader.text(); // id, name, country
-  reader.bytes(32); // root key
+  const member = reader.text();
+  reader.text(); // name
+  reader.text(); // country
+  return { member, key: reader.bytes(32) };
 }
 
 function readNode(reader: Reader): Signer {

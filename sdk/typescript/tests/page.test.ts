@@ -4,7 +4,7 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
 import { chromium, type Page } from "playwright-core";
-import { type Bundle, bundle } from "./vectors.js";
+import { type Bundle, bundle, governance, governed, type Json } from "./vectors.js";
 
 const PAGE = new URL("../verify.html", import.meta.url).href;
 const BROWSERS = ["chromium", "chromium-browser", "google-chrome"];
@@ -70,6 +70,8 @@ test("the page says what is proven, and what is refused", { skip, timeout: 60_00
     );
     assert.match(genuine, /UY-REVOKED, issued by uy-dna Revoked since 6 January 2026 at 00:00 UTC/);
 
+    assert.doesNotMatch(genuine, /Epoch/);
+
     await page.click("summary");
     await page.getByLabel("Status on (UTC)").fill("2026-01-04T12:00");
     await page.getByText("Status on 4 January 2026").waitFor();
@@ -87,6 +89,10 @@ test("the page says what is proven, and what is refused", { skip, timeout: 60_00
     await drop(page, shown, shown.bytes);
     await page.getByText("Disclosed fields, version 2").waitFor();
     assert.match(await answer(page, "Genuine"), /\/finding discrepancy \/found 8528520000/);
+
+    const recovered = governed(governance.accepted.find((it: Json) => it.proves.epoch === 1));
+    await drop(page, recovered, recovered.bytes);
+    await page.getByText(/Epoch 1: .* just before a recovery may be missing/).waitFor();
 
     const changed = Uint8Array.from(revoked.bytes);
     changed[500] = (changed[500] as number) ^ 1;

@@ -33,6 +33,13 @@ const proof = vectors("proof");
 export const accepted: Bundle[] = proof.accepted.map(toBundle);
 export const refused: Bundle[] = proof.refused.map(toBundle);
 
+export const governance = vectors("governance");
+
+/** A bundle of governance.json, with the channel's trust file and the case's pin. */
+export function governed(vector: Json): Bundle {
+  return toBundle({ ...vector, trust: { ...governance.trust, pin: vector.pin } });
+}
+
 /** The accepted bundle of this name. */
 export function bundle(name: string): Bundle {
   const found = accepted.find((it) => it.name === name);

@@ -30,7 +30,7 @@ const MAX_IDENTITIES: usize = 10_000;
 
 /// Returns the channel's trust file, for verifying proofs offline.
 ///
-/// A verifier that does not trust this node must compare `channel` and `signers` with another source.
+/// A verifier that does not trust this node must compare `channel`, `signers` and `contracts` with another source.
 #[utoipa::path(
     get, path = "/v1/trust", operation_id = "show_trust", tag = "network",
     responses(
@@ -43,7 +43,9 @@ pub(crate) async fn trust(
 ) -> Result<Json<TrustFile>, ApiError> {
     let genesis: Genesis = cbor::decode(&node.genesis())
         .map_err(|error| ApiError::undecodable("the genesis", error))?;
-    Ok(Json(TrustFile::from(&genesis)))
+    let mut trust = TrustFile::from(&genesis);
+    trust.contracts.extend(node.contracts().await?.into_iter().map(|it| (it.name, it.id)));
+    Ok(Json(trust))
 }
 
 /// The pseudonyms of a node's accounts.

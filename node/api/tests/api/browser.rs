@@ -108,4 +108,5 @@ async fn the_trust_file_is_that_of_the_genesis() {
     let trust = api().get("/v1/trust").await.json();
     assert_eq!(trust["channel"], genesis().hash().to_hex());
     assert_eq!(trust["signers"].as_array().unwrap().len(), genesis().nodes.len());
+    assert_eq!(trust["contracts"]["aeo"], 2, "installed after the genesis");
 }

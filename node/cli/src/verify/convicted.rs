@@ -5,13 +5,16 @@ use std::path::Path;
 use precinto_protocol::{
     block::Block,
     evidence::{Evidence, Misconduct},
+    genesis::Genesis,
+    identity::NodeId,
     proof::ProofError,
+    registry::FIRST_ROOT_SIGNER,
 };
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
 use super::refused;
-use crate::output;
+use crate::{exit::Failure, output};
 
 /// What was found, for people and machines.
 #[derive(Serialize)]
@@ -32,14 +35,26 @@ pub(super) fn show(
     genesis: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let evidence = evidence.map_err(|error| refused(&error))?;
+    let mut evidence = evidence.map_err(|error| refused(&error))?;
     let genesis = read_genesis(genesis)?;
-    let accused = evidence.verify(&genesis.hash(), &genesis.nodes);
-    let accused = accused.map_err(|error| refused(&error))?;
+    let later = remove_later_cosigners(&mut evidence.misconduct, &genesis);
+    let accused = evidence.verify(&genesis.hash(), &genesis.nodes).map_err(|error| match error {
+        ProofError::TooFewMembers { found, needed } if later > 0 => Failure::failed(
+            "proof-refused",
+            format!(
+                "PROVES NOTHING with this genesis: the accused key signed a history that contradicts another one, but \
+                 nodes of the genesis signed the other history for only {found} of {needed} required members; {later} \
+                 further signatures are by signers that the genesis does not list"
+            ),
+            "check whether the ledger recorded this evidence: the ledger verifies it against the current nodes",
+        ),
+        error => refused(&error),
+    })?;
+    let root = genesis.members.iter().find(|it| it.root_key == evidence.key);
     let report = Report {
         channel: genesis.hash().to_hex(),
         node: evidence.node,
-        member: accused.map(|node| node.member.clone()),
+        member: accused.map(|node| &node.member).or(root.map(|it| &it.id)).cloned(),
         key: hex::encode(evidence.key),
         misconduct: evidence.misconduct.code(),
         shows: shows(&evidence.misconduct),
@@ -56,15 +71,29 @@ pub(super) fn show(
     }
     let Report { node, member, key, shows, does_not_show, .. } = report;
     let who = match member {
+        Some(member) if accused.is_none() => format!("Misconduct proven: the root key of {member}"),
         Some(member) => format!("Misconduct proven: node {node} of {member}"),
+        None if node >= FIRST_ROOT_SIGNER => format!(
+            "Misconduct proven: the key {key} (not in the genesis; check on the ledger whether it is a member's \
+             root key)"
+        ),
         None => format!(
-            "Misconduct proven: node {node} (added after the genesis; check on the ledger which member \
-             owns the node and that its key is {key})"
+            "Misconduct proven: the key {key} (not in the genesis; check on the ledger that node {node} has this \
+             key, and which member owns the node)"
         ),
     };
     output::line(format_args!("{who} {shows}."));
     output::line(format_args!("Not proven: {does_not_show}."));
     Ok(())
+}
+
+/// Removes the cosignatures that the genesis has no key for, and returns their number. The others may still be a majority.
+fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
+    let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
+    let is_known = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);
+    let all = cosignatures.len();
+    cosignatures.retain(|it| is_known(it.node));
+    all - cosignatures.len()
 }
 
 fn shows(misconduct: &Misconduct) -> String {
@@ -101,7 +130,7 @@ fn shows(misconduct: &Misconduct) -> String {
             let nodes: Vec<String> = cosignatures.iter().map(|it| it.node.to_string()).collect();
             format!(
                 "signed a history of {} entries that contradicts the history of {} entries that more than half of the \
-                 members signed (nodes {})",
+                 founding members signed (nodes {})",
                 checkpoint.checkpoint.size,
                 other.size,
                 nodes.join(", ")

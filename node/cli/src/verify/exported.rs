@@ -94,10 +94,12 @@ pub(super) fn compare(
     let commitment = notarized.commit(&secret).to_hex();
 
     // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
-    let contract = precinto_records::contract(record_type).and_then(|name| contracts.get(name));
+    let contract = precinto_records::contract(record_type)
+        .map(|name| super::trust::contract_id(contracts, name))
+        .transpose()?;
     let versions = bundle.claims.iter().zip(proven).flat_map(|claim| match claim {
         (Claim::Listing(listing), Shown::Versions { versions })
-            if contract == Some(&listing.prefix.contract()) =>
+            if contract == Some(listing.prefix.contract()) =>
         {
             &versions[..]
         }

@@ -10,6 +10,8 @@ mod record;
 mod shown;
 mod subject;
 mod tables;
+#[cfg(test)]
+mod tests;
 mod trace;
 mod trust;
 
@@ -22,6 +24,7 @@ use precinto_protocol::{
     evidence::Evidence,
     proof::{ProofBundle, ProofError, Proven, trace::Trace},
     receipt::TransparentStatement,
+    registry::FIRST_ROOT_SIGNER,
 };
 use serde::Serialize;
 
@@ -174,7 +177,20 @@ impl Verify {
             None => (Ok(()), true),
         };
         shown.extend(record.map(Shown::Record));
-        subject.map_or(Ok(()), |subject| subject.check(&shown))?;
+        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
+        let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
+        let about = subject.map_or(Ok(()), |subject| subject.check(&shown));
+        if let Some(id) = trust::unnamed_contract(trusted, bundle) {
+            // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
+            if about.is_err() || (self.check && !shown.iter().any(Shown::has_status)) {
+                return Err(trust::unknown_contract(&format!("with id {id}")).into());
+            }
+            output::notice(format_args!(
+                "the records of the contract with id {id} are not interpreted: {}",
+                trust::CONTRACT_HINT
+            ));
+        }
+        about?;
         if json {
             output::json(&report(bundle, &proven, as_of, subject, &shown));
         } else {
@@ -190,8 +206,6 @@ impl Verify {
         if let Some(file) = &self.remember {
             trust::remember(trusted, &proven.pin(), file)?;
         }
-        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
-        let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
     }
 
@@ -297,7 +311,26 @@ fn refused(error: &ProofError) -> Failure {
         }
         _ => "do not rely on this file: request a new proof from the same node or another node",
     };
-    Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
+    let reason = match *error {
+        ProofError::UnknownSigner(id) if id >= FIRST_ROOT_SIGNER => {
+            "a signature is by a root key that is not in the signer set".into()
+        }
+        ProofError::BadSignature(id) if id >= FIRST_ROOT_SIGNER => {
+            "the signature of a member's root key is invalid".into()
+        }
+        _ => error.to_string(),
+    };
+    Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
+}
+
+/// Tells people that the channel was recovered, if it was.
+fn print_epoch(epoch: u64) {
+    if epoch > 0 {
+        output::line(format_args!(
+            "Epoch {epoch}: the members recovered this channel after a loss of nodes. Transactions acknowledged just \
+             before a recovery may be missing."
+        ));
+    }
 }
 
 fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
@@ -311,6 +344,7 @@ fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
         block.height,
         output::time(block.time_ms)
     ));
+    print_epoch(proven.checkpoint.epoch);
     if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
         let (effective, known) =
             (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));

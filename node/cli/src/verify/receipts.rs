@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
+    identity::KeyId,
     proof::{ProofError, Trust},
     receipt::TransparentStatement,
+    registry::Signer,
 };
 use serde_json::json;
 
-use super::refused;
+use super::{print_epoch, refused};
 use crate::{exit::Failure, output, receipt};
 
 /// Checks the receipts against the signers of the genesis, and prints what they prove.
@@ -29,8 +31,8 @@ pub(super) fn verify(
     if let Some(other) = file.receipts.iter().find(|it| it.genesis != trust.channel) {
         return Err(refused(&ProofError::WrongChannel(other.genesis)));
     }
-    let (signed, unknown) =
-        receipt::check(file, &trust.signers.signers).map_err(|it| invalid(it.to_string()))?;
+    let nodes: Vec<Signer> = trust.signers.nodes().cloned().collect();
+    let (signed, unknown) = receipt::check(file, &nodes).map_err(|it| invalid(it.to_string()))?;
     let members: BTreeSet<&str> = signed.iter().map(|it| it.member.as_str()).collect();
     let needed = trust.members.unwrap_or_else(|| trust.signers.majority()).max(1);
     if members.len() < needed {
@@ -42,6 +44,10 @@ pub(super) fn verify(
             )),
         });
     }
+    // The lowest epoch, so that no single node can claim a recovery.
+    let verified =
+        file.receipts.iter().filter(|it| nodes.iter().any(|by| KeyId::of(&by.key) == it.key_id));
+    let epoch = verified.map(|it| it.epoch).min().unwrap_or(0);
     let (id, call) = (file.statement.id().to_string(), file.statement.call());
     let (count, all) = (members.len(), trust.signers.members());
     let names = Vec::from_iter(members).join(", ");
@@ -49,6 +55,7 @@ pub(super) fn verify(
         json,
         &json!({
             "channel": trust.channel.to_hex(),
+            "epoch": epoch,
             "signed_by": signed,
             "unknown_signers": unknown,
             "proves": [{
@@ -62,5 +69,8 @@ pub(super) fn verify(
             call.contract, call.method
         ),
     );
+    if !json {
+        print_epoch(epoch);
+    }
     Ok(())
 }

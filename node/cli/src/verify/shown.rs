@@ -126,6 +126,11 @@ impl Shown {
         bundle.claims.iter().map(shown).chain(fields).collect()
     }
 
+    /// Whether `--check` can ask about it.
+    pub(super) fn has_status(&self) -> bool {
+        matches!(self, Shown::Authorizations(_) | Shown::Document(_) | Shown::Record(_))
+    }
+
     /// Whether an authorization or a document in force is among it.
     pub(super) fn in_force(&self) -> bool {
         let valid = aeo::Standing::Valid.to_string();

@@ -36,9 +36,12 @@ pub(super) struct Traced {
 /// Verifies both bundles and the path in the manifest, and that the three belong together.
 pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Traced, Proven)> {
     let trust = trust::parse(trusted)?;
+    trace.record.verify(&trust).map_err(|error| refused(&error))?;
+    let proven = trace.model.verify(&trust).map_err(|error| refused(&error))?;
+    for contract in [model::CONTRACT, control::CONTRACT] {
+        trust::contract_id(&trusted.contracts, contract)?;
+    }
     let check = || {
-        trace.record.verify(&trust)?;
-        let proven = trace.model.verify(&trust)?;
         trace.verify_membership()?;
         let card =
             record::disclosed(&trace.model).ok_or(ProofError::Mismatch("no card is disclosed"))?;

@@ -1,16 +1,42 @@
 //! What a verifier trusts, as a file (docs/FORMATS.md).
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 use anyhow::Context;
 pub(super) use precinto_api::trust::TrustFile;
 use precinto_api::trust::{PinEntry, SignerEntry};
 use precinto_protocol::{
     hash::Hash,
-    proof::{Pin, Trust},
-    registry::{Signer, SignerSet},
+    proof::{Claim, Pin, ProofBundle, Trust},
+    registry::{SYSTEM_CONTRACT, Signer, SignerSet},
 };
 use precinto_server::genesis::read_genesis;
+
+use crate::exit::Failure;
+
+/// How to verify records of a contract that the genesis does not list.
+pub(super) const CONTRACT_HINT: &str = "if members installed the contract after the genesis, use --trust with a current \
+     trust file from a node that you trust (GET /v1/trust)";
+
+/// Returns the id of a contract, without which its records cannot be told from those of another contract.
+pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Result<u32, Failure> {
+    contracts.get(name).copied().ok_or_else(|| unknown_contract(name))
+}
+
+/// Returns the id of the first contract that the bundle lists records of and `trusted` does not name.
+pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
+    let mut listed = bundle.claims.iter().filter_map(|claim| match claim {
+        Claim::Listing(listing) => Some(listing.prefix.contract()),
+        Claim::Transaction(_) => None,
+    });
+    listed.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
+}
+
+/// Returns the error for a question that depends on a contract which is not named.
+pub(super) fn unknown_contract(contract: &str) -> Failure {
+    let message = format!("the genesis or trust file does not list the contract {contract}");
+    Failure::failed("unknown-contract", message, CONTRACT_HINT)
+}
 
 /// Reads a trust file, or the genesis of a channel.
 pub(super) fn read(trust: Option<&Path>, genesis: &Path) -> anyhow::Result<TrustFile> {

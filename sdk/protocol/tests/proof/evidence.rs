@@ -10,6 +10,7 @@ use precinto_protocol::{
     hash::{Hash, tagged},
     identity::NodeId,
     keys::SigningKey,
+    limits::{GOVERNED_VERSION, NEWEST_VERSION},
     log::{Frontier, consistency_path, consistency_proof, leaf_hash},
     proof::{Cosignature, ProofBundle, ProofError},
     registry::Node,
@@ -50,9 +51,13 @@ impl Court {
     }
 
     fn block(&self, items: &[Vec<u8>]) -> Block {
+        self.block_of(&BlockContent::new(5, items.to_vec()))
+    }
+
+    fn block_of(&self, content: &BlockContent) -> Block {
         let origin = Origin { channel: self.channel, epoch: 0 };
         let place = BlockPlace { origin, term: 2, raft_index: 7, previous: Hash([3; 32]) };
-        Block::sign(&BlockContent::new(5, items.to_vec()), place, &identity_key(ACCUSED))
+        Block::sign(content, place, &identity_key(ACCUSED))
     }
 
     fn item(&self, channel: Hash, author: &SigningKey) -> Transaction {
@@ -219,6 +224,19 @@ fn every_changed_byte_is_refused() {
             assert!(verdict.is_err(), "byte {at} of {:?}", evidence.misconduct);
         }
     }
+}
+
+#[test]
+fn a_bad_item_is_evidence_in_every_known_protocol_version() {
+    let court = Court::new();
+    let verdict = |version| {
+        let content = BlockContent { version, ..BlockContent::new(5, vec![vec![1, 2, 3]]) };
+        let block = ByteVec::from(court.block_of(&content).encode());
+        let evidence = by_blocks(Misconduct::BadItem { block, item: 0, author: None });
+        evidence.verify(&court.channel, &court.nodes).map(|node| node.map(|it| it.id))
+    };
+    assert_eq!(verdict(GOVERNED_VERSION), Ok(Some(ACCUSED)));
+    assert!(matches!(verdict(NEWEST_VERSION + 1), Err(ProofError::Mismatch(_))));
 }
 
 #[test]

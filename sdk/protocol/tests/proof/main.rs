@@ -5,6 +5,7 @@
 mod bundles;
 mod evidence;
 mod forgeries;
+mod governance;
 #[path = "../kept/mod.rs"]
 mod kept;
 mod records;

@@ -1,5 +1,5 @@
-//! The vectors that every implementation of the verifier is tested with: `schemas/vectors/proof.json` and
-//! `evidence.json`.
+//! The vectors that every implementation of the verifier is tested with: `schemas/vectors/proof.json`,
+//! `governance.json` and `evidence.json`.
 //! After a change of the format: `UPDATE_VECTORS=1 cargo test -p precinto-protocol --test proof`.
 
 use base64ct::{Base64, Encoding};
@@ -66,7 +66,7 @@ fn bad() -> Vec<Value> {
 }
 
 /// A trust file: docs/FORMATS.md.
-fn trusted(trust: &Trust) -> Value {
+pub(crate) fn trusted(trust: &Trust) -> Value {
     let signer = |signer: &precinto_protocol::registry::Signer| json!({ "node": signer.node, "member": signer.member, "key": hex::encode(signer.key) });
     json!({
         "channel": trust.channel.to_hex(),
@@ -109,7 +109,7 @@ fn shown(world: &World, name: &str, nodes: &[u64], bundle: ProofBundle) -> Value
     })
 }
 
-fn transaction(bundle: &ProofBundle, claim: &TransactionClaim) -> Value {
+pub(crate) fn transaction(bundle: &ProofBundle, claim: &TransactionClaim) -> Value {
     let call = Statement::decode(&claim.statement).unwrap().call().clone();
     let code = match &claim.outcome.outcome {
         Outcome::Committed => None,

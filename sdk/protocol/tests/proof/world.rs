@@ -45,7 +45,9 @@ pub(crate) struct World {
     pub(crate) genesis: Genesis,
     pub(crate) signers: SignerSet,
     pub(crate) seals: Vec<Seal>,
-    nodes: Vec<Node>,
+    pub(crate) members: Vec<Member>,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) epoch: u32,
     pub(crate) state: BTreeMap<StateKey, RecordValue>,
     log: Frontier,
     log_nodes: BTreeMap<(u8, u64), Hash>,
@@ -81,7 +83,7 @@ pub(crate) fn node(id: NodeId, member: &str) -> Node {
     }
 }
 
-fn genesis() -> Genesis {
+pub(crate) fn genesis() -> Genesis {
     let numbered = (1..).zip(MEMBERS);
     let mut nodes: Vec<_> = numbered.clone().map(|(id, (member, _))| node(id, member)).collect();
     nodes.push(node(5, "uy-dna"));
@@ -136,13 +138,18 @@ pub(crate) fn operator(name: &str) -> Hash {
 
 impl World {
     pub(crate) fn new() -> World {
-        let genesis = genesis();
+        World::founded(genesis())
+    }
+
+    pub(crate) fn founded(genesis: Genesis) -> World {
         assert_eq!(genesis.problems(), [""; 0]);
         let plain = |(key, value): (_, Vec<u8>)| (key, RecordValue::Plain(value.into()));
         World {
             signers: genesis.signer_set(),
             seals: Vec::new(),
+            members: genesis.members.clone(),
             nodes: genesis.nodes.clone(),
+            epoch: 0,
             state: genesis.entries().into_iter().map(plain).collect(),
             log: Frontier::new(),
             log_nodes: BTreeMap::new(),
@@ -234,7 +241,7 @@ impl World {
             version: LEAF_VERSION,
             kind: LeafKind::Block,
             channel: self.genesis.hash(),
-            epoch: 0,
+            epoch: self.epoch,
             height: self.blocks.len() as u64 + 1,
             previous: self.blocks.last().map_or(Hash::ZERO, |(_, block)| block.content),
             content: tagged("precinto/test-content", &[&self.log.size().to_be_bytes()]),
@@ -246,13 +253,13 @@ impl World {
             rejected: 0,
             signer_set_version: self.signers.version,
             signer_set: self.signers.digest(),
-            protocol_version: PROTOCOL_VERSION,
+            protocol_version: self.genesis.version,
         };
         let index = self.append(&cbor::encode(&leaf));
         self.blocks.push((index, leaf));
     }
 
-    fn certify(&mut self, name: &str) {
+    pub(crate) fn certify(&mut self, name: &str) {
         let valid_from = Date::of_ms(START_MS);
         let terms = Terms {
             types: vec![AeoType::S],
@@ -405,7 +412,13 @@ impl World {
         let member = self.nodes.iter().find(|node| node.id == old).unwrap().member.clone();
         self.nodes.retain(|node| node.id != old);
         self.nodes.push(node(new, &member));
-        let next = SignerSet::of(self.signers.version + 1, Some(2), &self.nodes);
+        self.seal(sealing);
+    }
+
+    /// The nodes of `sealing` put in force the signer set that `members` and `nodes` require.
+    pub(crate) fn seal(&mut self, sealing: &[NodeId]) {
+        let next = SignerSet::of(self.signers.version + 1, Some(2), &self.nodes)
+            .with_roots(self.genesis.version, &self.members);
         let key = RegistryKey::next_signer_set();
         self.state.insert(key.clone(), RecordValue::Plain(cbor::encode(&next).into()));
         self.close();

@@ -23,6 +23,7 @@ from precinto.records.tables import TableError, read_cells
 from precinto.records.types import ControlResult, WithdrawalReason
 from precinto.verify import MAX_BYTES, Proof, ProofError, Record, Trust, verify, verify_disclosure
 from precinto.verify.notarized import versions
+from precinto.verify.report import CONTRACT_HINT
 
 COMPARED = ("commitment", "transaction", "finding")
 """Columns that a table must have, besides those that identify its rows."""
@@ -93,7 +94,9 @@ def compare(table: Path, trust: Trust) -> Compared:
     if not files and not manifest:
         raise TableError(f"{folder}: no proofs found; `export --proofs` writes them")
     if _CONTRACT not in trust.contracts:
-        raise ProofError(f"the trust file does not name the contract {_CONTRACT}: use --genesis")
+        raise ProofError(
+            f"the trust file does not name the contract {_CONTRACT}: use --genesis, or, {CONTRACT_HINT}"
+        )
     proofs = tuple(_verified(it, trust) for it in files)
     names, rows = read_cells(table)
     check = _Check(names, manifest)

@@ -30,12 +30,13 @@ class Proof:
     channel: str
     """Genesis hash."""
     epoch: int
+    """Number of recoveries. Transactions acknowledged just before a recovery may be missing."""
     height: int
     """The newest block it knows."""
     time: datetime
     """Ledger time of that block: as of when the listings are true."""
     signed_by: tuple[SignedBy, ...]
-    """One node of each member that signed."""
+    """One signer of each member that signed."""
     size: int
     """Leaves of the log."""
     root: str

@@ -12,7 +12,7 @@ from typing import TypeVar
 from precinto.verify.ed25519 import SIGNATURE_BYTES, is_signed
 from precinto.verify.log import root_by_path
 from precinto.verify.reader import ProofError, Reader, moment
-from precinto.verify.trust import SignerSet, Trust
+from precinto.verify.trust import SignerSet, Trust, signer_name
 
 T = TypeVar("T")
 
@@ -34,9 +34,10 @@ class BlockLeaf:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SignedBy:
-    """A node that signed the checkpoint."""
+    """A node, or a member's root key, that signed the checkpoint."""
 
     node: int
+    """From 2**48 on, the number of a root key."""
     member: str
     time: datetime
     """When, by its own clock."""
@@ -129,7 +130,8 @@ def _check_cosignatures(
         signer = known.get(it.node)
         message = f"cosignature/v1\ntime {it.time_s}\n{note}".encode()
         if signer is None or not is_signed(signer.key, message, it.signature):
-            raise ProofError(f"the signature of node {it.node} is not valid")
+            whose = signer.member if signer else "not in the signer set"
+            raise ProofError(f"the signature of {signer_name(it.node)} is not valid ({whose})")
         signed_by.append(SignedBy(node=it.node, member=signer.member, time=moment(it.time_s * 1000)))
     if len({it.member for it in signed_by}) < len(signed_by):
         raise ProofError("two signatures are from the same member")

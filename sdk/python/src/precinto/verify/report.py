@@ -16,6 +16,19 @@ from precinto.verify.bundle import Proof
 from precinto.verify.listings import Listing
 from precinto.verify.notarized import Disclosed, RecordVersion
 from precinto.verify.transactions import ProvenTransaction
+from precinto.verify.trust import signer_name
+
+CONTRACT_HINT = (
+    "if members installed the contract after the genesis, use --trust with a current trust file"
+    " from a node that you trust (GET /v1/trust)"
+)
+
+
+def epoch_lines(epoch: int) -> Iterator[str]:
+    """Yields the notice for people that the channel was recovered, if it was."""
+    if epoch > 0:
+        yield f"Epoch {epoch}: the members recovered this channel after a loss of nodes."
+        yield "Transactions acknowledged just before a recovery may be missing."
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +71,8 @@ class Report:
         yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
         yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
         for by in proof.signed_by:
-            yield f"  {by.member} (node {by.node}) at {_time(by.time)}"
+            yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"
+        yield from epoch_lines(proof.epoch)
         yield ""
         yield "Proven:"
         for transaction in proof.transactions:
@@ -87,6 +101,8 @@ class Report:
             under = ", ".join(_component(it) for it in listing.components) or "any key"
             contract = listing.contract or f"of state prefix {listing.prefix[:8]}"
             yield f"  contract {contract} has {len(listing.records)} records under {under}"
+            if listing.contract is None:
+                yield f"    not interpreted: {CONTRACT_HINT}"
             return
         yield f"  {_whose(listing)}: {len(authorizations) or 'none'}"
         if authorizations:

@@ -12,10 +12,16 @@ from precinto.signer import tagged
 from precinto.verify.ed25519 import check_key
 from precinto.verify.reader import ProofError, Reader, read_all
 
+FIRST_ROOT_SIGNER = 2**48
+"""Signers with this number or a higher one are members' root keys, not nodes."""
+
+_VERSIONS = (1, 2)
+"""The protocol versions that a genesis may have."""
+
 
 @dataclass(frozen=True, slots=True)
 class Signatory:
-    """A node that signs checkpoints in its member's name."""
+    """A node, or a root key, that signs checkpoints in its member's name."""
 
     node: int
     member: str
@@ -79,7 +85,10 @@ class Trust:
     members: int | None = None
     """So many members must have signed; without it more than half of them."""
     contracts: dict[str, int] = field(default_factory=dict)
-    """Contract ids by name: without that of `aeo`, authorizations are not told from other records."""
+    """Contract ids by name: without that of `aeo`, authorizations are not told from other records.
+
+    A genesis lacks the contracts that members installed later; a node's trust file has them.
+    """
     pin: Pin | None = None
 
     @classmethod
@@ -119,6 +128,11 @@ class Trust:
         return json.dumps(write(self), indent=2) + "\n"
 
 
+def signer_name(number: int) -> str:
+    """Returns what people call the signer with this number."""
+    return "root key" if number >= FIRST_ROOT_SIGNER else f"node {number}"
+
+
 def read_signer_set(reader: Reader) -> SignerSet:
     """A signer set with its version."""
     reader.array(3)
@@ -134,13 +148,26 @@ _Genesis = tuple[tuple[Signatory, ...], dict[str, int], dict[str, int]]
 
 
 def _read_genesis(reader: Reader) -> _Genesis:
-    """Its nodes, which all sign; the ids of its contracts; its parameters."""
+    """Its signers; the ids of its contracts; its parameters."""
     reader.array(8)
-    reader.constant(b"\1")  # version
-    reader.skip(3)  # name, time, members
-    signers = reader.items(_read_node)
+    version = reader.number()
+    if version not in _VERSIONS:
+        raise ProofError(f"the genesis has protocol version {version}, which needs a newer verifier")
+    reader.skip(2)  # name, time
+    members, signers = reader.items(_read_member), reader.items(_read_node)
+    if version > 1:
+        operating = {it.member for it in signers}
+        roots = enumerate((it for it in members if it[0] in operating), FIRST_ROOT_SIGNER)
+        signers += tuple(Signatory(number, member, key) for number, (member, key) in roots)
     reader.skip(1)  # identities
     return signers, dict(reader.items(_read_contract)), dict(reader.items(_read_parameter))
+
+
+def _read_member(reader: Reader) -> tuple[str, bytes]:
+    reader.array(4)
+    member = reader.text()
+    reader.skip(2)  # name, country
+    return member, reader.binary()
 
 
 def _read_node(reader: Reader) -> Signatory:
