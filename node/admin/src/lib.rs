@@ -1,11 +1,13 @@
 //! Administration tools that work on directories and ledgers, outside a running node.
 //!
 //! [`setup`] creates networks, channels, backups and replacement nodes. [`fsck`] checks and repairs a stopped
-//! node. [`audit`] re-executes a whole ledger. The tools return reports, which the CLI prints.
+//! node. [`audit`] re-executes a whole ledger. [`root`] drafts, signs and applies root statements.
+//! The tools return reports, which the CLI prints.
 //!
 //! This crate must never depend on the CLI.
 #![forbid(unsafe_code)]
 
 pub mod audit;
 pub mod fsck;
+pub mod root;
 pub mod setup;

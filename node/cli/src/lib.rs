@@ -13,6 +13,7 @@ pub mod audit;
 pub mod block;
 pub mod channel;
 pub mod completions;
+pub mod contract;
 pub mod coverage;
 pub mod devnet;
 pub mod document;
@@ -20,6 +21,7 @@ pub mod events;
 pub mod evidence;
 pub mod exchange;
 pub mod exit;
+pub mod founding;
 pub mod fsck;
 pub mod identity;
 pub mod import;
@@ -33,12 +35,14 @@ pub mod output;
 mod pages;
 pub mod progress;
 pub mod proof;
+pub mod proposal;
 pub mod qr;
 pub mod reading;
 pub mod receipt;
 pub mod record;
 #[cfg(test)]
 mod reference;
+pub mod root;
 pub mod sample;
 pub mod score;
 pub mod statement;
@@ -50,12 +54,10 @@ pub mod user;
 pub mod verify;
 pub mod webhook;
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use clap::{Parser, Subcommand};
-use precinto_admin::setup::init;
 use precinto_server::logging::{self, LogFormat};
-use serde_json::json;
 
 use target::{Target, TargetArgs};
 
@@ -81,15 +83,24 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Create a network, run it on this machine, or show its details
+    /// Create, found or join a network, run it on this machine, or show its details
     #[command(subcommand)]
-    Network(NetworkCommand),
+    Network(network::NetworkCommand),
     /// Create, list and leave channels that only some members share; other commands select a channel with --channel
     #[command(subcommand)]
     Channel(channel::ChannelCommand),
-    /// Run, inspect, back up or replace a node
+    /// Run, inspect, back up, move or replace a node
     #[command(subcommand)]
     Node(node::NodeCommand),
+    /// Examine the contract modules of a proposal before voting
+    #[command(subcommand)]
+    Contract(contract::ContractCommand),
+    /// Use the members' root keys: enable governance, recover a channel, or replace a root or admin key
+    #[command(subcommand)]
+    Root(root::RootCommand),
+    /// Propose changes to members, nodes, parameters and contracts, and vote on them
+    #[command(subcommand)]
+    Proposal(proposal::ProposalCommand),
     /// Verify a proof offline and show what it proves
     Verify(verify::Verify),
     /// List the evidence of node misconduct that the target node holds
@@ -156,25 +167,6 @@ enum Command {
     },
 }
 
-#[derive(Debug, Subcommand)]
-enum NetworkCommand {
-    /// Create a network: genesis, keys, accounts and a directory for each node
-    Init {
-        /// Network configuration file
-        #[arg(long, default_value = "network-configs/dev.toml")]
-        config: PathBuf,
-        /// Directory with the built contract modules
-        #[arg(long)]
-        contracts: PathBuf,
-    },
-    /// Run every node of the network until Ctrl-C; create the network first if it does not exist
-    Run(devnet::RunArgs),
-    /// Show the network's members and contracts
-    Show,
-    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
-    Policy,
-}
-
 impl Cli {
     /// Whether machines read the output.
     pub fn json(&self) -> bool {
@@ -190,36 +182,16 @@ impl Cli {
         }
         let of = Target::from_args;
         match command {
-            Command::Network(NetworkCommand::Init { config, contracts }) => {
-                let genesis = init::init(&config, &contracts, &target.dir)?;
-                let (name, dir) = (&genesis.name, target.dir.display());
-                let channel = genesis.hash().to_hex();
-                let made =
-                    json!({ "network": name, "directory": dir.to_string(), "channel": channel });
-                output::result(
-                    json,
-                    &made,
-                    format_args!("Created network {name} in {dir}: {channel}"),
-                );
-                Ok(())
-            }
-            Command::Network(NetworkCommand::Run(args)) => devnet::run(&args, &target.dir).await,
+            Command::Network(command) => network::run(command, &target, json).await,
             Command::Channel(command) => channel::run(command, &target, json).await,
             Command::Node(command) => node::run(command, &target, json, log_format).await,
+            Command::Contract(command) => contract::run(command, target, json).await,
+            Command::Root(command) => root::run(command, &target, json).await,
             Command::Fsck(args) => fsck::run(&args, json),
             Command::Verify(verify) => verify.run(&target, json),
             Command::Evidence(args) => evidence::run(args, &of(&target)?, json).await,
-            Command::Network(NetworkCommand::Show) => network::show(&of(&target)?, json).await,
-            Command::Network(NetworkCommand::Policy) => {
-                let policy = of(&target)?.client()?.tlog_policy().await?;
-                output::result(
-                    json,
-                    &json!({ "policy": policy }),
-                    format_args!("{}", policy.trim_end()),
-                );
-                Ok(())
-            }
             Command::Identity(command) => identity::run(command, &of(&target)?, json).await,
+            Command::Proposal(command) => proposal::run(command, &of(&target)?, json).await,
             Command::Aeo(command) => aeo::run(command, &of(&target)?, json).await,
             Command::Sample(args) => args.run(json),
             Command::Record(command) => record::run(command, &target, json).await,

@@ -3,25 +3,29 @@
 use std::{
     collections::BTreeMap,
     fs,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, mpsc},
     thread,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use precinto_core::{
+    StatePort,
     audit::{Audit, AuditError, Compared, Refusal},
     open::Tools,
 };
-use precinto_execution::{BlockEffects, Runtime};
+use precinto_execution::{BlockEffects, Registry, Runtime};
 use precinto_protocol::{
     block::{Block, ExecutedBlock},
+    cbor,
     genesis::Genesis,
-    hash::Hash,
+    hash::{Hash, sha256},
     identity::{KeyId, NodeId},
 };
 use precinto_server::{
+    files,
+    genesis::GENESIS_FILE,
     keyfile,
     node::{
         STACK_BYTES,
@@ -34,14 +38,25 @@ use precinto_storage::{
 };
 
 use super::{
+    dry_run::{Calls, DryRun},
     findings::{Evidence, Finding, Findings},
     pipeline::{self, FetchedCode, Prepared},
     source::{Cosigned, Source},
-    summary::{Summary, Verdict, Vouched},
+    summary::{Recovered, Summary, Verdict, Vouched},
 };
+use crate::root::replace;
 
 /// The auditor's number in its own storage: nobody's on the network.
-const NOBODY: NodeId = 0;
+pub(crate) const NOBODY: NodeId = 0;
+
+/// Directory of the ledger in an audit's directory.
+pub(crate) const DATA_DIRECTORY: &str = "data";
+
+/// Directory of the contract modules in an audit's directory.
+pub(crate) const CODE_DIRECTORY: &str = "code";
+
+/// Bytes of state writes that a dry run holds in memory at most.
+const MAX_DRY_RUN_BYTES: usize = 512 * 1024 * 1024;
 
 /// How long the members may take to sign the block that was the newest: usually a moment.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(10);
@@ -61,6 +76,9 @@ pub struct Auditor {
     findings: Findings,
     /// Height of the newest block up to which each node signed the same log.
     agreed: BTreeMap<NodeId, u64>,
+    /// The recoveries so far, and the file that keeps them for a resumed audit.
+    recoveries: Vec<Recovered>,
+    recoveries_file: PathBuf,
 }
 
 impl Auditor {
@@ -69,15 +87,28 @@ impl Auditor {
     /// # Errors
     /// If the directory is of another network or in use.
     pub fn open(to: &Path, genesis: &Genesis, source: Arc<dyn Source>) -> anyhow::Result<Auditor> {
-        let (code, data) = (CodeDirectory(to.join("code")), to.join("data"));
+        let (code, data) = (CodeDirectory(to.join(CODE_DIRECTORY)), to.join(DATA_DIRECTORY));
         fs::create_dir_all(&code.0).with_context(|| format!("cannot write to {}", to.display()))?;
         let ledger = own_ledger(&data, genesis.hash())?;
+        // `root sign --against` opens the ledger with this file.
+        if !to.join(GENESIS_FILE).exists() {
+            replace(&to.join(GENESIS_FILE), &cbor::encode(genesis))?;
+        }
+        let recoveries_file = to.join("recoveries.json");
+        let mut recoveries: Vec<Recovered> = Vec::new();
+        if recoveries_file.exists() {
+            recoveries = serde_json::from_slice(&files::read_small(&recoveries_file)?)
+                .with_context(|| format!("{} is damaged", recoveries_file.display()))?;
+        }
         let code = FetchedCode { kept: code, source: source.clone() };
         let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), &data)?;
         let steps = Audit::open(ledger, genesis, &tools)?;
         let findings = Findings::open(to.join("findings"))?;
         let network = genesis.name.clone();
-        Ok(Auditor { source, network, tools, steps, findings, agreed: BTreeMap::new() })
+        // An interrupted audit may have noted a recovery whose block it did not store.
+        recoveries.retain(|it| it.epoch <= steps.replay().origin().epoch);
+        let agreed = BTreeMap::new();
+        Ok(Auditor { source, network, tools, steps, findings, agreed, recoveries, recoveries_file })
     }
 
     /// Audits up to the source's newest block, and waits a moment for a majority of the members to sign
@@ -89,21 +120,119 @@ impl Auditor {
         let mut goal = None;
         let mut goes_on = self.meets_source()?;
         while goes_on {
-            // What was signed by now, the source has the blocks of.
-            let nodes: Vec<_> = self.steps.signers()?.nodes().cloned().collect();
-            let cosigned = self.source.checkpoints(&nodes)?;
-            goes_on = self.catch_up(told)?;
+            // A running node is asked first, so that it has the blocks of its checkpoints. A directory is asked last, when
+            // the signers are known.
+            let early = self.source.is_live().then(|| self.checkpoints()).transpose()?;
+            goes_on = self.catch_up(u64::MAX, told)?;
+            let cosigned = early.map_or_else(|| self.checkpoints(), Ok)?;
             self.compare(&cosigned, goes_on)?;
             let (height, deadline) = *goal
                 .get_or_insert_with(|| (self.head().height, Instant::now() + CONFIRMED_WITHIN));
             let waits = self.source.is_live() && self.findings.all().is_empty();
-            if self.confirmed()? >= height || !waits || Instant::now() >= deadline {
+            let settled = self.confirmed()? >= height && !self.awaits_signatures()?;
+            if settled || !waits || Instant::now() >= deadline {
                 break;
             }
             thread::sleep(PAUSE);
         }
         self.steps.ledger().sync()?;
         self.summary(goal.map_or(0, |(height, _)| height))
+    }
+
+    /// Replays the source's last `blocks` blocks with other modules, given by contract name. Each block starts from its real
+    /// prior state. The directory is audited only up to the start of that window, so that it serves later dry runs.
+    ///
+    /// # Errors
+    /// A module is missing or inadmissible, the directory is past the window's start, or the source's blocks are invalid.
+    pub fn dry_run(
+        mut self,
+        modules: &BTreeMap<String, Hash>,
+        blocks: u64,
+        told: Told<'_>,
+    ) -> anyhow::Result<DryRun> {
+        for (name, hash) in modules {
+            let module = self.source.module(hash)?.filter(|module| sha256(&[module]) == *hash);
+            let module =
+                module.with_context(|| format!("the node did not send module {hash} of {name}"))?;
+            let admitted = self.tools.runtime.admit(&module);
+            admitted.with_context(|| format!("the proposed module of {name} fails admission"))?;
+        }
+        let audited = self.head().height;
+        let to = self.source.blocks(audited + 1)?.newest;
+        let start = to.saturating_sub(blocks);
+        ensure!(
+            audited <= start,
+            "the audit directory is already at block {audited}, but the last {blocks} blocks start at block {}: use a \
+             separate directory for dry runs, or at most {} blocks",
+            start + 1,
+            to.saturating_sub(audited)
+        );
+        let valid = self.meets_source()? && self.catch_up(start, told)?;
+        self.steps.ledger().sync()?;
+        ensure!(
+            valid && self.head().height == start,
+            "the audit stopped after block {}: see findings/ in the audit directory",
+            self.head().height
+        );
+        let (source, keys) = (self.source.clone(), self.tools.keys.clone());
+        let report = DryRun { from: start + 1, to, ..DryRun::default() };
+        thread::scope(|scope| {
+            let blocks = pipeline::start(scope, source, start + 1, keys)?;
+            let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
+            let execute = thread
+                .spawn_scoped(scope, move || self.compare_all(blocks, modules, report, told))?;
+            execute.join().expect("execution answers bad blocks with errors")
+        })
+    }
+
+    /// Executes the window of a dry run in memory.
+    fn compare_all(
+        mut self,
+        blocks: mpsc::Receiver<anyhow::Result<Prepared>>,
+        modules: &BTreeMap<String, Hash>,
+        mut report: DryRun,
+        told: Told<'_>,
+    ) -> anyhow::Result<DryRun> {
+        let mut held = 0;
+        for height in report.from..=report.to {
+            let next =
+                blocks.recv().with_context(|| format!("the node did not send block {height}"))?;
+            let Prepared { block, handed, .. } = next?;
+            let failed = || format!("cannot execute block {height}");
+            let block = block.with_context(failed)?;
+            let real = self.steps.execute(&block, handed.state_root).with_context(failed)?;
+            ensure!(
+                real.effects.state_root == handed.state_root,
+                "block {height} gives another state root than the node reports: run `precinto audit`"
+            );
+            let calls = Calls::of(block.block(), |name| modules.contains_key(name));
+            if !calls.replaced.is_empty() {
+                let dry = self.steps.replay().dry_run(&block, modules).with_context(failed)?;
+                report.compare(&calls, &real.effects, &dry);
+            }
+            let writes = &real.effects.writes;
+            held += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
+            held +=
+                writes.record_logs.values().flat_map(|it| &it.entries).map(Vec::len).sum::<usize>();
+            ensure!(
+                held <= MAX_DRY_RUN_BYTES,
+                "the blocks from {} to {height} write more than 512 MiB of state: replay fewer blocks",
+                report.from
+            );
+            self.steps.go_on(real)?;
+            told(height, report.to);
+        }
+        Ok(report)
+    }
+
+    fn checkpoints(&self) -> anyhow::Result<Vec<Cosigned>> {
+        let nodes: Vec<_> = self.steps.signers()?.nodes().cloned().collect();
+        self.source.checkpoints(&nodes)
+    }
+
+    /// Whether the ledger ends with a recovery whose root signatures are not recorded.
+    fn awaits_signatures(&self) -> anyhow::Result<bool> {
+        Ok(Registry::new(&StatePort(self.steps.ledger().view())).recovery()?.is_some())
     }
 
     fn head(&self) -> BlockSummary {
@@ -127,8 +256,8 @@ impl Auditor {
         Ok(false)
     }
 
-    /// Executes the blocks that the source has and this ledger has not. Gives whether there may be more.
-    fn catch_up(&mut self, told: Told<'_>) -> anyhow::Result<bool> {
+    /// Executes the blocks that the source has and this ledger has not, up to height `last`. Gives whether there may be more.
+    fn catch_up(&mut self, last: u64, told: Told<'_>) -> anyhow::Result<bool> {
         let (source, keys) = (self.source.clone(), self.tools.keys.clone());
         let from = self.head().height + 1;
         thread::scope(|scope| {
@@ -136,8 +265,8 @@ impl Auditor {
             let (executed, written) = pipeline::write(scope, self.steps.ledger().clone())?;
             // Contracts run there, with native frames of their own.
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
-            let execute =
-                thread.spawn_scoped(scope, move || self.execute_all(blocks, &executed, told))?;
+            let execute = thread
+                .spawn_scoped(scope, move || self.execute_all(blocks, last, &executed, told))?;
             let more = execute.join().expect("execution answers bad blocks with errors");
             written.join().expect("storage answers with errors")?;
             more
@@ -147,10 +276,11 @@ impl Auditor {
     fn execute_all(
         &mut self,
         blocks: mpsc::Receiver<anyhow::Result<Prepared>>,
+        last: u64,
         executed: &mpsc::SyncSender<Arc<BlockBatch>>,
         told: Told<'_>,
     ) -> anyhow::Result<bool> {
-        for (height, next) in (self.head().height + 1..).zip(blocks) {
+        for (height, next) in (self.head().height + 1..=last).zip(blocks) {
             let next = match next {
                 Ok(next) => next,
                 Err(error) if is_damage(&error) => {
@@ -186,7 +316,14 @@ impl Auditor {
         match executed {
             Ok((leader, executed)) => {
                 self.judge(&executed.effects, leader, said, &Evidence::Block(&bytes))?;
-                Ok(Some(self.steps.go_on(executed)?))
+                let before = self.steps.replay().origin().epoch;
+                let after = self.steps.go_on(executed)?;
+                let epoch = self.steps.replay().origin().epoch;
+                if epoch != before {
+                    self.recoveries.push(Recovered { epoch, height });
+                    replace(&self.recoveries_file, &serde_json::to_vec(&self.recoveries)?)?;
+                }
+                Ok(Some(after))
             }
             Err(AuditError::Refused(refusal)) => {
                 let detail = format!("the block is not a valid next block: {refusal}");
@@ -231,7 +368,7 @@ impl Auditor {
         let (signers, head) = (self.steps.signers()?, self.head());
         for Cosigned { node, note } in cosigned {
             // One that was registered lately does not count yet.
-            let Some(signer) = signers.signer(*node) else { continue };
+            let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
             let who = format!("node {node} of {}", signer.member);
             let (height, code, detail) = match self.steps.compare(note, *node, &signer.key)? {
                 Compared::Ahead if !complete => continue,
@@ -294,7 +431,20 @@ impl Auditor {
     /// What it came to; `goal` is the height that was to be confirmed.
     fn summary(&self, goal: u64) -> anyhow::Result<Summary> {
         let (head, confirmed, signers) = (self.head(), self.confirmed()?, self.steps.signers()?);
-        let verdict = match self.findings.all() {
+        let mut findings = self.findings.all().to_vec();
+        // This finding is not stored: a later block may still record the signatures.
+        if self.awaits_signatures()? {
+            findings.push(Finding {
+                height: self.recoveries.last().map_or(head.height, |it| it.height),
+                code: "unsigned-recovery".into(),
+                detail: "the ledger ends with a recovery whose root signatures are not recorded, so nothing shows that \
+                         the members authorized it"
+                    .into(),
+                source: self.source.name(),
+            });
+            findings.sort();
+        }
+        let verdict = match findings.as_slice() {
             [] if confirmed >= goal => Verdict::Clean,
             [] => Verdict::Unconfirmed,
             _ => Verdict::Differs,
@@ -322,7 +472,8 @@ impl Auditor {
             confirmed,
             majority: signers.majority(),
             signers: signers.nodes().map(vouched).collect(),
-            findings: self.findings.all().to_vec(),
+            findings,
+            recoveries: self.recoveries.clone(),
         })
     }
 }

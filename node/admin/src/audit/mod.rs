@@ -11,18 +11,23 @@
 //! goes on when it is started again:
 //!
 //! ```text
-//! data/      the auditor's ledger
-//! code/      contract modules, by hash
-//! findings/  what differs, with evidence
+//! genesis.cbor     the channel's genesis
+//! data/            the auditor's ledger
+//! code/            contract modules, by hash
+//! findings/        what differs, with evidence
+//! recoveries.json  the recoveries in the ledger, if there are any
 //! ```
 
 mod auditor;
+mod dry_run;
 mod findings;
 mod pipeline;
 mod source;
 mod summary;
 
 pub use auditor::{Auditor, Told};
+pub(crate) use auditor::{CODE_DIRECTORY, DATA_DIRECTORY, NOBODY};
+pub use dry_run::{Difference, DryRun};
 pub use findings::Finding;
 pub use source::{RunningNode, Source, StoppedNode, Unusable};
-pub use summary::{Summary, Verdict, Vouched};
+pub use summary::{Recovered, Summary, Verdict, Vouched};

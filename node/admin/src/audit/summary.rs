@@ -73,6 +73,18 @@ pub struct Summary {
     pub signers: Vec<Vouched>,
     /// What differs, by height.
     pub findings: Vec<Finding>,
+    /// The recoveries that the audit crossed. The signed note omits them, because earlier releases refuse unknown fields.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoveries: Vec<Recovered>,
+}
+
+/// A recovery from the loss of a majority of the voters.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Recovered {
+    /// The epoch that it started.
+    pub epoch: u32,
+    /// Height of the recovery block.
+    pub height: u64,
 }
 
 /// How far a node signed the same log.
@@ -97,7 +109,7 @@ impl Summary {
     pub fn sign(&self, key: &SigningKey) -> String {
         let public_key = key.public();
         let auditor = Some(hex::encode(public_key.to_bytes()));
-        let signed = Summary { auditor, ..self.clone() };
+        let signed = Summary { auditor, recoveries: Vec::new(), ..self.clone() };
         let text = serde_json::to_string_pretty(&signed).expect("our own types serialize") + "\n";
         let name = signer_name(&self.channel);
         let signature = key.sign(text.as_bytes()).to_vec();
@@ -181,7 +193,17 @@ mod tests {
             majority: 3,
             signers: vec![Vouched { node: 1, member: "uy".into(), height: None }],
             findings: vec![],
+            recoveries: vec![],
         }
+    }
+
+    #[test]
+    fn a_recovery_adds_no_field_to_the_signed_note() {
+        let key = SigningKey::from_seed(&[1; 32]);
+        let recovered =
+            Summary { recoveries: vec![Recovered { epoch: 1, height: 7 }], ..summary() };
+        assert!(serde_json::to_string(&recovered).unwrap().contains("recoveries"));
+        assert!(!recovered.sign(&key).contains("recoveries"));
     }
 
     #[test]

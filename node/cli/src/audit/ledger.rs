@@ -9,7 +9,7 @@ use std::{
 use anyhow::Context;
 use clap::Args;
 use precinto_admin::audit::{
-    Auditor, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict,
+    Auditor, Recovered, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict,
 };
 use precinto_protocol::{hash::Hash, keys::SigningKey};
 use precinto_server::{
@@ -107,7 +107,7 @@ fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<
 }
 
 /// Says what can be done about an audit that came to no end.
-fn explained(error: anyhow::Error) -> anyhow::Error {
+pub(crate) fn explained(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(unusable) = error.downcast_ref() {
         return match unusable {
@@ -167,6 +167,9 @@ fn print(summary: &Summary, json: bool) {
          blocks, up to {time}\nAt least {majority} members signed the same history up to \
          block {confirmed}"
     ));
+    for Recovered { epoch, height } in &summary.recoveries {
+        output::line(format_args!("A recovery started epoch {epoch} at block {height}"));
+    }
     let verdict = match summary.verdict {
         Verdict::Clean => "No differences found",
         Verdict::Unconfirmed => "No differences found, but the newest blocks are not confirmed",

@@ -1,0 +1,201 @@
+//! The comparison of a block's real execution with its execution by proposed modules.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_execution::BlockEffects;
+use precinto_protocol::{
+    block::Block,
+    governance::{CONTRACT, ROOT_STATEMENT},
+    hash::sha256,
+    outcome::{Outcome, OutcomeRecord},
+    registry::SYSTEM_CONTRACT,
+    state::StateKey,
+    transaction::{Transaction, TransactionId},
+};
+use serde::Serialize;
+
+/// Differences that are listed; further ones are only counted.
+const MAX_DIFFERENCES: usize = 1000;
+/// Bytes of a value that are shown; a hash stands for the rest.
+const SHOWN_BYTES: usize = 256;
+
+/// The result of a dry run.
+#[derive(Debug, Default, Serialize)]
+pub struct DryRun {
+    /// Height of the first block that was replayed; above `to` if the ledger has no block.
+    pub from: u64,
+    /// Height of the last one.
+    pub to: u64,
+    /// Number of transactions that called a replaced contract.
+    pub compared: u64,
+    /// Fuel that those transactions used.
+    pub fuel_before: u64,
+    /// Fuel that they use with the proposed modules.
+    pub fuel_after: u64,
+    /// Number of differences, including those that are not listed.
+    pub difference_count: u64,
+    /// The first 1,000 differences.
+    pub differences: Vec<Difference>,
+}
+
+/// One thing that the proposed modules would have done differently.
+#[derive(Debug, Serialize)]
+pub struct Difference {
+    /// Height of the block.
+    pub height: u64,
+    /// The transaction; absent for a state write in a block with several compared transactions.
+    pub transaction: Option<String>,
+    /// The transaction's `contract.method`.
+    pub method: Option<String>,
+    /// `outcome`, `result`, `events` or `state`.
+    pub kind: &'static str,
+    /// The state key in hexadecimal, for the kind `state`.
+    pub key: Option<String>,
+    /// What happened.
+    pub before: String,
+    /// What would have happened.
+    pub after: String,
+}
+
+/// The transactions of a block.
+pub(super) struct Calls {
+    /// The `contract.method` of each transaction.
+    methods: BTreeMap<TransactionId, String>,
+    /// The transactions that run a replaced module.
+    pub(super) replaced: BTreeSet<TransactionId>,
+}
+
+impl Calls {
+    pub(super) fn of(block: &Block, is_replaced: impl Fn(&str) -> bool) -> Calls {
+        let mut calls = Calls { methods: BTreeMap::new(), replaced: BTreeSet::new() };
+        for transaction in
+            block.content().items.iter().filter_map(|it| Transaction::decode(it).ok())
+        {
+            let (id, call) = (transaction.id(), transaction.statement.call());
+            calls.methods.insert(id, format!("{}.{}", call.contract, call.method));
+            let is_native = call.contract == CONTRACT && call.method == ROOT_STATEMENT;
+            if is_replaced(&call.contract) && !is_native {
+                calls.replaced.insert(id);
+            }
+        }
+        calls
+    }
+}
+
+impl DryRun {
+    /// Adds the differences of one block. Calls of other contracts are compared too, because they may read what differs.
+    pub(super) fn compare(&mut self, calls: &Calls, real: &BlockEffects, dry: &BlockEffects) {
+        let difference = |id: Option<&TransactionId>,
+                          kind: &'static str,
+                          [before, after]: [String; 2]| Difference {
+            height: real.height,
+            transaction: id.map(|id| id.0.to_hex()),
+            method: id.and_then(|id| calls.methods.get(id).cloned()),
+            kind,
+            key: None,
+            before,
+            after,
+        };
+        let sides = [real, dry].map(transactions);
+        let (mut compared, mut other_outcome) = (Vec::new(), false);
+        for id in calls.methods.keys() {
+            let [before, after] = [sides[0].get(id), sides[1].get(id)];
+            if calls.replaced.contains(id) && (before.is_some() || after.is_some()) {
+                compared.push(id);
+                self.fuel_before += before.map_or(0, |it| it.0.fuel);
+                self.fuel_after += after.map_or(0, |it| it.0.fuel);
+            }
+            let outcomes = [before, after].map(|it| outcome(it.map(|it| &it.0.outcome)));
+            if outcomes[0] != outcomes[1] {
+                other_outcome = true;
+                self.add(difference(Some(id), "outcome", outcomes));
+            } else if let (Some(before), Some(after)) = (before, after) {
+                if before.0.result != after.0.result {
+                    self.add(difference(
+                        Some(id),
+                        "result",
+                        [before, after].map(|it| shown(&it.0.result)),
+                    ));
+                }
+                if before.1 != after.1 {
+                    self.add(difference(
+                        Some(id),
+                        "events",
+                        [before, after].map(|it| it.1.join(", ")),
+                    ));
+                }
+            }
+        }
+        self.compared += compared.len() as u64;
+        let only = compared.first().copied().filter(|_| compared.len() == 1);
+        // The writes of a single transaction with another outcome add no information.
+        if only.is_some() && other_outcome {
+            return;
+        }
+        let sides = [real, dry].map(writes);
+        let keys: BTreeSet<&StateKey> =
+            sides.iter().flat_map(|side| side.keys().copied()).collect();
+        for key in keys.into_iter().filter(|key| key.contract() != SYSTEM_CONTRACT) {
+            let values = [0, 1].map(|side: usize| {
+                sides[side].get(key).cloned().unwrap_or_else(|| "not written".into())
+            });
+            if values[0] != values[1] {
+                self.add(Difference {
+                    key: Some(hex::encode(key.as_bytes())),
+                    ..difference(only, "state", values)
+                });
+            }
+        }
+    }
+
+    fn add(&mut self, difference: Difference) {
+        self.difference_count += 1;
+        if self.differences.len() < MAX_DIFFERENCES {
+            self.differences.push(difference);
+        }
+    }
+}
+
+/// Returns the record and the events of each executed transaction.
+fn transactions(effects: &BlockEffects) -> BTreeMap<TransactionId, (&OutcomeRecord, Vec<String>)> {
+    let mut all: BTreeMap<TransactionId, (&OutcomeRecord, Vec<String>)> =
+        effects.outcomes.iter().map(|(id, record)| (*id, (record, Vec::new()))).collect();
+    for emitted in &effects.events {
+        if let Some((_, events)) = all.get_mut(&emitted.transaction) {
+            events.push(format!("{} {}", emitted.event.topic, shown(&emitted.event.payload)));
+        }
+    }
+    all
+}
+
+/// Describes the write to each key.
+fn writes(effects: &BlockEffects) -> BTreeMap<&StateKey, String> {
+    let mut all = BTreeMap::new();
+    for (key, value) in &effects.writes.plain {
+        all.insert(key, value.as_deref().map_or_else(|| "removed".to_owned(), shown));
+    }
+    for (key, append) in &effects.writes.record_logs {
+        all.insert(
+            key,
+            format!("{} appended: {}", append.entries.len(), shown(&append.entries.concat())),
+        );
+    }
+    all
+}
+
+fn outcome(outcome: Option<&Outcome>) -> String {
+    match outcome {
+        Some(Outcome::Committed) => "committed".into(),
+        Some(Outcome::Rejected { code }) => format!("rejected: {code}"),
+        None => "not executed".into(),
+    }
+}
+
+/// Returns a text of bounded length that differs for different bytes.
+fn shown(bytes: &[u8]) -> String {
+    if bytes.len() <= SHOWN_BYTES {
+        return hex::encode(bytes);
+    }
+    let (start, hash) = (hex::encode(&bytes[..SHOWN_BYTES]), sha256(&[bytes]).to_hex());
+    format!("{start}... ({} bytes, SHA-256 {hash})", bytes.len())
+}

@@ -1,0 +1,159 @@
+//! What a root statement decides, as signers read it.
+
+use std::collections::BTreeMap;
+
+use precinto_core::recovery::StatementFile;
+use precinto_protocol::{
+    governance::{Configuration, RootAction},
+    identity::{KeyId, MemberId, NodeId},
+    keys::verify_signature,
+    registry::Node,
+};
+use serde::Serialize;
+
+use super::{document::unfit, draft::now_ms};
+
+/// The content of a statement file. Hashes and ids are hexadecimal.
+#[derive(Debug, Serialize)]
+pub struct Decision {
+    /// `enable` or `recover`.
+    pub action: &'static str,
+    /// The statement's digest, which signers compare out of band.
+    pub digest: String,
+    /// Genesis hash of the channel.
+    pub channel: String,
+    /// The epoch in which the statement is signed. A recovery starts the next one.
+    pub epoch: u64,
+    /// Size of the log at the statement's checkpoint, where a recovery cuts the log.
+    pub size: u64,
+    /// Root of the log at that size.
+    pub root: String,
+    /// Hash of the governance module that is installed.
+    pub code_hash: Option<String>,
+    /// The policy of each of that module's methods.
+    pub policies: BTreeMap<String, String>,
+    /// Nodes that continue after a recovery, in their new roles.
+    pub kept: Vec<NodeLine>,
+    /// Nodes that a recovery retires.
+    pub retired: Vec<NodeLine>,
+    /// Nodes that a recovery registers.
+    pub added: Vec<NodeLine>,
+    /// Transactions beyond the cut, according to the drafting node.
+    pub cut_off: Vec<String>,
+    /// Members with a valid signature.
+    pub signed: Vec<MemberId>,
+    /// The other members.
+    pub unsigned: Vec<MemberId>,
+    /// Number of members that must sign.
+    pub needed: usize,
+    /// Whether the signatures suffice.
+    pub complete: bool,
+    /// The reason why they do not.
+    pub problem: Option<String>,
+}
+
+/// A node in a recovery.
+#[derive(Debug, Serialize)]
+pub struct NodeLine {
+    /// Its id.
+    pub node: NodeId,
+    /// Its member.
+    pub member: MemberId,
+    /// Its role.
+    pub role: String,
+    /// Its peer addresses.
+    pub addresses: Vec<String>,
+    /// The ids of its keys, by purpose.
+    pub key_ids: BTreeMap<&'static str, String>,
+}
+
+impl NodeLine {
+    fn of(node: &Node) -> NodeLine {
+        let keys = [
+            ("identity", &node.identity_key),
+            ("network", &node.network_key),
+            ("attestation", &node.attestation_key),
+        ];
+        NodeLine {
+            node: node.id,
+            member: node.member.clone(),
+            role: node.role.to_string(),
+            addresses: node.addresses.clone(),
+            key_ids: keys.map(|(purpose, key)| (purpose, KeyId::of(key).0.to_hex())).into(),
+        }
+    }
+}
+
+/// Returns the configuration after the statement, according to the file.
+pub(super) fn effect(file: &StatementFile) -> anyhow::Result<Configuration> {
+    let time_ms = match &file.signed.seal {
+        Some(seal) => seal.head.block.time_ms,
+        None => now_ms()?,
+    };
+    Ok(file.signed.statement.effect(&file.configuration, time_ms, &verify_signature)?)
+}
+
+impl Decision {
+    /// Describes a statement, or refuses one that does not fit the configuration in its file.
+    pub fn of(file: &StatementFile) -> anyhow::Result<Decision> {
+        let (statement, before, after) =
+            (&file.signed.statement, &file.configuration, effect(file)?);
+        let (digest, cut) = (statement.digest(), statement.checkpoint);
+        let (mut signed, mut unsigned) = (Vec::new(), Vec::new());
+        for member in &before.members {
+            let valid = file.signed.signatures.iter().any(|it| {
+                it.member == member.id
+                    && verify_signature(&member.root_key, digest.as_bytes(), &it.signature)
+            });
+            let list = if valid { &mut signed } else { &mut unsigned };
+            list.push(member.id.clone());
+        }
+        let problem = file.signed.verify(before, &verify_signature).err().map(|it| it.message);
+        let mut decision = Decision {
+            action: "enable",
+            digest: digest.to_hex(),
+            channel: cut.genesis.to_hex(),
+            epoch: cut.epoch,
+            size: cut.size,
+            root: cut.root.to_hex(),
+            code_hash: None,
+            policies: BTreeMap::new(),
+            kept: Vec::new(),
+            retired: Vec::new(),
+            added: Vec::new(),
+            cut_off: file.cut_off.iter().map(|id| id.0.to_hex()).collect(),
+            signed,
+            unsigned,
+            needed: statement.needed(before),
+            complete: problem.is_none(),
+            problem,
+        };
+        match &statement.action {
+            RootAction::Enable(module) => {
+                decision.code_hash = Some(module.code_hash.to_hex());
+                let policies = module.policies.iter();
+                decision.policies =
+                    policies.map(|it| (it.method.clone(), it.policy.clone())).collect();
+            }
+            RootAction::Recover(recovery) if recovery.cut_off != file.cut_off.len() as u64 => {
+                return Err(unfit(
+                    "the file was altered: its list of lost transactions differs from the statement",
+                ));
+            }
+            RootAction::Recover(_) => {
+                decision.action = "recover";
+                for node in &after.nodes {
+                    let list = match before.node(node.id) {
+                        None => &mut decision.added,
+                        Some(_) if node.is_active() => &mut decision.kept,
+                        Some(old) if old.is_active() => &mut decision.retired,
+                        Some(_) => continue,
+                    };
+                    list.push(NodeLine::of(node));
+                }
+            }
+            _ => return Err(unfit("this release does not know the statement's action")),
+        }
+        Ok(decision)
+    }
+}

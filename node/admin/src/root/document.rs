@@ -1,0 +1,103 @@
+//! Reading and writing the files of root statements and root calls.
+
+use std::{fs, path::Path};
+
+use anyhow::{Context, ensure};
+use precinto_core::recovery::StatementFile;
+use precinto_protocol::{
+    cbor,
+    governance::{Objection, RootCall, code},
+};
+use precinto_server::{files, keyfile};
+
+/// The content of a file that root keys sign.
+#[allow(clippy::large_enum_variant, reason = "a command reads one file")]
+pub enum Document {
+    /// A decision of several members.
+    Statement(StatementFile),
+    /// A change that one member makes alone.
+    Call(RootCall),
+}
+
+impl Document {
+    /// Reads a file of either kind.
+    pub fn read(file: &Path) -> anyhow::Result<Document> {
+        let name = file.display();
+        let bytes = files::read_small(file).with_context(|| format!("cannot read {name}"))?;
+        let statement = cbor::decode(&bytes).map(Document::Statement);
+        let document = statement.or_else(|_| cbor::decode(&bytes).map(Document::Call));
+        document.map_err(|_| {
+            unfit(format!("{name} is damaged, or is not a root statement or a root call"))
+        })
+    }
+}
+
+/// Returns the refusal of a statement.
+pub(super) fn unfit(message: impl Into<String>) -> anyhow::Error {
+    Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() }.into()
+}
+
+pub(super) fn read_statement(file: &Path) -> anyhow::Result<StatementFile> {
+    match Document::read(file)? {
+        Document::Statement(statement) => Ok(statement),
+        Document::Call(_) => Err(unfit(format!(
+            "{} is a root call, which is already signed: run `precinto root submit`",
+            file.display()
+        ))),
+    }
+}
+
+/// Refuses a path that exists: the file could be a key, or a statement with signatures.
+pub fn check_absent(file: &Path) -> anyhow::Result<()> {
+    ensure!(
+        file.symlink_metadata().is_err(),
+        "{} already exists and is not overwritten",
+        file.display()
+    );
+    Ok(())
+}
+
+/// Writes a new file atomically.
+pub fn write_new(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    check_absent(file)?;
+    replace(file, bytes)
+}
+
+/// Creates or replaces a file atomically.
+pub(crate) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    let draft = file.with_extension(hex::encode(keyfile::random::<8>()));
+    let written = fs::write(&draft, bytes).and_then(|()| files::publish(&draft, file));
+    if written.is_err() {
+        // The draft may not exist, and the first error is the cause.
+        let _ = fs::remove_file(&draft);
+    }
+    written.with_context(|| format!("cannot write {}", file.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{governance::RootChange, hash::Hash, keys::SigningKey};
+
+    use super::*;
+    use crate::root::call;
+
+    #[test]
+    fn a_root_call_is_read_back_and_overwrites_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let [key, file, other] = ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
+        let root = SigningKey::from_seed(&[1; 32]);
+        let make =
+            |key: &Path, to: &Path| call(Hash::ZERO, "uy", RootChange::RotateRoot, &root, key, to);
+        let made = make(&key, &file).unwrap();
+        assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == made));
+        assert!(read_statement(&file).is_err());
+
+        for (key, to) in [(&key, &other), (&other, &key), (&other, &file), (&other, &other)] {
+            assert!(make(key, to).is_err());
+            assert!(!other.exists());
+        }
+        assert_eq!(keyfile::read_signing_key(&key).unwrap().public().to_bytes(), made.request.key);
+        let refusal = Document::read(&key).err().unwrap();
+        assert_eq!(refusal.downcast_ref::<Objection>().unwrap().code, code::BAD_ROOT_STATEMENT);
+    }
+}

@@ -1,0 +1,169 @@
+//! Drafting and signing.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use anyhow::{Context, ensure};
+use precinto_core::{StatePort, recovery::StatementFile};
+use precinto_execution::Registry;
+use precinto_protocol::{
+    aeo::DAY_MS,
+    cbor,
+    checkpoint::Checkpoint,
+    genesis::is_member_id,
+    governance::{
+        Configuration, Installation, NewNode, ReplaceNode, RootAction, RootCall, RootChange,
+        RootRequest, RootStatement, SignedStatement,
+    },
+    hash::Hash,
+    identity::MemberId,
+    keys::{SigningKey, verify_signature},
+    membership::Membership,
+    registry::NodeRole,
+};
+use precinto_server::{files, keyfile};
+
+use super::{
+    decision::Decision,
+    document::{check_absent, read_statement, replace, unfit, write_new},
+    storage::Storage,
+};
+
+/// Time in which a root call must be submitted.
+const CALL_VALID_MS: u64 = 7 * DAY_MS;
+
+pub(super) fn now_ms() -> anyhow::Result<u64> {
+    Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64)
+}
+
+/// Drafts the statement that enables governance with this version of the governance contract.
+pub fn enable(
+    configuration: Configuration,
+    checkpoint: Checkpoint,
+    installation: Installation,
+) -> anyhow::Result<StatementFile> {
+    let statement = RootStatement { checkpoint, action: RootAction::Enable(installation) };
+    statement.effect(&configuration, now_ms()?, &verify_signature)?;
+    let signed = SignedStatement { statement, signatures: Vec::new(), seal: None };
+    Ok(StatementFile { signed, configuration, cut_off: Vec::new() })
+}
+
+/// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are request files of replacement nodes.
+pub fn recover(
+    dir: &Path,
+    survivors: Membership,
+    successors: &[PathBuf],
+) -> anyhow::Result<StatementFile> {
+    let storage = Storage::of_node(dir)?;
+    let node = storage.ledger.identity().node;
+    if !survivors.contains(node) {
+        return Err(unfit(format!(
+            "node {node} drafts the recovery, so it must survive: name it with --voter or --learner"
+        )));
+    }
+    if storage.ledger.head().is_none() {
+        return Err(unfit(format!("node {node} has never run, so it has no ledger to continue")));
+    }
+    let configuration = Registry::new(&StatePort(storage.ledger.view())).configuration()?;
+    let mut new: Vec<NewNode> = Vec::new();
+    for file in successors {
+        let next = successor(file, &configuration, &survivors, &new);
+        new.push(next.with_context(|| format!("--successor {}", file.display()))?);
+    }
+    // Node ids must rise in the order of registration.
+    new.sort_by_key(|it| it.request.successor.id);
+    storage.execute(|survivor| Ok(survivor.draft(survivors, new)?))
+}
+
+/// Reads the request of a node that takes the member and the role of a lost one.
+fn successor(
+    file: &Path,
+    configuration: &Configuration,
+    survivors: &Membership,
+    others: &[NewNode],
+) -> anyhow::Result<NewNode> {
+    let request: ReplaceNode = cbor::decode(&files::read_small(file)?).map_err(|_| {
+        unfit("the file is not the replace-node.cbor of `precinto node restore` or `precinto node prepare`")
+    })?;
+    let id = request.successor.replaces;
+    let refuse = |reason: &str| unfit(format!("the request replaces node {id}, which {reason}"));
+    let old = configuration.node(id).filter(|node| node.is_active());
+    let old = old.ok_or_else(|| refuse("is not an active node of this channel"))?;
+    if survivors.contains(id) {
+        return Err(refuse("is named as a survivor"));
+    }
+    if others.iter().any(|it| it.request.successor.replaces == id) {
+        return Err(refuse("already has a successor"));
+    }
+    let role = if old.role == NodeRole::Learner { NodeRole::Learner } else { NodeRole::Voter };
+    Ok(NewNode { member: old.member.clone(), role, request })
+}
+
+/// Adds a member's signature to a statement file. A recovery is first reproduced from the ledger in `against`, unless the
+/// signer accepts it `unverified`. Returns the member and the decision.
+pub fn sign(
+    file: &Path,
+    key: &SigningKey,
+    against: Option<&Path>,
+    unverified: bool,
+) -> anyhow::Result<(MemberId, Decision)> {
+    let mut statement = read_statement(file)?;
+    let is_recovery = matches!(statement.signed.statement.action, RootAction::Recover(_));
+    match against {
+        Some(dir) => {
+            ensure!(
+                is_recovery,
+                "--against verifies recoveries only, and this statement is not a recovery"
+            );
+            let storage = Storage::of_audit_or_node(dir)?;
+            if storage.genesis.hash() != statement.signed.statement.checkpoint.genesis {
+                return Err(unfit(format!(
+                    "the statement is for another channel than {}",
+                    dir.display()
+                )));
+            }
+            storage.execute(|survivor| Ok(survivor.reproduce(&statement)?))?;
+        }
+        None => ensure!(
+            unverified || !is_recovery,
+            "a recovery decides which history continues: verify it with --against (the directory of an audit of the \
+             survivor, or of another stopped survivor), or trust the drafting member with --unverified"
+        ),
+    }
+    let member = statement.sign(key)?;
+    let decision = Decision::of(&statement)?;
+    replace(file, &cbor::encode(&statement))?;
+    Ok((member, decision))
+}
+
+/// Creates the key file `new_key`, and writes the root call that registers the key to `to`.
+pub fn call(
+    channel: Hash,
+    member: &str,
+    change: RootChange,
+    root_key: &SigningKey,
+    new_key: &Path,
+    to: &Path,
+) -> anyhow::Result<RootCall> {
+    ensure!(is_member_id(member), "{member:?} is not a valid member id");
+    check_absent(new_key)?;
+    check_absent(to)?;
+    let new = SigningKey::from_seed(&keyfile::random());
+    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + CALL_VALID_MS);
+    let request = RootRequest { channel, member: member.to_owned(), change, key, expires_ms };
+    let digest = request.digest();
+    let (signature, possession) = (root_key.sign(digest.as_bytes()), new.sign(digest.as_bytes()));
+    let call = RootCall { request, signature, possession };
+    // The key is stored first: a call without its key would lock the member out.
+    keyfile::create(new_key, &new.seed())?;
+    if let Err(error) = write_new(to, &cbor::encode(&call)) {
+        if !to.exists() || to == new_key {
+            fs::remove_file(new_key)?;
+        }
+        return Err(error);
+    }
+    Ok(call)
+}

@@ -1,0 +1,17 @@
+//! Root statements and root calls: the files that members sign offline with their root keys.
+//!
+//! The rules are in [`precinto_protocol::governance`] and [`precinto_core::recovery`]. This module reads and writes the files
+//! and the directories of stopped nodes. A refusal is an [`Objection`](precinto_protocol::governance::Objection).
+
+mod apply;
+mod decision;
+mod document;
+mod draft;
+mod storage;
+
+pub use apply::{Applied, Outcome, apply};
+pub use decision::{Decision, NodeLine};
+pub(crate) use document::replace;
+pub use document::{Document, check_absent, write_new};
+pub use draft::{call, enable, recover, sign};
+pub use precinto_core::recovery::StatementFile;

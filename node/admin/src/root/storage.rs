@@ -1,0 +1,82 @@
+//! The storage of a stopped node or of an audit, opened for a recovery.
+
+use std::{
+    path::{Path, PathBuf},
+    thread,
+};
+
+use anyhow::{Context, ensure};
+use precinto_core::recovery::{RecoveryError, Survivor};
+use precinto_execution::Runtime;
+use precinto_protocol::{genesis::Genesis, identity::NodeId};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    node::{
+        STACK_BYTES,
+        boot::{self, CodeDirectory},
+    },
+    node_config::{NODE_FILE, NodeConfig},
+};
+use precinto_storage::{ChannelDirectory, Ledger, RaftLog};
+
+use crate::audit::{CODE_DIRECTORY, DATA_DIRECTORY, NOBODY};
+
+/// An opened channel. Its lock keeps the node from starting.
+pub(super) struct Storage {
+    pub(super) genesis: Genesis,
+    pub(super) raft_log: RaftLog,
+    pub(super) ledger: Ledger,
+    data: PathBuf,
+    code: PathBuf,
+}
+
+impl Storage {
+    /// Opens the directory of a stopped node, or of one of its further channels.
+    pub(super) fn of_node(dir: &Path) -> anyhow::Result<Storage> {
+        let config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        Storage::open(&config.genesis, config.node, config.data, config.code)
+    }
+
+    /// Opens the directory of an audit or of a stopped node.
+    pub(super) fn of_audit_or_node(dir: &Path) -> anyhow::Result<Storage> {
+        if dir.join(NODE_FILE).exists() {
+            return Storage::of_node(dir);
+        }
+        let (genesis, data) = (dir.join(GENESIS_FILE), dir.join(DATA_DIRECTORY));
+        ensure!(
+            genesis.exists() && data.exists(),
+            "{} is neither a node's directory nor a directory that this release's `precinto audit` has used",
+            dir.display()
+        );
+        Storage::open(&genesis, NOBODY, data, dir.join(CODE_DIRECTORY))
+    }
+
+    fn open(genesis: &Path, node: NodeId, data: PathBuf, code: PathBuf) -> anyhow::Result<Storage> {
+        let genesis = read_genesis(genesis)?;
+        let (raft_log, ledger) = ChannelDirectory::new(&data).open(node, &genesis.hash())?;
+        Ok(Storage { genesis, raft_log, ledger, data, code })
+    }
+
+    /// Runs `work` on a thread with enough stack for contracts.
+    pub(super) fn execute<T: Send>(
+        &self,
+        work: impl FnOnce(&Survivor<'_>) -> anyhow::Result<T> + Send,
+    ) -> anyhow::Result<T> {
+        let run = move || {
+            let code = Box::new(CodeDirectory(self.code.clone()));
+            let (tools, _) = boot::tools(Runtime::on_demand, code, &self.data)?;
+            let Storage { genesis, raft_log, ledger, .. } = self;
+            work(&Survivor { raft_log, ledger, genesis, tools: &tools })
+        };
+        let result = thread::scope(|scope| {
+            let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
+            let thread = thread.spawn_scoped(scope, run).context("cannot start a thread")?;
+            thread.join().expect("execution reports failures as errors")
+        });
+        // Callers look for the objection, which a transparent variant hides.
+        result.map_err(|error| match error.downcast_ref::<RecoveryError>() {
+            Some(RecoveryError::Refused(objection)) => anyhow::Error::new(objection.clone()),
+            _ => error,
+        })
+    }
+}

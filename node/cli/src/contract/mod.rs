@@ -1,0 +1,67 @@
+//! `precinto contract`: examining the modules of a proposal before voting on it.
+
+mod check;
+mod dry_run;
+
+use std::path::PathBuf;
+
+use clap::{Subcommand, value_parser};
+
+use crate::{
+    exit::Failure,
+    login::session_file,
+    target::{Target, TargetArgs},
+};
+
+/// A way to examine a proposal's modules.
+#[derive(Debug, Subcommand)]
+pub enum ContractCommand {
+    /// Replay the last blocks with a proposal's modules, and show what would have differed; the exit code is 0 even if
+    /// there are differences. Needs the role auditor; the default account is auditor
+    DryRun {
+        /// Number of the proposal
+        proposal: u64,
+        /// Working directory, in which the ledger is audited up to the first replayed block; later dry runs continue there
+        #[arg(long, value_name = "DIR")]
+        audit: PathBuf,
+        /// Number of blocks to replay, at most 10000
+        #[arg(long, default_value_t = 1000, value_parser = value_parser!(u64).range(1..=10_000))]
+        blocks: u64,
+    },
+    /// Compare built modules with a proposal: hash, contract id and methods. The exit code is 1 if they differ
+    Check {
+        /// Number of the proposal
+        proposal: u64,
+        /// Directory with the built modules and their manifests
+        #[arg(long, value_name = "DIR")]
+        contracts: PathBuf,
+    },
+}
+
+/// Runs the command.
+pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> anyhow::Result<()> {
+    let mut target = Target::from_args(&args)?;
+    // Only auditors may read whole blocks, so the usual default account would always be refused.
+    let is_default =
+        args.account.is_none() && args.url.is_none() && !session_file(target.url())?.exists();
+    if is_default && matches!(command, ContractCommand::DryRun { .. }) {
+        args.account = Some("auditor".into());
+        target = Target::from_args(&args)?;
+    }
+    let (ContractCommand::DryRun { proposal, .. } | ContractCommand::Check { proposal, .. }) =
+        command;
+    let modules = target.client()?.proposal(proposal).await?.proposal.modules;
+    if modules.is_empty() {
+        let message = format!("proposal {proposal} installs no contract");
+        let hint = format!("run `precinto proposal show {proposal}` to see its changes");
+        return Err(Failure::failed("no-modules", message, hint).into());
+    }
+    match command {
+        ContractCommand::DryRun { audit, blocks, .. } => {
+            dry_run::run(proposal, &modules, audit, blocks, &target, json).await
+        }
+        ContractCommand::Check { contracts, .. } => {
+            check::run(proposal, &modules, &contracts, json)
+        }
+    }
+}

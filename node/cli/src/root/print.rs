@@ -1,0 +1,120 @@
+//! The output of the `root` commands.
+
+use precinto_admin::root::{Applied, Decision, Outcome};
+use precinto_protocol::{
+    governance::{RootChange, RootRequest},
+    identity::KeyId,
+};
+use serde_json::json;
+
+use crate::output;
+
+/// Prints text from another member's file. Control characters could hide from a signer what the file decides.
+fn line(text: &str) {
+    output::line(format_args!("{}", text.replace(char::is_control, "\u{fffd}")));
+}
+
+pub(super) fn decision(decision: &Decision, json: bool) {
+    if json {
+        return output::json(decision);
+    }
+    let Decision { digest, channel, epoch, size, root, needed, .. } = decision;
+    match &decision.code_hash {
+        Some(module) => {
+            line(&format!("Enable governance on channel {channel}"));
+            line(&format!("Checkpoint: epoch {epoch}, {size} leaves, root {root}"));
+            line(&format!("Module: {module}"));
+            for (method, policy) in &decision.policies {
+                line(&format!("  {method}: {policy}"));
+            }
+        }
+        None => {
+            line(&format!("Recover channel {channel}"));
+            line(&format!("Epoch: {epoch} ends, {} starts", epoch.saturating_add(1)));
+            line(&format!("Cut: {size} leaves, root {root}"));
+            for (fate, nodes) in
+                [("Keep", &decision.kept), ("Retire", &decision.retired), ("Add", &decision.added)]
+            {
+                for node in nodes {
+                    let addresses = node.addresses.join(", ");
+                    line(&format!(
+                        "{fate} node {} of {}: {}, at {addresses}",
+                        node.node, node.member, node.role
+                    ));
+                    for (purpose, id) in &node.key_ids {
+                        line(&format!("  {purpose} key {id}"));
+                    }
+                }
+            }
+            transactions("Transactions cut off at the drafting node", &decision.cut_off);
+        }
+    }
+    let list = |members: &[String]| {
+        if members.is_empty() { "none".to_owned() } else { members.join(", ") }
+    };
+    line(&format!("Statement digest: {digest}"));
+    line(&format!(
+        "Signed: {} ({} of {needed} required)",
+        list(&decision.signed),
+        decision.signed.len()
+    ));
+    line(&format!("Not signed: {}", list(&decision.unsigned)));
+    match &decision.problem {
+        Some(problem) => line(&format!("Incomplete: {problem}")),
+        None => line("The signatures are complete"),
+    }
+}
+
+pub(super) fn call(request: &RootRequest, json: bool) {
+    let (action, revoke_others, text) = match request.change {
+        RootChange::RotateRoot => ("rotate-root", false, "Replace the root key"),
+        RootChange::EnrolAdmin { revoke_others: false } => {
+            ("enrol-admin", false, "Enrol an admin key")
+        }
+        RootChange::EnrolAdmin { revoke_others: true } => {
+            ("enrol-admin", true, "Replace all admin keys")
+        }
+        _ => ("unknown", false, "Make an unknown change to the keys"),
+    };
+    let (member, channel, key_id) =
+        (&request.member, request.channel.to_hex(), KeyId::of(&request.key).0.to_hex());
+    if json {
+        return output::json(&json!({
+            "action": action,
+            "channel": channel,
+            "member": member,
+            "key_id": key_id,
+            "revoke_others": revoke_others,
+            "expires_ms": request.expires_ms,
+        }));
+    }
+    let expires = output::time(request.expires_ms);
+    line(&format!("{text} of {member} on channel {channel}"));
+    line(&format!("New key: {key_id}"));
+    line(&format!("The call expires at {expires} UTC"));
+}
+
+pub(super) fn applied(applied: &Applied, json: bool) {
+    if json {
+        return output::json(applied);
+    }
+    if let Some(report) = &applied.report {
+        transactions("Transactions of this node that the recovery loses", &applied.lost);
+        line(&format!("The report is in {report}"));
+    }
+    let Applied { node, epoch, .. } = applied;
+    match applied.outcome {
+        Outcome::Survivor => line(&format!("Node {node} is now in epoch {epoch}: start the node")),
+        Outcome::Successor => {
+            line(&format!("Node {node} is ready to join epoch {epoch}: start the node"))
+        }
+        Outcome::BeyondCut => {}
+    }
+}
+
+fn transactions(title: &str, ids: &[String]) {
+    line(&format!("{title}: {}", ids.len()));
+    for id in ids {
+        line(&format!("  {id}"));
+    }
+}
