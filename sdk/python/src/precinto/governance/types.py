@@ -137,6 +137,10 @@ class ProposedModule:
 
     contract: str
     code_hash: str
+    id: int
+    methods: tuple[str, ...]
+    id: int
+    methods: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
