@@ -155,6 +155,12 @@ pub const NO_ACTIVE_MODEL: &str = "no-active-model";
 pub const INVALID_MODEL: &str = "invalid-model";
 /// The node is still computing the rates for scoring.
 pub const RATES_LOADING: &str = "rates-loading";
+/// The channel's governance contract has no proposals.
+pub const GOVERNANCE_NOT_ENABLED: &str = "governance-not-enabled";
+/// The node does not accept a contract module.
+pub const MODULE_REFUSED: &str = "module-refused";
+/// Some nodes are offline, or cannot execute protocol version 2.
+pub const NODES_NOT_READY: &str = "nodes-not-ready";
 
 const fn info(
     code: &'static str,
@@ -278,7 +284,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("history-full", 409, "History full", "The authorization has reached its maximum number of changes. Certify the operator under a new number."),
     info("too-many-authorizations", 409, "Too many authorizations", "Amend an existing authorization instead of granting another."),
     info("pending-exists", 409, "Pending already", "A revocation or annulment of this authorization awaits approval. Approve or decline that proposal (`precinto aeo pending`, GET /v1/aeo/pending)."),
-    info("unknown-proposal", 404, "Unknown proposal", "The proposal was decided or replaced, or never existed. List the pending proposals (`precinto aeo pending`, `precinto record pending`)."),
+    info("unknown-proposal", 404, "Unknown proposal", "The proposal was decided or replaced, or never existed. List the pending proposals (`precinto aeo pending`, `precinto record pending`, `precinto proposal list`)."),
     info("pending-expired", 409, "Proposal expired", "The proposal was not approved in time. Propose the change again."),
     info("already-approved", 409, "Approved already", "The approved record is being notarized. If the record is not on the ledger within six minutes, you can decline it."),
     info("same-person", 403, "Same person", "Four-eyes approval needs another person of your member to approve or sign."),
@@ -319,7 +325,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("unknown-node", 404, "Unknown node", "Specify an active node of the signing admin's member; /v1/nodes lists the nodes."),
     info("already-registered", 409, "Already registered", "A node's id, storage and keys cannot be reused. Prepare the node again with a higher id."),
     info("change-pending", 409, "Change pending", "The previous membership change is not in force yet. Try again shortly."),
-    info("would-lose-quorum", 409, "Would lose the quorum", "Too few voters would remain. Wait until the joining node is promoted to voter."),
+    info("would-lose-quorum", 409, "Would lose the quorum", "Too few voters would remain. Start the voters that are offline, add a voter first, or wait until a joining node is promoted."),
     info("no-seat", 409, "No voter slot", "Only a node that replaced a voter can be promoted, once."),
     info("already-enrolled", 409, "Already enrolled", "Enrol another key; key ids are never used twice."),
     info("not-to-be-sealed", 409, "Nothing to seal", "No action is needed. Nodes seal changes of the signer set automatically, and another node did so first."),
@@ -362,9 +368,29 @@ const CONTRACTS: &[CodeInfo] = &[
     info("last-admin", 409, "Last admin", "Rotate this key instead. Each member must keep one admin key that does not expire."),
 ];
 
+/// Codes of proposals and root statements.
+#[rustfmt::skip]
+const GOVERNANCE: &[CodeInfo] = &[
+    info(GOVERNANCE_NOT_ENABLED, 409, "Governance not enabled", "Upgrade all nodes, then enable governance with `precinto root enable`. Every member must sign."),
+    info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/CONTRACTS.md lists the rules for modules."),
+    info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
+    info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
+    info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),
+    info("already-voted", 409, "Voted already", "No action is needed. Each member has one ballot, and a ballot is final."),
+    info("not-entitled", 403, "Not entitled", "A member does not vote on its own removal. Only the proposer can withdraw a proposal, and only while it is open."),
+    info("proposal-expired", 409, "Proposal expired", "Propose the change again."),
+    info("proposal-closed", 409, "Proposal closed", "Check the result with `precinto proposal show`. A further change needs a new proposal."),
+    info("proposal-conflict", 409, "Proposal in conflict", "Another change has overtaken this proposal. Withdraw it or vote no, then propose the change again."),
+    info("too-many-proposals", 409, "Too many proposals", "Withdraw one of your administration's open proposals, or wait until one is decided."),
+    info("not-due", 409, "Nothing is due", "No action is needed. Nodes advance proposals automatically, and another node did so first."),
+    info("bad-root-signature", 422, "Bad root signature", "Have each required member sign with its current root key. An expired request must be created again."),
+    info("bad-root-statement", 422, "Bad root statement", "Check the statement with `precinto root show`. If it does not fit this ledger, draft and sign a new one."),
+    info("recovery-pending", 503, "Recovery pending", "Try again in a few seconds. If the error persists, start a node at which `precinto root apply` was run."),
+];
+
 /// Every listed code.
 pub fn all() -> impl Iterator<Item = &'static CodeInfo> {
-    [INTERFACE, NODE, EXECUTION, CONTRACTS].into_iter().flatten()
+    [INTERFACE, NODE, EXECUTION, CONTRACTS, GOVERNANCE].into_iter().flatten()
 }
 
 /// What `code` means; a rejection by a contract if it is not listed.
@@ -434,6 +460,16 @@ mod tests {
             .chain(voids.map(VoidReason::code))
             .chain(refusals.map(Refusal::code));
         for code in expected {
+            assert_eq!(lookup(code).code, code);
+        }
+    }
+
+    #[test]
+    fn every_code_of_governance_is_listed() {
+        let source = include_str!("../../../sdk/protocol/src/governance/code.rs");
+        let codes: Vec<&str> = source.split('"').skip(1).step_by(2).collect();
+        assert!(codes.contains(&"recovery-pending"), "{codes:?}");
+        for code in codes {
             assert_eq!(lookup(code).code, code);
         }
     }

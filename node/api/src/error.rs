@@ -7,6 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
+    governance::{Objection, code::RECOVERY_PENDING},
     identity::Role,
     outcome::{Outcome, Status},
 };
@@ -38,11 +39,13 @@ pub(crate) struct ApiError {
 impl ApiError {
     /// An error with the status, title and hint of `code`.
     pub(crate) fn new(code: impl Into<String>, detail: impl Into<String>) -> ApiError {
+        let code: String = code.into();
         ApiError {
-            code: code.into(),
+            // Execution reports this temporary condition like any other rejection.
+            retryable: code == RECOVERY_PENDING,
+            code,
             detail: detail.into(),
             hint: None,
-            retryable: false,
             retry_after_s: 1,
             transaction: None,
         }
@@ -142,14 +145,14 @@ impl ApiError {
 
 impl From<NodeError> for ApiError {
     fn from(error: NodeError) -> ApiError {
-        ApiError {
-            code: error.code,
-            detail: error.message,
-            hint: error.hint,
-            retryable: error.retryable,
-            retry_after_s: 1,
-            transaction: None,
-        }
+        let plain = ApiError::new(error.code, error.message);
+        ApiError { hint: error.hint, retryable: error.retryable || plain.retryable, ..plain }
+    }
+}
+
+impl From<Objection> for ApiError {
+    fn from(objection: Objection) -> ApiError {
+        ApiError::new(objection.code, objection.message)
     }
 }
 
@@ -227,6 +230,12 @@ pub(crate) struct Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pending_recovery_is_retryable() {
+        assert!(ApiError::from(NodeError::new(RECOVERY_PENDING, "")).retryable);
+        assert!(!ApiError::from(NodeError::new("proposal-closed", "")).retryable);
+    }
 
     #[test]
     fn a_refused_identifier_is_attributed_to_the_older_contract() {

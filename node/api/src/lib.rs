@@ -35,6 +35,7 @@ mod cookie;
 mod error;
 mod extract;
 mod feed;
+mod governance;
 pub mod limits;
 mod metrics;
 mod middleware;
@@ -66,6 +67,9 @@ pub use analytics::{
     TrainingResult,
 };
 pub use channels::{Channels, FurtherChannels};
+pub use governance::{
+    AppliedStatement, GovernancePort, GovernanceState, ProposalPage, ProposalQuery,
+};
 pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::Outbound;
 pub use pages::{Pages, with_pages};

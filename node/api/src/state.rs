@@ -11,6 +11,7 @@ use crate::{
     analytics::AnalyticsPort,
     audit::Trail,
     channels::FurtherChannels,
+    governance::GovernancePort,
     limits::{MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
     metrics::HttpMetrics,
     port::NodePort,
@@ -33,6 +34,8 @@ pub struct ApiConfig {
     pub analytics: Arc<dyn AnalyticsPort>,
     /// Its indexes.
     pub search: Arc<dyn SearchPort>,
+    /// Its proposals and root statements.
+    pub governance: Arc<dyn GovernancePort>,
     /// Who may use it.
     pub accounts: Accounts,
     /// Whom the node tells by itself.
@@ -63,6 +66,7 @@ pub(crate) struct Shared {
     pub(crate) records: Arc<dyn RecordsPort>,
     pub(crate) analytics: Arc<dyn AnalyticsPort>,
     pub(crate) search: Arc<dyn SearchPort>,
+    pub(crate) governance: Arc<dyn GovernancePort>,
     pub(crate) accounts: Accounts,
     pub(crate) webhooks: Webhooks,
     pub(crate) trail: Trail,
@@ -86,6 +90,7 @@ impl AppState {
             records: config.records,
             analytics: config.analytics,
             search: config.search,
+            governance: config.governance,
             accounts: config.accounts,
             webhooks: config.webhooks,
             trail: config.trail,

@@ -17,7 +17,7 @@ pub mod files;
 pub mod genesis;
 pub mod keyfile;
 pub mod logging;
-mod manifest;
+pub mod manifest;
 pub mod network_config;
 pub mod node;
 pub mod node_config;

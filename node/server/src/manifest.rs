@@ -26,11 +26,11 @@ impl FromStr for KnownSchema {
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) struct Manifest {
+pub struct Manifest {
     /// The contract's id.
-    pub(crate) id: u32,
+    pub id: u32,
     /// Default policies by method.
-    pub(crate) policies: BTreeMap<String, Policy>,
+    pub policies: BTreeMap<String, Policy>,
 }
 
 impl Manifest {
@@ -38,7 +38,7 @@ impl Manifest {
     ///
     /// # Errors
     /// Everything that is wrong with it, each with the file's name.
-    pub(crate) fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
+    pub fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
         let file = modules.join(format!("{contract}.toml"));
         let place = file.display();
         let text = std::fs::read_to_string(&file).map_err(|error| {

@@ -24,6 +24,7 @@ mod documents;
 mod error;
 mod events;
 mod files;
+mod governance;
 mod proof;
 mod proxy;
 mod records;

@@ -7,6 +7,7 @@ mod agreements;
 mod analytics;
 mod channels;
 mod documents;
+mod governance;
 mod records;
 mod search;
 mod tables;
@@ -38,6 +39,11 @@ pub use channels::{Channel, ChannelsAnswer};
 pub use documents::{
     DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods, IssueRequest, MovementRequest,
     NewHolder, PlacedGoods, Title, TransferRequest,
+};
+pub use governance::{
+    Ballot, FormerMember, GovernanceAnswer, Installs, NewAddresses, NewKey, NodeInstall, Parameter,
+    Proposal, ProposalAnswer, ProposalChange, ProposalModule, ProposalPreview, ProposalWarning,
+    ProposalsAnswer, Quorum, RootAnswer, RootStatementSummary,
 };
 pub use records::{
     Change, Coverage, CoveredRecords, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer,

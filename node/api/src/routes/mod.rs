@@ -13,6 +13,7 @@ mod events;
 mod evidence;
 mod exchange;
 mod files;
+mod governance;
 mod health;
 mod identities;
 mod imports;
@@ -190,6 +191,16 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(network::members))
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))
+        .routes(routes!(governance::overview::show))
+        .routes(routes!(governance::overview::configuration))
+        .routes(routes!(governance::proposals::list, governance::proposals::propose))
+        .routes(routes!(governance::proposals::preview))
+        .routes(routes!(governance::proposals::show))
+        .routes(routes!(governance::proposals::vote))
+        .routes(routes!(governance::proposals::withdraw))
+        .routes(routes!(governance::uploads::module))
+        .routes(routes!(governance::uploads::root_statement))
+        .routes(routes!(governance::uploads::root_call))
         .routes(routes!(identities::trust))
         .routes(routes!(identities::identities))
         .routes(routes!(identities::pseudonyms))

@@ -121,6 +121,8 @@ impl FakeNode {
 
     fn execute(&self, transaction: Transaction, outcome: Option<Outcome>) -> TransactionId {
         let id = transaction.id();
+        let call = transaction.statement.call();
+        let proposes = call.contract == "governance" && call.method == "propose";
         let record = outcome.map(|outcome| OutcomeRecord {
             outcome,
             height: HEIGHT,
@@ -128,7 +130,7 @@ impl FakeNode {
             time_ms: TIME_MS,
             author: transaction.statement.key_id(),
             member: "uy-dna".into(),
-            result: vec![0x80],
+            result: if proposes { cbor::encode(&1_u64) } else { vec![0x80] },
             message: "number used before".into(),
             leaf: 77,
             fuel: 1234,

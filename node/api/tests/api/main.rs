@@ -18,6 +18,7 @@ mod documents_list;
 mod errors;
 mod events;
 mod fake;
+mod governance;
 mod hardening;
 mod imports;
 mod keeper;

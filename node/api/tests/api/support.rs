@@ -26,6 +26,7 @@ use tower::ServiceExt;
 
 use crate::{
     fake::{CHANNEL, FakeNode, TIME_MS},
+    governance::FakeGovernance,
     keeper::FakeKeeper,
 };
 
@@ -37,6 +38,7 @@ pub(crate) const ADMIN: &str = "token-of-the-admin";
 pub(crate) struct Api {
     pub(crate) node: Arc<FakeNode>,
     pub(crate) keeper: Arc<FakeKeeper>,
+    pub(crate) governance: Arc<FakeGovernance>,
     pub(crate) router: Router,
     /// What it tells of other channels.
     pub(crate) channels: watch::Sender<FurtherChannels>,
@@ -101,6 +103,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
     let registry = Registry::new();
     let channels = watch::Sender::new(FurtherChannels::new());
     let (keeper, webhooks) = (Arc::new(FakeKeeper::new()), directory.path().join("webhooks.json"));
+    let governance = Arc::new(FakeGovernance::new());
     let router = router(ApiConfig {
         webhooks: Webhooks::open(&webhooks, node.clone(), keeper.clone()).unwrap(),
         node: node.clone(),
@@ -108,6 +111,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         records: keeper.clone(),
         analytics: keeper.clone(),
         search: keeper.clone(),
+        governance: governance.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
         trail,
         channels: channels.subscribe(),
@@ -117,7 +121,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         metrics_open_on_loopback: open,
         tlog_open: open,
     });
-    Api { node, keeper, router, channels, directory, writer: Some(writer) }
+    Api { node, keeper, governance, router, channels, directory, writer: Some(writer) }
 }
 
 impl Api {

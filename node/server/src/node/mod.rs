@@ -21,6 +21,7 @@ mod disk;
 pub mod endorse;
 mod exchange;
 mod follower;
+mod governance;
 mod halt;
 mod host;
 mod housekeeping;

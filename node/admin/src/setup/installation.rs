@@ -1,0 +1,76 @@
+//! Reads a built contract for a proposal or a root statement.
+
+use std::path::Path;
+
+use anyhow::{Context, anyhow};
+use precinto_protocol::{
+    governance::Installation,
+    hash::sha256,
+    limits::MAX_MODULE_BYTES,
+    registry::{ContractEntry, MethodPolicy},
+};
+use precinto_server::{files, manifest::Manifest};
+
+/// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the module. A method that
+/// the contract has in `current` keeps its policy; a new method gets the policy of the manifest.
+///
+/// # Errors
+/// If the module is unreadable or too large, or the manifest is missing or invalid.
+pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Installation, Vec<u8>)> {
+    let place = module.display();
+    let name = module.file_name().and_then(|it| it.to_str()?.strip_suffix(".wasm"));
+    let name = name.with_context(|| format!("{place}: expected a module named CONTRACT.wasm"))?;
+    let bytes = files::read_at_most(module, MAX_MODULE_BYTES as u64)
+        .with_context(|| format!("cannot read {place}"))?;
+    let manifest = Manifest::read(name, module.parent().unwrap_or(Path::new("")))
+        .map_err(|problems| anyhow!("{}", problems.join("\n")))?;
+    let active = current.iter().find(|it| it.name == name);
+    let policies = manifest.policies.into_iter().map(|(method, default)| {
+        let kept = active.and_then(|it| it.policy(&method));
+        let policy = kept.map_or_else(|| default.to_string(), str::to_owned);
+        MethodPolicy { method, policy }
+    });
+    let installation = Installation {
+        name: name.into(),
+        id: manifest.id,
+        code_hash: sha256(&[&bytes]),
+        policies: policies.collect(),
+    };
+    Ok((installation, bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn existing_methods_keep_their_policies() {
+        let directory = tempfile::tempdir().unwrap();
+        let module = directory.path().join("quota.wasm");
+        fs::write(&module, b"code").unwrap();
+        assert!(read(&module, &[]).unwrap_err().to_string().contains("quota.toml"));
+
+        let method =
+            |name: &str| format!("{name} = {{ policy = \"owner.officer\", does = \"x\" }}");
+        let manifest = format!("id = 40\n[methods]\n{}\n{}\n", method("old"), method("new"));
+        fs::write(module.with_extension("toml"), manifest).unwrap();
+        let policy = |method: &str, policy: &str| MethodPolicy {
+            method: method.into(),
+            policy: policy.into(),
+        };
+        let active = ContractEntry {
+            id: 40,
+            name: "quota".into(),
+            version: 1,
+            code_hash: sha256(&[b"older"]),
+            policies: vec![policy("gone", "anyone"), policy("old", "owner.admin")],
+        };
+        let (installation, bytes) = read(&module, &[active]).unwrap();
+        assert_eq!((installation.id, installation.code_hash), (40, sha256(&[b"code"])));
+        assert_eq!(bytes, b"code");
+        let expected = [policy("new", "owner.officer"), policy("old", "owner.admin")];
+        assert_eq!(installation.policies, expected);
+    }
+}

@@ -1,0 +1,292 @@
+//! Proposals as JSON.
+
+use precinto_protocol::{
+    governance::{Action, Change, Configuration, Objection, Proposal, ProposalStatus},
+    identity::{KeyId, NodeId},
+    registry::Node,
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::preflight;
+use crate::{governance::GovernanceState, model::AsOf};
+
+/// A proposal, with its ballots and its progress.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ProposalDetail {
+    /// Number of the proposal within the channel.
+    id: u64,
+    /// The member that made the proposal.
+    proposer: String,
+    /// The proposer's reason.
+    reason: String,
+    /// `open`, `accepted`, `enacted`, `rejected`, `expired`, `failed` or `withdrawn`.
+    status: &'static str,
+    /// Ledger time of the proposal, Unix time in milliseconds.
+    created_ms: u64,
+    /// Time at which the proposal expires unless it has taken effect, Unix time in milliseconds.
+    expires_ms: u64,
+    /// Earliest time at which the proposal takes effect, Unix time in milliseconds.
+    #[schema(required = true)]
+    not_before_ms: Option<u64>,
+    /// Earliest height at which the proposal takes effect.
+    #[schema(required = true)]
+    not_before_height: Option<u64>,
+    /// Ledger time at which the status became final, Unix time in milliseconds.
+    #[schema(required = true)]
+    closed_ms: Option<u64>,
+    /// Why an accepted proposal failed or expired.
+    #[schema(required = true)]
+    failure: Option<String>,
+    /// The effect on which members vote.
+    changes: Vec<ProposalChange>,
+    /// The modules that the proposal installs.
+    modules: Vec<ProposalModule>,
+    /// The keys that the proposal registers.
+    new_keys: Vec<ProposalKey>,
+    /// The addresses of the nodes that the proposal registers.
+    new_addresses: Vec<ProposalAddresses>,
+    /// The members that may vote.
+    electorate: Vec<String>,
+    /// Number of yes votes needed.
+    needed: u32,
+    /// The members that must vote yes, because the proposal registers a node in their name.
+    required: Vec<String>,
+    /// Number of yes votes.
+    yes: usize,
+    /// Number of no votes.
+    no: usize,
+    /// The ballots, in the order in which they were cast.
+    ballots: Vec<ProposalBallot>,
+    /// The nodes' reports, if the proposal installs a module or activates a protocol version.
+    #[schema(required = true)]
+    installs: Option<ProposalInstalls>,
+    /// What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`.
+    #[schema(required = true)]
+    waiting: Option<&'static str>,
+    /// What would go wrong if the pending proposal took effect now, as this node sees it.
+    warnings: Vec<ProposalWarning>,
+}
+
+/// One value before and after a proposal.
+#[derive(Serialize, ToSchema)]
+struct ProposalChange {
+    /// `member`, `node`, `parameter`, `contract`, `policy` or `protocol`.
+    subject: &'static str,
+    /// Id or name of the subject; empty for the protocol version.
+    name: String,
+    /// The old value; null for something new.
+    #[schema(required = true)]
+    before: Option<String>,
+    /// The new value; null for something removed.
+    #[schema(required = true)]
+    after: Option<String>,
+}
+
+/// A module that a proposal installs.
+#[derive(Serialize, ToSchema)]
+struct ProposalModule {
+    /// Name of the contract.
+    contract: String,
+    /// SHA-256 of the module.
+    code_hash: String,
+    /// Id that prefixes the contract's state keys.
+    id: u32,
+    /// The methods that can be called, sorted.
+    methods: Vec<String>,
+}
+
+/// A key that a proposal registers.
+#[derive(Serialize, ToSchema)]
+struct ProposalKey {
+    /// The member that holds the key.
+    member: String,
+    /// The node that holds the key; null for a root key or an admin key.
+    #[schema(required = true)]
+    node: Option<u64>,
+    /// `root`, `admin`, `identity`, `network` or `attestation`.
+    purpose: &'static str,
+    /// Id of the key.
+    key_id: String,
+}
+
+/// The addresses of a node that a proposal registers.
+#[derive(Serialize, ToSchema)]
+struct ProposalAddresses {
+    /// Id of the node.
+    node: u64,
+    /// Addresses at which peers reach the node.
+    addresses: Vec<String>,
+}
+
+/// A member's ballot.
+#[derive(Serialize, ToSchema)]
+struct ProposalBallot {
+    /// The member.
+    member: String,
+    /// Whether the member voted yes.
+    approve: bool,
+    /// Ledger time of the ballot, Unix time in milliseconds.
+    time_ms: u64,
+}
+
+/// The progress of a proposal's installation.
+#[derive(Serialize, ToSchema)]
+struct ProposalInstalls {
+    /// Number of members whose nodes have all installed the proposal.
+    installed: usize,
+    /// Number of such members needed.
+    needed: usize,
+    /// The active nodes.
+    nodes: Vec<ProposalNodeInstall>,
+}
+
+/// A node's report on a proposal.
+#[derive(Serialize, ToSchema)]
+struct ProposalNodeInstall {
+    /// Id of the node.
+    node: u64,
+    /// The member that runs the node.
+    member: String,
+    /// `installed`, `failed`, or `pending` if the node has not reported.
+    status: &'static str,
+    /// Why the installation failed.
+    #[schema(required = true)]
+    problem: Option<String>,
+    /// Ledger time of the report, Unix time in milliseconds.
+    #[schema(required = true)]
+    time_ms: Option<u64>,
+}
+
+/// A finding of the pre-flight check.
+#[derive(Serialize, ToSchema)]
+struct ProposalWarning {
+    /// `proposal-conflict` or `would-lose-quorum`.
+    code: &'static str,
+    /// The cause.
+    message: String,
+}
+
+/// The effect and the quorum that a proposal would have.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ProposalPreview {
+    /// The effect on which members would vote.
+    changes: Vec<ProposalChange>,
+    /// The members that could vote.
+    electorate: Vec<String>,
+    /// Number of yes votes needed.
+    needed: u32,
+    /// The members that would have to vote yes.
+    required: Vec<String>,
+    /// What would go wrong if the proposal took effect now, as this node sees it.
+    warnings: Vec<ProposalWarning>,
+    #[serde(flatten)]
+    as_of: AsOf,
+}
+
+impl ProposalPreview {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, connected: &[NodeId]) -> Self {
+        let ProposalDetail { changes, electorate, needed, required, warnings, .. } =
+            ProposalDetail::new(proposal, state, connected);
+        let as_of = AsOf::new(state.height, state.time_ms);
+        ProposalPreview { changes, electorate, needed, required, warnings, as_of }
+    }
+}
+
+impl ProposalDetail {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, connected: &[NodeId]) -> Self {
+        let terms = &proposal.terms;
+        let change = |it: &Change| ProposalChange {
+            subject: it.subject.name(),
+            name: it.name.clone(),
+            before: it.before.clone(),
+            after: it.after.clone(),
+        };
+        let modules = terms.actions.iter().filter_map(|action| match action {
+            Action::InstallContract(it) => Some(ProposalModule {
+                contract: it.name.clone(),
+                code_hash: it.code_hash.to_hex(),
+                id: it.id,
+                methods: it.policies.iter().map(|it| it.method.clone()).collect(),
+            }),
+            _ => None,
+        });
+        let addresses = terms.actions.iter().flat_map(Action::new_nodes).map(|it| {
+            let node = it.node();
+            ProposalAddresses { node: node.id, addresses: node.addresses }
+        });
+        let ballots = proposal.ballots.iter().map(|it| ProposalBallot {
+            member: it.member.clone(),
+            approve: it.approve,
+            time_ms: it.time_ms,
+        });
+        let waiting = proposal
+            .waiting(&state.configuration, state.time_ms, state.height)
+            .filter(|_| proposal.status == ProposalStatus::Accepted);
+        let warning = preflight::warning(proposal, state, connected)
+            .map(|Objection { code, message }| ProposalWarning { code, message });
+        ProposalDetail {
+            id: proposal.id,
+            proposer: proposal.proposer.clone(),
+            reason: terms.reason.clone(),
+            status: proposal.status.name(),
+            created_ms: proposal.created_ms,
+            expires_ms: terms.expires_ms,
+            not_before_ms: (terms.not_before_ms > 0).then_some(terms.not_before_ms),
+            not_before_height: (terms.not_before_height > 0).then_some(terms.not_before_height),
+            closed_ms: proposal.closed_ms,
+            failure: proposal.failure.clone(),
+            changes: proposal.changes.iter().map(change).collect(),
+            modules: modules.collect(),
+            new_keys: terms.actions.iter().flat_map(new_keys).collect(),
+            new_addresses: addresses.collect(),
+            electorate: proposal.electorate.clone(),
+            needed: proposal.needed,
+            required: proposal.required().into_iter().cloned().collect(),
+            yes: proposal.votes(true),
+            no: proposal.votes(false),
+            ballots: ballots.collect(),
+            installs: proposal.needs_installs().then(|| installs(proposal, &state.configuration)),
+            waiting: waiting.map(|it| it.name()),
+            warnings: warning.into_iter().collect(),
+        }
+    }
+}
+
+fn new_keys(action: &Action) -> Vec<ProposalKey> {
+    let mut keys = Vec::new();
+    let mut add = |member: &str, node: Option<u64>, purpose: &'static str, key: &[u8; 32]| {
+        let key_id = KeyId::of(key).to_string();
+        keys.push(ProposalKey { member: member.into(), node, purpose, key_id });
+    };
+    if let Action::AddMember(it) = action {
+        add(&it.member.id, None, "root", &it.member.root_key);
+        add(&it.member.id, None, "admin", &it.admin_key);
+    }
+    for node in action.new_nodes().iter().map(|it| it.node()) {
+        add(&node.member, Some(node.id), "identity", &node.identity_key);
+        add(&node.member, Some(node.id), "network", &node.network_key);
+        add(&node.member, Some(node.id), "attestation", &node.attestation_key);
+    }
+    keys
+}
+
+fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
+    let of_node = |node: &Node| {
+        let report = proposal.installs.iter().find(|it| it.node == node.id);
+        ProposalNodeInstall {
+            node: node.id,
+            member: node.member.clone(),
+            status: match report.map(|it| it.problem.is_some()) {
+                None => "pending",
+                Some(true) => "failed",
+                Some(false) => "installed",
+            },
+            problem: report.and_then(|it| it.problem.clone()),
+            time_ms: report.map(|it| it.time_ms),
+        }
+    };
+    let nodes = configuration.active_nodes().filter(|it| Some(&it.member) != proposal.removes());
+    let (installed, needed) = proposal.installed_members(configuration);
+    ProposalInstalls { installed, needed, nodes: nodes.map(of_node).collect() }
+}

@@ -1,0 +1,71 @@
+//! Governance: proposals, ballots, module uploads, and documents signed with root keys.
+
+mod answers;
+mod forms;
+pub(super) mod overview;
+mod preflight;
+pub(super) mod proposals;
+pub(super) mod uploads;
+
+use std::time::Duration;
+
+use base64ct::{Base64, Encoding};
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, Configuration},
+    outcome::OutcomeRecord,
+    statement::OnBehalf,
+    transaction::TransactionId,
+};
+
+use crate::{
+    codes,
+    error::ApiError,
+    port::{NodePort, OfficerCall, Wait},
+};
+
+/// Time for a call to be executed. With the checks and endorsements before it, a request stays within its deadline.
+const COMMIT_WITHIN: Duration = Duration::from_secs(20);
+
+fn is_enabled(configuration: &Configuration) -> bool {
+    configuration.contract(CONTRACT).is_some_and(|it| it.policy("propose").is_some())
+}
+
+fn require_enabled(configuration: &Configuration) -> Result<(), ApiError> {
+    if is_enabled(configuration) {
+        return Ok(());
+    }
+    let detail = "this channel's governance contract predates proposals and root calls";
+    Err(ApiError::new(codes::GOVERNANCE_NOT_ENABLED, detail))
+}
+
+/// Decodes a field that holds CBOR in base64.
+fn decode_field<T>(name: &str, text: &str) -> Result<T, ApiError>
+where
+    T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
+{
+    let bytes = Base64::decode_vec(text).map_err(|_| ApiError::field(name, "expected base64"))?;
+    cbor::decode(&bytes).map_err(|error| ApiError::field(name, error))
+}
+
+/// Has the node sign a call of the governance contract for `admin`, and waits for its commit.
+async fn commit(
+    node: &dyn NodePort,
+    admin: OnBehalf,
+    method: &str,
+    args: Vec<u8>,
+) -> Result<(TransactionId, OutcomeRecord), ApiError> {
+    let lost = || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
+    let call = OfficerCall { contract: CONTRACT.into(), method: method.into(), args };
+    let id = node.call_as(admin, vec![call]).await.pop().ok_or_else(lost)??;
+    let wait = Wait { attested: false, within: COMMIT_WITHIN };
+    let view = node.wait(vec![id], wait).await?.pop().ok_or_else(lost)?;
+    if let Some(refused) = ApiError::of_transaction(&view) {
+        return Err(refused);
+    }
+    view.outcome.map(|outcome| (id, outcome)).ok_or_else(|| {
+        ApiError::new(codes::OUTCOME_UNKNOWN, format!("transaction {id} is not committed yet"))
+            .with_hint("Check the transaction's status by its id before you repeat the request.")
+            .retryable()
+    })
+}

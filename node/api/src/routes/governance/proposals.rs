@@ -1,0 +1,266 @@
+//! Listing, making and deciding proposals.
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    cbor,
+    governance::{Proposal, ProposalId, ProposalStatus, Vote, code},
+    hash::Hash,
+    identity::Role,
+    keys::verify_signature,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    answers::{ProposalDetail, ProposalPreview},
+    commit,
+    forms::GovernanceProposalForm,
+    preflight, require_enabled,
+};
+use crate::{
+    auth::Caller,
+    clock::now_ms,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiJson, ApiPath, ApiQuery},
+    governance::{GovernanceState, ProposalQuery},
+    limits::{DEFAULT_PAGE, MAX_PAGE},
+    model::AsOf,
+    state::AppState,
+};
+
+/// A selection of proposals.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ProposalsParams {
+    /// Only proposals with this status: `open`, `accepted`, `enacted`, `rejected`, `expired`, `failed`
+    /// or `withdrawn`.
+    status: Option<String>,
+    /// Only proposals with a lower number: the `next` of the previous page.
+    before: Option<u64>,
+    /// Maximum number of proposals: 1 to 100, default 50.
+    limit: Option<u32>,
+}
+
+/// A page of proposals.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ProposalsAnswer {
+    /// The proposals, newest first.
+    proposals: Vec<ProposalDetail>,
+    /// Value of `before` for the next page; null on the last page. A filtered page can be empty and
+    /// still have a next one.
+    #[schema(required = true)]
+    next: Option<u64>,
+    #[serde(flatten)]
+    as_of: AsOf,
+}
+
+/// One proposal.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ProposalAnswer {
+    /// The proposal.
+    proposal: ProposalDetail,
+    #[serde(flatten)]
+    as_of: AsOf,
+}
+
+/// A member's ballot.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct BallotForm {
+    /// `true` for yes, `false` for no.
+    approve: bool,
+    /// Whether to vote yes despite warnings.
+    #[serde(default)]
+    force: bool,
+}
+
+/// Lists the channel's proposals, newest first.
+#[utoipa::path(
+    get, path = "/v1/proposals", operation_id = "list_proposals", tag = "governance", params(ProposalsParams),
+    responses(
+        (status = 200, description = "A page of proposals", body = ProposalsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(app): State<AppState>,
+    ApiQuery(params): ApiQuery<ProposalsParams>,
+) -> Result<Json<ProposalsAnswer>, ApiError> {
+    let status = params.status.map(|it| it.parse::<ProposalStatus>()).transpose();
+    let status = status.map_err(|error| ApiError::parameter("status", error))?;
+    let limit = params.limit.unwrap_or(DEFAULT_PAGE);
+    if !(1..=MAX_PAGE).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_PAGE}")));
+    }
+    let query = ProposalQuery { status, before: params.before, limit: limit as usize };
+    let page = app.governance.proposals(query).await?;
+    let connected = preflight::connected(&*app.node).await?;
+    let proposals =
+        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &connected)).collect();
+    let as_of = AsOf::new(page.state.height, page.state.time_ms);
+    Ok(Json(ProposalsAnswer { proposals, next: page.next, as_of }))
+}
+
+/// Returns a proposal with its changes, ballots, installation reports and warnings.
+#[utoipa::path(
+    get, path = "/v1/proposals/{id}", operation_id = "show_proposal", tag = "governance",
+    params(("id" = u64, Path, description = "Number of the proposal")),
+    responses(
+        (status = 200, description = "The proposal", body = ProposalAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn show(
+    State(app): State<AppState>,
+    ApiPath(id): ApiPath<u64>,
+) -> Result<Json<ProposalAnswer>, ApiError> {
+    answer(&app, id).await
+}
+
+/// Checks a proposal and returns its effect, without submitting it.
+#[utoipa::path(
+    post, path = "/v1/proposals/preview", operation_id = "preview_proposal", tag = "governance",
+    request_body = GovernanceProposalForm,
+    responses(
+        (status = 200, description = "The effect and the quorum", body = ProposalPreview),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn preview(
+    State(app): State<AppState>,
+    ApiJson(form): ApiJson<GovernanceProposalForm>,
+) -> Result<Json<ProposalPreview>, ApiError> {
+    let (proposal, state) = draft(&app, form).await?;
+    let connected = preflight::connected(&*app.node).await?;
+    Ok(Json(ProposalPreview::new(&proposal, &state, &connected)))
+}
+
+/// Opens a proposal, and waits for the commit.
+///
+/// Proposing is not a ballot. Without `force`, the node refuses a proposal that has a warning, or that
+/// names a module which the node lacks. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
+    request_body = GovernanceProposalForm,
+    responses(
+        (status = 200, description = "The new proposal", body = ProposalAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn propose(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiJson(form): ApiJson<GovernanceProposalForm>,
+) -> Result<Json<ProposalAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    let force = form.force;
+    let (proposal, state) = draft(&app, form).await?;
+    if !force {
+        let modules: Vec<Hash> = proposal.modules().copied().collect();
+        for hash in modules {
+            if app.node.module(hash).await?.is_none() {
+                let detail = format!("this node has no module {hash}");
+                let hint = "Upload the module first (POST /v1/governance/modules).";
+                return Err(ApiError::new(codes::UNKNOWN_MODULE, detail).with_hint(hint));
+            }
+        }
+        preflight::check(&*app.node, &proposal, &state).await?;
+    }
+    let (_, outcome) = commit(&*app.node, admin, "propose", cbor::encode(&proposal.terms)).await?;
+    let id: ProposalId = cbor::decode(&outcome.result)
+        .map_err(|error| ApiError::undecodable("the proposal's number", error))?;
+    answer(&app, id).await
+}
+
+/// Casts the ballot of the caller's member, and waits for the commit.
+///
+/// A ballot is final. Without `force`, the node refuses a yes vote on a proposal that has a warning.
+/// Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/proposals/{id}/ballot", operation_id = "cast_ballot", tag = "governance",
+    params(("id" = u64, Path, description = "Number of the proposal")),
+    request_body = BallotForm,
+    responses(
+        (status = 200, description = "The proposal after the ballot", body = ProposalAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn vote(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<u64>,
+    ApiJson(form): ApiJson<BallotForm>,
+) -> Result<Json<ProposalAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    require_enabled(&app.governance.state().await?.configuration)?;
+    let (proposal, state) = find(&app, id).await?;
+    if form.approve && !form.force && proposal.ballot(&app.node.member()).is_none() {
+        preflight::check(&*app.node, &proposal, &state).await?;
+    }
+    let args = cbor::encode(&Vote { proposal: id, approve: form.approve });
+    commit(&*app.node, admin, "vote", args).await?;
+    answer(&app, id).await
+}
+
+/// Withdraws an open proposal of the caller's member, and waits for the commit.
+///
+/// Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/proposals/{id}/withdraw", operation_id = "withdraw_proposal", tag = "governance",
+    params(("id" = u64, Path, description = "Number of the proposal")),
+    responses(
+        (status = 200, description = "The withdrawn proposal", body = ProposalAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn withdraw(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<u64>,
+) -> Result<Json<ProposalAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    require_enabled(&app.governance.state().await?.configuration)?;
+    find(&app, id).await?;
+    commit(&*app.node, admin, "withdraw", cbor::encode(&id)).await?;
+    answer(&app, id).await
+}
+
+/// Checks a form by the contract's rules, and returns the proposal that it would open.
+async fn draft(
+    app: &AppState,
+    form: GovernanceProposalForm,
+) -> Result<(Proposal, GovernanceState), ApiError> {
+    let state = app.governance.state().await?;
+    require_enabled(&state.configuration)?;
+    // The newest block of an idle ledger can be a minute old.
+    let time_ms = state.time_ms.max(now_ms());
+    let proposal = Proposal::new(
+        (0, app.node.member()),
+        form.into_terms(time_ms)?,
+        (&app.node.channel(), time_ms),
+        &state.configuration,
+        &verify_signature,
+    )?;
+    Ok((proposal, state))
+}
+
+async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceState), ApiError> {
+    let query = ProposalQuery { status: None, before: id.checked_add(1), limit: 1 };
+    let mut page = app.governance.proposals(query).await?;
+    match page.proposals.pop().filter(|it| it.id == id) {
+        Some(proposal) => Ok((proposal, page.state)),
+        None => Err(ApiError::new(code::UNKNOWN_PROPOSAL, format!("there is no proposal {id}"))
+            .with_hint("List the proposals (`precinto proposal list`, GET /v1/proposals).")),
+    }
+}
+
+async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
+    let (proposal, state) = find(app, id).await?;
+    let connected = preflight::connected(&*app.node).await?;
+    Ok(Json(ProposalAnswer {
+        proposal: ProposalDetail::new(&proposal, &state, &connected),
+        as_of: AsOf::new(state.height, state.time_ms),
+    }))
+}

@@ -1,0 +1,127 @@
+//! Files that an admin hands to the node: contract modules, root statements and root calls.
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    cbor,
+    governance::{ROOT_STATEMENT, RootCall, SignedStatement},
+    identity::Role,
+    limits::MAX_MODULE_BYTES,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{commit, decode_field, require_enabled};
+use crate::{
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiBytes, ApiJson},
+    state::AppState,
+};
+
+/// A stored module.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ModuleAnswer {
+    /// SHA-256 of the module.
+    code_hash: String,
+}
+
+/// A statement that enables governance.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RootStatementForm {
+    /// The statement with the signatures of all members: CBOR in base64.
+    statement: String,
+}
+
+/// A request that a member's root key signed.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RootCallForm {
+    /// The signed request: CBOR in base64.
+    call: String,
+}
+
+/// The committed transaction of a root statement or a root call.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct RootAnswer {
+    /// Id of the transaction.
+    transaction: String,
+    /// Height of the transaction's block.
+    height: u64,
+}
+
+/// Stores a contract module at this node, so that a proposal can name it.
+///
+/// The module has at most 1 MiB and must pass admission. Other nodes fetch it from this node. The
+/// operation is idempotent. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/governance/modules", operation_id = "upload_module", tag = "governance",
+    request_body(content = Vec<u8>, content_type = "application/octet-stream"),
+    responses(
+        (status = 200, description = "The module is stored", body = ModuleAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn module(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiBytes(bytes): ApiBytes,
+) -> Result<Json<ModuleAnswer>, ApiError> {
+    caller.require(Role::Admin)?;
+    if bytes.len() > MAX_MODULE_BYTES {
+        let detail = format!("the module has more than {MAX_MODULE_BYTES} bytes");
+        return Err(ApiError::new(codes::MODULE_REFUSED, detail));
+    }
+    let code_hash = app.governance.store_module(bytes.to_vec()).await?.to_hex();
+    tracing::info!(account = caller.name(), code_hash, "stored an uploaded module");
+    Ok(Json(ModuleAnswer { code_hash }))
+}
+
+/// Submits the root statement that enables governance, and waits for the commit.
+///
+/// This node must have the statement's module, and every active node must be running a release that
+/// executes protocol version 2. A recovery is applied offline instead. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/governance/root-statements", operation_id = "submit_root_statement", tag = "governance",
+    request_body = RootStatementForm,
+    responses(
+        (status = 200, description = "The statement is committed", body = RootAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn root_statement(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiJson(form): ApiJson<RootStatementForm>,
+) -> Result<Json<RootAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    let signed: SignedStatement = decode_field("statement", &form.statement)?;
+    let args = cbor::encode(&signed);
+    app.governance.check_enable(signed).await?;
+    let (id, outcome) = commit(&*app.node, admin, ROOT_STATEMENT, args).await?;
+    Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
+}
+
+/// Submits a request to rotate a member's root key or to enrol an admin key, and waits for the commit.
+///
+/// The request may be that of any member. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/governance/root-calls", operation_id = "submit_root_call", tag = "governance",
+    request_body = RootCallForm,
+    responses(
+        (status = 200, description = "The call is committed", body = RootAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn root_call(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiJson(form): ApiJson<RootCallForm>,
+) -> Result<Json<RootAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    let call: RootCall = decode_field("call", &form.call)?;
+    require_enabled(&app.governance.state().await?.configuration)?;
+    let (id, outcome) = commit(&*app.node, admin, "root-call", cbor::encode(&call)).await?;
+    Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
+}

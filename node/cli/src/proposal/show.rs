@@ -1,0 +1,183 @@
+//! Proposals as text for the administrator who decides on them.
+
+use precinto_client::types::{
+    Installs, Proposal, ProposalChange, ProposalPreview, ProposalWarning,
+};
+
+use crate::output::{self, Table, line, time};
+
+/// Characters of a reason that a list shows.
+const LISTED_CHARS: usize = 60;
+
+/// Replaces the characters with which another member's text could control the terminal or reorder a line.
+pub(super) fn plain(text: &str) -> String {
+    let reorders = |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.replace(|it: char| it.is_control() || reorders(it), " ")
+}
+
+fn row<const N: usize>(table: &mut Table, cells: [&str; N]) {
+    table.row(cells.map(plain));
+}
+
+fn section(title: &str, table: &Table) {
+    if !table.is_empty() {
+        line(format_args!("\n{title}"));
+        output::table(table);
+    }
+}
+
+pub(super) fn list(proposals: &[Proposal]) {
+    if proposals.is_empty() {
+        return line(format_args!("No proposals found"));
+    }
+    let mut table =
+        Table::new(["No.", "Status", "Proposer", "Yes", "No", "Needed", "Expires (UTC)", "Reason"]);
+    for it in proposals {
+        let mut reason: String = it.reason.chars().take(LISTED_CHARS).collect();
+        if reason.len() < it.reason.len() {
+            reason.push_str("...");
+        }
+        table.row([
+            it.id.to_string(),
+            plain(&it.status),
+            plain(&it.proposer),
+            it.yes.to_string(),
+            it.no.to_string(),
+            it.needed.to_string(),
+            if it.closed_ms.is_none() { time(it.expires_ms) } else { "-".into() },
+            plain(&reason),
+        ]);
+    }
+    output::table(&table);
+}
+
+pub(super) fn preview(preview: &ProposalPreview) {
+    line(format_args!("Preview: nothing was submitted"));
+    changes(&preview.changes);
+    let (needed, electorate) = (preview.needed, plain(&preview.electorate.join(", ")));
+    line(format_args!("\nYes votes needed: {needed} of {electorate}"));
+    if !preview.required.is_empty() {
+        line(format_args!("Must vote yes: {}", plain(&preview.required.join(", "))));
+    }
+    warnings(&preview.warnings);
+}
+
+pub(super) fn proposal(it: &Proposal) {
+    line(format_args!("Proposal {} by {}: {}", it.id, plain(&it.proposer), plain(&it.status)));
+    // The prefix keeps a reason of several lines from imitating the rest of the output.
+    for text in it.reason.lines() {
+        line(format_args!("  > {}", plain(text)));
+    }
+    let times = [
+        ("Proposed", Some(it.created_ms)),
+        ("Not before", it.not_before_ms),
+        ("Expires", it.closed_ms.is_none().then_some(it.expires_ms)),
+        ("Closed", it.closed_ms),
+    ];
+    for (label, time_ms) in times {
+        if let Some(time_ms) = time_ms {
+            line(format_args!("{label}: {} UTC", time(time_ms)));
+        }
+    }
+    if let Some(height) = it.not_before_height {
+        line(format_args!("Not before height: {height}"));
+    }
+    if let Some(failure) = &it.failure {
+        line(format_args!("Failure: {}", plain(failure)));
+    }
+    changes(&it.changes);
+    newcomers(it);
+    ballots(it);
+    if let Some(reports) = &it.installs {
+        installs(reports);
+    }
+    warnings(&it.warnings);
+    next_step(it);
+}
+
+fn changes(changes: &[ProposalChange]) {
+    let mut table = Table::new(["Subject", "Name", "Before", "After"]);
+    for it in changes {
+        let [before, after] = [&it.before, &it.after].map(|it| it.as_deref().unwrap_or("-"));
+        row(&mut table, [it.subject.as_str(), it.name.as_str(), before, after]);
+    }
+    section("Changes", &table);
+}
+
+fn newcomers(proposal: &Proposal) {
+    let mut keys = Table::new(["Member", "Node", "Purpose", "Key id"]);
+    for it in &proposal.new_keys {
+        let node = it.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
+        keys.row([plain(&it.member), node, plain(&it.purpose), plain(&it.key_id)]);
+    }
+    section("New keys (confirm them with their holder before you vote)", &keys);
+    let mut addresses = Table::new(["Node", "Addresses"]);
+    for it in &proposal.new_addresses {
+        addresses.row([it.node.to_string(), plain(&it.addresses.join(", "))]);
+    }
+    section("New addresses", &addresses);
+}
+
+fn ballots(proposal: &Proposal) {
+    let mut table = Table::new(["Member", "Vote", "Time (UTC)", ""]);
+    for member in &proposal.electorate {
+        let (vote, when) = match proposal.ballots.iter().find(|it| it.member == *member) {
+            Some(it) => (if it.approve { "yes" } else { "no" }, time(it.time_ms)),
+            None => ("not voted", String::new()),
+        };
+        let required = if proposal.required.contains(member) { "must vote yes" } else { "" };
+        row(&mut table, [member.as_str(), vote, when.as_str(), required]);
+    }
+    let Proposal { yes, no, needed, .. } = proposal;
+    section(&format!("Votes: {yes} yes, {no} no; {needed} yes needed"), &table);
+}
+
+fn installs(installs: &Installs) {
+    let mut table = Table::new(["Node", "Member", "Status", "Problem"]);
+    for it in &installs.nodes {
+        let status = if it.status == "pending" { "no report" } else { it.status.as_str() };
+        let (node, problem) = (it.node.to_string(), it.problem.as_deref().unwrap_or_default());
+        row(&mut table, [node.as_str(), it.member.as_str(), status, problem]);
+    }
+    let Installs { installed, needed, .. } = installs;
+    section(&format!("Members that have installed: {installed}; {needed} needed"), &table);
+}
+
+fn warnings(warnings: &[ProposalWarning]) {
+    for it in warnings {
+        line(format_args!("\nWarning: {} [{}]", plain(&it.message), plain(&it.code)));
+    }
+}
+
+fn next_step(proposal: &Proposal) {
+    let id = proposal.id;
+    let step = match (proposal.status.as_str(), proposal.waiting.as_deref()) {
+        ("open", _) if proposal.modules.is_empty() => {
+            format!("To vote: precinto --account admin proposal vote {id} yes|no")
+        }
+        ("open", _) => format!(
+            "To compare the modules with your own build: precinto contract check {id} --contracts DIR\n\
+             To vote: precinto --account admin proposal vote {id} yes|no"
+        ),
+        ("accepted", Some("installs")) => "Waiting for more nodes to install the proposal".into(),
+        ("accepted", Some("time")) => "Waiting for the proposal's earliest time".into(),
+        ("accepted", Some("height")) => "Waiting for the proposal's earliest height".into(),
+        ("accepted", Some("node-change")) => "Waiting for an earlier change of nodes".into(),
+        ("accepted", _) => "The nodes will advance the proposal automatically".into(),
+        ("enacted", _) if !proposal.new_addresses.is_empty() => {
+            "To let a new node join: precinto network welcome REQUEST --to WELCOME".into()
+        }
+        _ => return,
+    };
+    line(format_args!("\n{step}"));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_of_other_members_cannot_control_the_terminal() {
+        assert_eq!(plain("a\u{1b}[2J\r\u{9b}\u{202e}ñ"), "a [2J   ñ");
+    }
+}
