@@ -7,7 +7,7 @@ use precinto_admin::setup::{
     channel::{Draft, Joined, Joining},
     leaving::leave,
 };
-use precinto_protocol::{genesis::Genesis, identity::MemberId};
+use precinto_protocol::identity::MemberId;
 use precinto_server::{node::ChannelFiles, node_config::MAIN_CHANNEL};
 use serde_json::json;
 
@@ -21,7 +21,7 @@ use super::{
 pub enum ChannelCommand {
     /// List the channels of the target node
     List,
-    /// Create the draft of a channel for some members, as a file to pass to each of them. The file contains a secret
+    /// Create the draft of a channel for some members, as a file to pass to each of them
     Draft {
         /// Name of the channel: at most 16 lower-case letters, digits and hyphens
         name: String,
@@ -33,7 +33,7 @@ pub enum ChannelCommand {
         /// Number of nodes that each member runs; all of them are voters
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         nodes: u32,
-        /// Draft file to create (mode 0600, not encrypted)
+        /// Draft file to create
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
     },
@@ -67,8 +67,10 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
         ChannelCommand::List => list(&Target::from_args(target)?, json).await,
         ChannelCommand::Draft { name, node_dir, members, nodes, to } => {
             anyhow::ensure!(!to.exists(), "{} already exists", to.display());
-            let main = ChannelFiles::read(&node_dir)?.genesis;
-            Draft::new(&name, &members, nodes, &main)?.write(&to)?;
+            let main = ChannelFiles::read(&node_dir)?.configuration()?;
+            let draft = Draft::new(&name, &members, nodes, &main)?;
+            draft.write(&to)?;
+            warn(&draft);
             let to = to.display();
             output::result(
                 json,
@@ -82,9 +84,9 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
         }
         ChannelCommand::Join { draft: file, node_dir, joining } => {
             let mut draft = Draft::read(&file)?;
-            let joined = draft.join(&node_dir, &joining)?;
-            draft.write(&file)?;
-            tell(&joined, draft.genesis(), &file.display(), json);
+            let joined = draft.join(&node_dir, &joining, &file)?;
+            warn(&draft);
+            tell(&joined, &draft, &file.display(), json);
             Ok(())
         }
         ChannelCommand::Leave { name, node_dir, delete } => {
@@ -107,25 +109,42 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
     }
 }
 
-fn tell(joined: &Joined, genesis: &Genesis, file: &dyn std::fmt::Display, json: bool) {
+fn warn(draft: &Draft) {
+    for warning in draft.warnings() {
+        output::notice(format_args!("warning: inherited from channel main: {warning}"));
+    }
+}
+
+fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool) {
+    let genesis = draft.genesis();
+    let caution = match draft.is_secret() {
+        true => " securely: the file contains the channel's secret lookup key",
+        false => "",
+    };
     let name = &genesis.name;
     match joined {
         Joined::Awaiting(members) if json => {
             output::json(&json!({ "name": name, "awaiting": members }))
         }
-        Joined::Open(hash) if json => {
-            output::json(&json!({ "name": name, "awaiting": [], "channel": hash.to_hex() }));
+        Joined::Open { channel, fingerprint } if json => {
+            output::json(&json!({
+                "name": name,
+                "awaiting": [],
+                "channel": channel.to_hex(),
+                "lookup_key_fingerprint": fingerprint.to_hex(),
+            }));
         }
         Joined::Awaiting(members) => output::line(format_args!(
             "Added the node to the draft of channel {name}. Waiting for nodes of these members: {}.\n\
-             Send {file} to these members securely: the file contains the channel's secret lookup key.",
+             Send {file} to these members{caution}.",
             members.join(", ")
         )),
-        Joined::Open(hash) => {
+        Joined::Open { channel: hash, fingerprint } => {
             let members: Vec<&str> = genesis.members.iter().map(|it| it.id.as_str()).collect();
             output::line(format_args!(
                 "Created channel {name} of {} on this node. Genesis hash:\n\n  {hash}\n\n\
-                 Before you use the channel, compare this hash with the other members, for example by telephone.\n\
+                 Lookup key fingerprint: {fingerprint}\n\
+                 Before you use the channel, compare both values with the other members, for example by telephone.\n\
                  Members that joined before the draft was complete must run `precinto channel join` again with\n\
                  this version of {file}. Then delete the file.",
                 members.join(" and ")

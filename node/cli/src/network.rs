@@ -1,15 +1,116 @@
-//! `precinto network show`, `precinto node show` and `precinto status`: what a node sees.
+//! `precinto network`, and the views of a node: `precinto node show` and `precinto status`.
 
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use precinto_admin::setup::{founding::Joining, init, request::Asking};
 use precinto_client::{
     Client,
     types::{AsOf, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer},
 };
 use serde::Serialize;
+use serde_json::json;
 
 use super::{
+    devnet, founding,
     output::{self, Table},
-    target::Target,
+    target::{Target, TargetArgs},
 };
+
+/// The subcommands of `precinto network`.
+#[derive(Debug, Subcommand)]
+pub enum NetworkCommand {
+    /// Create a whole network on this machine: genesis, keys, accounts and a directory for each node
+    Init {
+        /// Network configuration file
+        #[arg(long, default_value = "network-configs/dev.toml")]
+        config: PathBuf,
+        /// Directory with the built contract modules
+        #[arg(long)]
+        contracts: PathBuf,
+    },
+    /// Create the draft of a network that its members found together, each with its own keys
+    Draft {
+        /// Network configuration file
+        #[arg(long)]
+        config: PathBuf,
+        /// Directory with the built contract modules
+        #[arg(long)]
+        contracts: PathBuf,
+        /// Draft file to create; it contains no secret
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or a welcome
+    Join {
+        /// Draft or welcome file; a draft is updated in place
+        file: PathBuf,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        joining: Joining,
+    },
+    /// Create keys in --dir, and a request to join a running network as a new member or with another node
+    Request {
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        asking: Asking,
+        /// Request file to create; it contains no secret
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract modules
+    Welcome {
+        /// Request file created by `network request`
+        request: PathBuf,
+        /// Welcome file to create; only the requesting node can decrypt its lookup key
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Run every node of the network until Ctrl-C; create the network first if it does not exist
+    Run(devnet::RunArgs),
+    /// Show the network's members and contracts
+    Show,
+    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
+    Policy,
+}
+
+/// Runs a subcommand.
+pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    match command {
+        NetworkCommand::Init { config, contracts } => {
+            let genesis = init::init(&config, &contracts, &target.dir)?;
+            let (name, dir) = (&genesis.name, target.dir.display());
+            let channel = genesis.hash().to_hex();
+            let made = json!({ "network": name, "directory": dir.to_string(), "channel": channel });
+            output::result(json, &made, format_args!("Created network {name} in {dir}: {channel}"));
+            output::notice(format_args!(
+                "note: this machine now holds every member's keys. For production, use `precinto network draft`, so \
+                 that each member creates its own"
+            ));
+            Ok(())
+        }
+        NetworkCommand::Draft { config, contracts, to } => {
+            founding::draft(&config, &contracts, &to, json)
+        }
+        NetworkCommand::Join { file, joining } => {
+            founding::join(&file, &joining, &target.dir, json)
+        }
+        NetworkCommand::Request { asking, to } => {
+            founding::request(&asking, &target.dir, &to, json)
+        }
+        NetworkCommand::Welcome { request, to } => {
+            founding::welcome(&request, &to, target, json).await
+        }
+        NetworkCommand::Run(args) => devnet::run(&args, &target.dir).await,
+        NetworkCommand::Show => show(&Target::from_args(target)?, json).await,
+        NetworkCommand::Policy => {
+            let policy = Target::from_args(target)?.client()?.tlog_policy().await?;
+            let text = policy.trim_end();
+            output::result(json, &json!({ "policy": policy }), format_args!("{text}"));
+            Ok(())
+        }
+    }
+}
 
 /// When an answer was true.
 pub fn print_as_of(as_of: &AsOf) {
@@ -23,7 +124,7 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
     let (status, members) = (client.status().await?, client.members().await?);
     let contracts = client.contracts().await?;
     if json {
-        output::json(&serde_json::json!({
+        output::json(&json!({
             "network": status.network,
             "channel": status.channel.to_string(),
             "members": members.members,
@@ -32,6 +133,10 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     output::line(format_args!("Network {}, channel {}", status.network, status.channel));
+    output::line(format_args!(
+        "Protocol version {}, epoch {}",
+        status.protocol_version, status.epoch
+    ));
     let mut table = Table::new(["MEMBER", "COUNTRY", "NAME"]);
     for member in members.members {
         table.row([member.id, member.country, member.name]);

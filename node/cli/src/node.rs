@@ -1,7 +1,6 @@
 //! `precinto node`: one node, and one node after another.
 
 use std::{
-    fs,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -10,12 +9,14 @@ use anyhow::{Context, bail};
 use clap::Subcommand;
 use precinto_admin::setup::{
     backup::Backup,
+    directory::write_contacts,
+    keys::check_addresses,
     successor::{self, NewNode},
 };
 use precinto_client::{Client, Consistency, types::Status};
 use precinto_protocol::{
     cbor,
-    governance::{CONTRACT, PromoteNode, ReplaceNode},
+    governance::{CONTRACT, MoveNode, PromoteNode, ReplaceNode},
     identity::NodeId,
     registry::Node,
 };
@@ -23,7 +24,7 @@ use precinto_server::{
     keyfile,
     logging::LogFormat,
     node,
-    node_config::{self, CONTACTS_FILE, NODE_FILE},
+    node_config::{self, CONTACTS_FILE, EPOCH_FILE, NODE_FILE},
 };
 use serde_json::json;
 use tokio::time::{Instant, sleep};
@@ -103,6 +104,17 @@ pub enum NodeCommand {
         #[arg(long)]
         admin_key: PathBuf,
     },
+    /// Change the addresses at which peers reach a node. The member's admin can do this through any node
+    Move {
+        /// Number of the node
+        node: NodeId,
+        /// New address of the node; may be repeated
+        #[arg(long, required = true, value_name = "HOST:PORT")]
+        address: Vec<String>,
+        /// Key file of the member's admin
+        #[arg(long)]
+        admin_key: PathBuf,
+    },
 }
 
 /// Does it.
@@ -152,6 +164,22 @@ pub async fn run(
         NodeCommand::Replace { request, admin_key } => {
             replace(&request, &admin_key, &Target::from_args(target)?.client()?, json).await
         }
+        NodeCommand::Move { node, address, admin_key } => {
+            let client = Target::from_args(target)?.client()?;
+            check_addresses(&address, nodes(&client).await?.iter().filter(|it| it.id != node))?;
+            let args = cbor::encode(&MoveNode { node, addresses: address.clone() });
+            govern(&client, "move-node", args, &admin_key).await?;
+            output::result(
+                json,
+                &json!({ "moved": node, "addresses": address }),
+                format_args!(
+                    "Peers now dial node {node} at {}. If the node must listen on another address, change `p2p` in \
+                     its node.toml and restart it",
+                    address.join(", ")
+                ),
+            );
+            Ok(())
+        }
         NodeCommand::Promote { node, admin_key } => {
             let client = Target::from_args(target)?.client()?;
             let args = cbor::encode(&PromoteNode { node });
@@ -197,14 +225,22 @@ async fn replace(
         format!("{} is not a valid node replacement request", request.display())
     })?;
     // Repeated after an interruption, all that is left to do is the list.
-    if !nodes(client).await?.iter().any(|node| node.storage_id == args.successor.storage_id) {
+    let (new, old) = (args.successor.id, args.successor.replaces);
+    let before = nodes(client).await?;
+    if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
+        check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
         govern(client, "replace-node", bytes, admin_key).await?;
     }
-    let contacts = request.with_file_name(CONTACTS_FILE);
-    fs::write(&contacts, cbor::encode(&nodes(client).await?))
-        .with_context(|| format!("cannot write {}", contacts.display()))?;
-    let (new, old) = (args.successor.id, args.successor.replaces);
-    let place = request.parent().unwrap_or(Path::new(".")).display();
+    let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let (after, epoch) = (nodes(client).await?, client.status().await?.epoch);
+    write_contacts(dir, &after, epoch)?;
+    let place = dir.display();
+    if !dir.join(NODE_FILE).exists() {
+        let also = if epoch > 0 { format!(" and {EPOCH_FILE}") } else { String::new() };
+        output::notice(format_args!(
+            "note: before node {new} starts, copy {CONTACTS_FILE}{also} from {place} to the node's directory"
+        ));
+    }
     output::result(
         json,
         &json!({ "node": new, "replaces": old }),
@@ -219,7 +255,7 @@ async fn replace(
 
 /// The registry's nodes, not older than the question. Where a voter was lost the others may still be
 /// electing a leader.
-async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
+pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     let (args, fresh) = (cbor::encode(&()), Consistency::Linearizable);
     let deadline = Instant::now() + ELECTED_WITHIN;
     loop {

@@ -47,6 +47,17 @@ fn channel_name(text: &str) -> Result<String, &'static str> {
 }
 
 impl TargetArgs {
+    /// Returns the node in the network directory that `--at` names, by default the first.
+    pub fn node(&self) -> anyhow::Result<NodeId> {
+        let nodes = nodes(&self.dir)?;
+        let Some(first) = nodes.first() else {
+            let message = format!("no active node found in {}", self.dir.display());
+            let hint = "complete the node with `precinto network join`, or specify a node with --dir or --url";
+            return Err(Failure::usage("no-network", message, hint).into());
+        };
+        self.at.as_ref().map_or(Ok(first.id), |at| node_named(&nodes, at))
+    }
+
     /// The genesis of the channel on this machine, and the directory with a node's keys for it. They may be absent.
     pub fn genesis_and_keys(&self) -> (PathBuf, PathBuf) {
         let nodes = local_nodes(&self.dir).unwrap_or_default();
@@ -79,11 +90,7 @@ impl Target {
         if let Some(url) = &args.url {
             return Self::elsewhere(url, args.token_file.as_deref());
         }
-        let nodes = nodes(&args.dir)?;
-        let node = match &args.at {
-            Some(at) => node_named(&nodes, at)?,
-            None => nodes.first().ok_or_else(|| no_network(&args.dir))?.id,
-        };
+        let node = args.node()?;
         if let Some(account) = &args.account {
             return Self::of_account(&args.dir, node, account);
         }

@@ -1,6 +1,9 @@
 //! The network file: members, nodes, policies and parameters a network starts with.
 
-use std::{net::SocketAddr, path::Path};
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+};
 
 use precinto_protocol::{
     identity::{MemberId, NodeId},
@@ -49,7 +52,9 @@ pub struct NodeEntry {
     pub member: MemberId,
     /// Voter or learner.
     pub role: NodeRole,
-    /// Where peers connect.
+    /// Addresses that peers dial: `host:port`.
+    pub addresses: Vec<String>,
+    /// Address on which the node listens for peers.
     pub p2p: SocketAddr,
     /// Where clients connect.
     pub api: SocketAddr,
@@ -135,8 +140,30 @@ fn node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
             None
         }
     });
-    let (p2p, api) = (fields.parsed("p2p"), fields.parsed("api"));
-    Some(NodeEntry { id: id?, member: member?, role: role?, p2p: p2p?, api: api? })
+    let address = fields.text("p2p");
+    let default = address.as_deref().and_then(|address| {
+        let default = default_listen(address);
+        if default.is_none() {
+            fields.problem("p2p", format_args!("{address:?}: expected host:port"));
+        }
+        default
+    });
+    let p2p = if fields.has("listen") { fields.parsed("listen") } else { default };
+    let api = fields.parsed("api");
+    let addresses = vec![address?];
+    Some(NodeEntry { id: id?, member: member?, role: role?, addresses, p2p: p2p?, api: api? })
+}
+
+/// Returns the default listen address of a node that peers dial at `address`: that address if it is an IP address,
+/// loopback for `localhost`, and all interfaces for another name. Returns `None` unless `address` is `host:port`.
+pub fn default_listen(address: &str) -> Option<SocketAddr> {
+    if let Ok(socket) = address.parse() {
+        return Some(socket);
+    }
+    let (host, port) = address.rsplit_once(':')?;
+    let is_local = host.trim_end_matches('.').eq_ignore_ascii_case("localhost");
+    let ip = if is_local { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
+    Some(SocketAddr::new(ip.into(), port.parse().ok()?))
 }
 
 /// A contract as its manifest describes it, with the policies that the network file overrides.

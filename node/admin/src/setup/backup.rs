@@ -27,7 +27,7 @@ use precinto_protocol::{
 use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
     keyfile,
-    node_config::{CONTACTS_FILE, NODE_FILE, NodeConfig},
+    node_config::{CONTACTS_FILE, EPOCH_FILE, NODE_FILE, NodeConfig, RECOVERY_FILE},
 };
 use zeroize::Zeroizing;
 
@@ -38,7 +38,14 @@ const VERSION: u32 = 1;
 const MAX_BACKUP_BYTES: u64 = 256 * 1024 * 1024;
 
 /// What a node's directory holds and its backup does not, besides the data and key directories.
-const LEFT_OUT: [&str; 4] = [NODE_FILE, CONTACTS_FILE, "node.log", super::successor::REQUEST_FILE];
+const LEFT_OUT: [&str; 6] = [
+    NODE_FILE,
+    CONTACTS_FILE,
+    EPOCH_FILE,
+    RECOVERY_FILE,
+    "node.log",
+    super::successor::REQUEST_FILE,
+];
 
 /// See the module. CBOR `[version, node, genesis, configuration, lookup key, modules, files]`.
 #[derive(Encode, Decode)]

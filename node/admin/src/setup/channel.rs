@@ -2,7 +2,8 @@
 //!
 //! A draft of its genesis goes from member to member as a file. Each node adds itself, with keys that are made for this
 //! channel and never leave its machine. When all are in it, the genesis is whole, and each node makes its storage.
-//! Nothing of it is on the ledger of `main`, so that nobody else hears of it.
+//! Nothing of it is on the ledger of `main`, so that nobody else hears of it. The last node generates the lookup key
+//! and encrypts it to every node. A draft of format 1, from an earlier release, carries that key in plaintext.
 //!
 //! ```text
 //! <node>/channels/<name>.joining/   while the draft is on its way: node.toml and keys/
@@ -13,7 +14,6 @@ use std::{
     fs,
     net::SocketAddr,
     path::{Path, PathBuf},
-    time::{SystemTime, UNIX_EPOCH},
 };
 
 use anyhow::{Context, bail, ensure};
@@ -21,10 +21,10 @@ use minicbor::{Decode, Encode};
 use precinto_protocol::{
     cbor,
     genesis::Genesis,
-    hash::Hash,
-    identity::{MemberId, Role},
-    limits::PROTOCOL_VERSION,
-    registry::{NO_END_MS, NodeRole},
+    governance::Configuration,
+    hash::{Hash, tagged},
+    identity::{MemberId, NodeId, Role},
+    registry::{ContractEntry, Node, NodeRole, parameter},
 };
 use precinto_server::{
     fields::Problems,
@@ -39,26 +39,48 @@ use precinto_server::{
     node_config::{NODE_FILE, NodeConfig, is_channel_name},
 };
 use precinto_storage::StorageIdentity;
+use zeroize::Zeroizing;
 
 use super::{
-    backup::{create_private, private_directory},
-    init::{identity, new_node, node_file, sorted},
+    backup::private_directory,
+    directory::{node_file, now_ms, write_lookup_key},
+    envelope::{Recipient, SealedKey, fingerprint},
+    handover,
+    keys::{NodeKeys, check_addresses},
+    plan::{identity, newest_version, node_identity, sorted},
 };
 
-/// Version of the file's format.
-const VERSION: u32 = 1;
+const KIND: &str = "channel draft";
 
 /// A draft, in bytes: a genesis of many members takes some ten kilobytes.
 const MAX_DRAFT_BYTES: u64 = 4 * 1024 * 1024;
 
-/// A channel in the making. CBOR `[version, nodes of each member, genesis, lookup key]`.
+/// A channel in the making.
 #[derive(Encode, Decode)]
 pub struct Draft {
+    #[n(0)]
+    nodes_each: u32,
+    /// With the nodes that are in it by now, and their members' keys.
+    #[n(1)]
+    genesis: Genesis,
+    /// Each node's encryption key, signed by its identity key together with the terms.
+    #[n(2)]
+    recipients: Vec<(NodeId, Recipient)>,
+    /// Present once all nodes have joined.
+    #[n(3)]
+    sealed: Option<SealedKey>,
+    /// The lookup key of a draft of format 1.
+    #[cbor(skip)]
+    plaintext: Option<[u8; 32]>,
+}
+
+/// Format 1. Such a draft keeps its format, because other members may run the release that created it.
+#[derive(Encode, Decode)]
+struct FirstFormat {
     #[n(0)]
     version: u32,
     #[n(1)]
     nodes_each: u32,
-    /// With the nodes that are in it by now, and their members' keys.
     #[n(2)]
     genesis: Genesis,
     #[cbor(n(3), with = "minicbor::bytes")]
@@ -85,17 +107,22 @@ pub struct Joining {
 pub enum Joined {
     /// Nodes of these members are lacking.
     Awaiting(Vec<MemberId>),
-    /// It is whole, and the channel of this genesis is at the node.
-    Open(Hash),
+    /// The draft is complete, and the node has the channel.
+    Open {
+        /// The genesis hash.
+        channel: Hash,
+        /// The fingerprint of the lookup key.
+        fingerprint: Hash,
+    },
 }
 
 impl Draft {
-    /// Of a channel of some members of the network `main`, with the contracts and parameters that it began with.
+    /// Of a channel of some members of the network `main`, with the contracts and parameters that it has now.
     pub fn new(
         name: &str,
         members: &[MemberId],
         nodes_each: u32,
-        main: &Genesis,
+        main: &Configuration,
     ) -> anyhow::Result<Draft> {
         ensure!(
             is_channel_name(name),
@@ -111,18 +138,29 @@ impl Draft {
                 known.join(", ")
             );
         }
-        let created_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
-        let genesis = Genesis {
-            version: PROTOCOL_VERSION,
+        let members: Vec<_> =
+            main.members.iter().filter(|it| members.contains(&it.id)).cloned().collect();
+        let version = newest_version(&main.contracts).min(main.protocol);
+        let mut parameters = main.parameters.clone();
+        for it in &mut parameters {
+            match it.name.as_str() {
+                parameter::ATTEST_MEMBERS => it.value = it.value.min(members.len() as u64).max(1),
+                parameter::PROTOCOL_VERSION => it.value = version.into(),
+                _ => {}
+            }
+        }
+        let first_version = |it: &ContractEntry| ContractEntry { version: 1, ..it.clone() };
+        let genesis = sorted(Genesis {
+            version,
             name: name.to_owned(),
-            created_ms,
-            members: main.members.iter().filter(|it| members.contains(&it.id)).cloned().collect(),
+            created_ms: now_ms()?,
+            members,
             nodes: Vec::new(),
             identities: Vec::new(),
-            contracts: main.contracts.clone(),
-            parameters: main.parameters.clone(),
-        };
-        Ok(Draft { version: VERSION, nodes_each, genesis, lookup_key: keyfile::random() })
+            contracts: main.contracts.iter().map(first_version).collect(),
+            parameters,
+        });
+        Ok(Draft { nodes_each, genesis, recipients: Vec::new(), sealed: None, plaintext: None })
     }
 
     /// Reads a draft's file.
@@ -130,20 +168,52 @@ impl Draft {
         let name = file.display();
         let size = fs::metadata(file).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= MAX_DRAFT_BYTES, "{name} is too large for a draft");
-        let draft: Draft = cbor::decode(&files::read_small(file)?).with_context(|| {
-            format!("{name} is not a channel draft, or was created by another release")
-        })?;
-        ensure!(draft.version == VERSION, "{name} was created by another release");
+        let draft: Draft = match cbor::decode::<FirstFormat>(&files::read_small(file)?) {
+            Ok(FirstFormat { version, nodes_each, genesis, lookup_key }) => {
+                ensure!(version == 1, "{name} was created by another release");
+                let plaintext = Some(lookup_key);
+                Draft { nodes_each, genesis, recipients: Vec::new(), sealed: None, plaintext }
+            }
+            Err(_) => handover::read(file, KIND)?,
+        };
         ensure!(is_channel_name(&draft.genesis.name), "{name} has an invalid channel name");
         Ok(draft)
     }
 
     /// Writes the file, in the place of the one that was read.
     pub fn write(&self, file: &Path) -> anyhow::Result<()> {
-        let unfinished = file.with_extension("unfinished");
-        let _ = fs::remove_file(&unfinished);
-        create_private(&unfinished, &cbor::encode(self))?;
-        Ok(fs::rename(&unfinished, file)?)
+        let Some(lookup_key) = self.plaintext else { return handover::write(file, KIND, self) };
+        let (nodes_each, genesis) = (self.nodes_each, self.genesis.clone());
+        let first = FirstFormat { version: 1, nodes_each, genesis, lookup_key };
+        handover::replace(file, &cbor::encode(&first))
+    }
+
+    /// Whether the file contains the lookup key in plaintext, as format 1 does.
+    pub fn is_secret(&self) -> bool {
+        self.plaintext.is_some()
+    }
+
+    /// Returns the problems of the members, policies and parameters that the channel inherits from `main`. They do not
+    /// prevent its creation: a method whose policy needs more members is merely unavailable.
+    pub fn warnings(&self) -> Vec<String> {
+        let inherited = Configuration::of_genesis(&self.outline());
+        let nothing = Configuration {
+            members: Vec::new(),
+            contracts: Vec::new(),
+            parameters: Vec::new(),
+            ..inherited.clone()
+        };
+        let lack_of_nodes = nothing.problems();
+        inherited.problems().into_iter().filter(|it| !lack_of_nodes.contains(it)).collect()
+    }
+
+    /// Returns the genesis without what the nodes add.
+    fn outline(&self) -> Genesis {
+        Genesis { nodes: Vec::new(), identities: Vec::new(), ..self.genesis.clone() }
+    }
+
+    fn terms(&self) -> Hash {
+        tagged("precinto/channel-terms", &[&cbor::encode(&(self.nodes_each, self.outline()))])
     }
 
     /// What will be the channel's genesis.
@@ -159,9 +229,12 @@ impl Draft {
     }
 
     /// Adds the node in `dir`, unless it is in the draft already; makes the channel there once all nodes are.
-    pub fn join(&mut self, dir: &Path, joining: &Joining) -> anyhow::Result<Joined> {
+    ///
+    /// The draft is written to `file` before the channel is created, so that an interrupted join can be repeated.
+    pub fn join(&mut self, dir: &Path, joining: &Joining, file: &Path) -> anyhow::Result<Joined> {
         let files = ChannelFiles::read(dir)?;
-        let member = self.check(&files)?;
+        let main = files.configuration()?;
+        let member = self.check(&files, &main)?;
         let (name, node) = (&self.genesis.name, files.config.node);
         let place = files.config.channels.join(name);
         ensure!(!place.exists(), "node {node} is already in channel {name}: {}", place.display());
@@ -171,19 +244,29 @@ impl Draft {
                 self.lacking().contains(&member),
                 "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
-            self.add((dir, &files.config), member, joining, &unfinished)?;
+            self.add((dir, &files.config, &main), member, joining, &unfinished)?;
+            self.check_genesis()?;
+            self.write(file)?;
         }
         let lacking = self.lacking();
         if !lacking.is_empty() {
             return Ok(Joined::Awaiting(lacking));
         }
-        self.make(node, &unfinished)?;
+        self.check_genesis()?;
+        let fingerprint = self.make(node, &unfinished)?;
         files::publish(&unfinished, &place)?;
-        Ok(Joined::Open(self.genesis.hash()))
+        Ok(Joined::Open { channel: self.genesis.hash(), fingerprint })
+    }
+
+    fn check_genesis(&self) -> anyhow::Result<()> {
+        let (fatal, tolerated) = (self.genesis.problems(), self.warnings());
+        let mut problems = self.genesis.founding_problems();
+        problems.retain(|it| fatal.contains(it) || !tolerated.contains(it));
+        Ok(Problems::check(format!("the draft of {}", self.genesis.name), problems)?)
     }
 
     /// Refuses a draft that is not for this node, or that its node could not run; says whose the node is.
-    fn check(&self, files: &ChannelFiles) -> anyhow::Result<MemberId> {
+    fn check(&self, files: &ChannelFiles, main: &Configuration) -> anyhow::Result<MemberId> {
         let (name, node) = (&self.genesis.name, files.config.node);
         let member = files.member().with_context(|| format!("node {node} is not registered"))?;
         ensure!(
@@ -192,8 +275,9 @@ impl Draft {
         );
         for known in &self.genesis.members {
             ensure!(
-                files.genesis.members.contains(known),
-                "the draft's entry for {} differs from the network's genesis: do not join",
+                main.members.contains(known)
+                    || (self.is_secret() && files.genesis.members.contains(known)),
+                "the draft's entry for {} differs from the network's current members: do not join",
                 known.id
             );
         }
@@ -207,13 +291,24 @@ impl Draft {
                 module.display()
             );
         }
+        if !self.is_secret() {
+            let (terms, nodes) = (self.terms(), &self.genesis.nodes);
+            let has_signed = |node: &Node| {
+                let mut own = self.recipients.iter().filter(|it| it.0 == node.id);
+                own.any(|it| it.1.is_of(&node.identity_key, &terms))
+            };
+            ensure!(
+                self.recipients.len() == nodes.len() && nodes.iter().all(has_signed),
+                "the draft was modified after a node signed it: do not join"
+            );
+        }
         Ok(member.clone())
     }
 
     /// Makes the node's keys and configuration in the directory `to`, and adds it to the draft.
     fn add(
         &mut self,
-        (dir, config): (&Path, &NodeConfig),
+        (dir, config, main): (&Path, &NodeConfig, &Configuration),
         member: MemberId,
         joining: &Joining,
         to: &Path,
@@ -227,18 +322,24 @@ impl Draft {
             .as_ref()
             .context("--admin-key is required: the member's admin key")?;
         let admin = keyfile::read_signing_key(admin)?;
+        let addresses = match joining.address.is_empty() {
+            true => vec![p2p.to_string()],
+            false => joining.address.clone(),
+        };
+        check_addresses(&addresses, self.genesis.nodes.iter().chain(&main.nodes))?;
         if to.exists() {
             // Of a draft that came to nothing.
             fs::remove_dir_all(to)?;
         }
-        let entry =
-            NodeEntry { id: config.node, member, role: NodeRole::Voter, p2p, api: config.api };
+        let (id, role, api) = (config.node, NodeRole::Voter, config.api);
+        let entry = NodeEntry { id, member, role, addresses, p2p, api };
         private_directory(&to.join("keys"))?;
-        let (mut node, key) = new_node(&entry, &to.join("keys"))?;
-        if !joining.address.is_empty() {
-            node.addresses.clone_from(&joining.address);
+        let keys = NodeKeys::at(&to.join("keys"))?;
+        let node = keys.node(&entry);
+        if let Some(lookup_key) = &self.plaintext {
+            // An earlier release expects the key here when it completes the join.
+            write_lookup_key(&to.join("keys"), lookup_key)?;
         }
-        keyfile::create(&to.join("keys/lookup.key"), &self.lookup_key)?;
         let about = format!(
             "Node {} of {} in channel {}. The settings api, code, trusted_proxy, sessions, log and metrics are\n\
              # ignored here: the values in ../../node.toml apply.",
@@ -251,37 +352,43 @@ impl Draft {
         fs::write(to.join(NODE_FILE), node_file(&entry, &about, Path::new(GENESIS_FILE), &code))?;
 
         let genesis = &mut self.genesis;
-        let validity = (genesis.created_ms, NO_END_MS);
+        let from_ms = genesis.created_ms;
+        genesis.identities.push(node_identity(&node, from_ms));
         genesis.nodes.push(node);
-        genesis.identities.push(identity(&key, &entry.member, Role::Node, validity));
-        let admin = identity(&admin, &entry.member, Role::Admin, validity);
+        let admin = identity(admin.public().to_bytes(), &entry.member, Role::Admin, from_ms);
         if !genesis.identities.contains(&admin) {
             genesis.identities.push(admin);
         }
         *genesis = sorted(genesis.clone());
+        if self.is_secret() {
+            return Ok(());
+        }
+        let recipient = Recipient::new(&keys.identity, &self.terms());
+        self.recipients.push((id, recipient));
+        if self.lacking().is_empty() {
+            let lookup_key = Zeroizing::new(keyfile::random::<32>());
+            let (recipients, channel) =
+                (self.recipients.iter().map(|it| &it.1), self.genesis.hash());
+            self.sealed = Some(SealedKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
+        }
         Ok(())
     }
 
-    /// Makes genesis and storage beside the keys that the node has in `dir`.
-    fn make(&self, id: u64, dir: &Path) -> anyhow::Result<()> {
+    /// Makes genesis and storage beside the keys that the node has in `dir`; returns the lookup key's fingerprint.
+    fn make(&self, id: u64, dir: &Path) -> anyhow::Result<Hash> {
         let genesis = &self.genesis;
-        Problems::check(format!("the draft of {}", genesis.name), genesis.problems())?;
         let config = NodeConfig::read(&dir.join(NODE_FILE)).context(
             "the draft lists this node, but the node's keys for the channel are missing",
         )?;
         let node = genesis.nodes.iter().find(|it| it.id == id).expect("it was added");
-        for (file, listed) in [
-            ("identity.key", node.identity_key),
-            ("network.key", node.network_key),
-            ("attestation.key", node.attestation_key),
-        ] {
-            let key = keyfile::read_signing_key(&config.keys.join(file))?;
-            ensure!(
-                key.public().to_bytes() == listed,
-                "{file} does not match the key of node {id} in the draft: the draft was modified, or the node \
-                 later joined another draft with this name"
-            );
+        let keys = NodeKeys::of(node, &config.keys)?;
+        if !self.is_secret() {
+            let sealed = self.sealed.as_ref().context("the draft has no lookup key")?;
+            let senders = genesis.nodes.iter().map(|it| it.identity_key);
+            let lookup_key = sealed.open(&keys.identity, senders, &genesis.hash())?;
+            write_lookup_key(&config.keys, &lookup_key)?;
         }
+        let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
         if config.data.exists() {
             // Left by an attempt that was interrupted. No node has used it: it is opened under its final name alone.
             fs::remove_dir_all(&config.data)?;
@@ -289,93 +396,10 @@ impl Draft {
         fs::write(dir.join(GENESIS_FILE), cbor::encode(genesis))?;
         let storage_id = node.storage_id;
         let identity = StorageIdentity { storage_id, node: id, genesis: genesis.hash() };
-        boot::create_storage(&config.data, identity)
+        boot::create_storage(&config.data, identity)?;
+        Ok(fingerprint(&lookup_key))
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::setup::init::{node_dir, tests::development_network};
-
-    fn joining(network: &Path, member: &str, port: u16) -> Joining {
-        Joining {
-            p2p: Some(([127, 0, 0, 1], port).into()),
-            address: Vec::new(),
-            admin_key: Some(network.join("members").join(member).join("admin.key")),
-        }
-    }
-
-    fn again() -> Joining {
-        Joining { p2p: None, address: Vec::new(), admin_key: None }
-    }
-
-    fn draft(network: &Path) -> Draft {
-        let main = ChannelFiles::read(&node_dir(network, 1)).unwrap().genesis;
-        let members = ["uy-dna", "br-rfb"].map(MemberId::from);
-        Draft::new("drugs", &members, 1, &main).unwrap()
-    }
-
-    fn refusal(joined: anyhow::Result<Joined>) -> String {
-        format!("{:#}", joined.unwrap_err())
-    }
-
-    #[test]
-    fn a_draft_goes_round_until_every_member_has_the_same_channel() {
-        let root = tempfile::tempdir().unwrap();
-        let network = development_network(root.path());
-        let [uruguay, brazil, peru] = [1, 2, 3].map(|node| node_dir(&network, node));
-        let file = root.path().join("drugs.draft");
-        draft(&network).write(&file).unwrap();
-
-        let mut first = Draft::read(&file).unwrap();
-        assert!(refusal(first.join(&uruguay, &again())).contains("--p2p"));
-        let waits = first.join(&uruguay, &joining(&network, "uy-dna", 7801)).unwrap();
-        assert_eq!(waits, Joined::Awaiting(vec!["br-rfb".into()]));
-        first.write(&file).unwrap();
-        let stranger = first.join(&peru, &joining(&network, "pe-sunat", 7803));
-        assert!(refusal(stranger).contains("pe-sunat is not a member of channel drugs"));
-
-        let mut second = Draft::read(&file).unwrap();
-        let open = second.join(&brazil, &joining(&network, "br-rfb", 7802)).unwrap();
-        assert_eq!(open, Joined::Open(second.genesis().hash()));
-        second.write(&file).unwrap();
-        assert_eq!(Draft::read(&file).unwrap().join(&uruguay, &again()).unwrap(), open);
-        for dir in [&uruguay, &brazil] {
-            let files = ChannelFiles::read(&dir.join("channels/drugs")).unwrap();
-            assert_eq!(Joined::Open(files.genesis.hash()), open);
-            assert!(files.config.data.exists() && files.config.code.exists());
-        }
-        assert!(!peru.join("channels").exists());
-        assert!(refusal(second.join(&uruguay, &again())).contains("already"));
-    }
-
-    #[test]
-    fn a_draft_that_was_changed_on_its_way_is_refused() {
-        let root = tempfile::tempdir().unwrap();
-        let network = development_network(root.path());
-        let [uruguay, brazil] = [1, 2].map(|node| node_dir(&network, node));
-        let mut draft = draft(&network);
-        draft.join(&uruguay, &joining(&network, "uy-dna", 7801)).unwrap();
-        draft.genesis.nodes[0].attestation_key = [7; 32];
-        draft.join(&brazil, &joining(&network, "br-rfb", 7802)).unwrap();
-        assert!(refusal(draft.join(&uruguay, &again())).contains("attestation.key"));
-        draft.genesis.members[0].root_key = [7; 32];
-        assert!(refusal(draft.join(&uruguay, &again())).contains("do not join"));
-    }
-
-    #[test]
-    fn names_and_members_that_cannot_be_are_told() {
-        let root = tempfile::tempdir().unwrap();
-        let network = development_network(root.path());
-        let main = ChannelFiles::read(&node_dir(&network, 1)).unwrap().genesis;
-        let refusal = |name: &str, member: &str| {
-            let drafted = Draft::new(name, &[member.into()], 1, &main);
-            drafted.err().map(|error| error.to_string()).unwrap_or_default()
-        };
-        assert!(refusal("main", "uy-dna").contains("not a valid name for an additional channel"));
-        assert!(refusal("../x", "uy-dna").contains("not a valid name for an additional channel"));
-        assert!(refusal("drugs", "uy-dn").contains("the members are br-rfb, "));
-        assert_eq!(refusal("drugs", "uy-dna"), "");
-    }
-}
+mod tests;

@@ -9,48 +9,20 @@
 //! ```
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
-    time::{SystemTime, UNIX_EPOCH},
 };
 
-use anyhow::{Context, bail};
-use precinto_api::{Account, Accounts, ApiToken};
-use precinto_protocol::{
-    cbor,
-    genesis::{Genesis, Parameter},
-    hash::sha256,
-    identity::{KeyId, NodeId, Role},
-    keys::SigningKey,
-    registry::{ContractEntry, Identity, IdentityStatus, Member, NO_END_MS, Node},
-};
-
+use anyhow::bail;
+use precinto_protocol::{cbor, genesis::Genesis, identity::NodeId, registry::Node};
 use precinto_server::{
-    fields::Problems,
     genesis::{GENESIS_FILE, read_genesis},
     keyfile,
-    network_config::{NetworkConfig, NodeEntry},
-    node::boot,
-    node_config::{CHANNELS_DIRECTORY, CONTACTS_FILE, MAIN_CHANNEL, NODE_FILE, USERS_FILE},
-    settings,
+    node_config::{CHANNELS_DIRECTORY, CONTACTS_FILE, MAIN_CHANNEL, NODE_FILE},
 };
-use precinto_storage::StorageIdentity;
 
-/// Accounts that every node gets: name and role, a token and no password. Each administration adds
-/// its own people.
-const ACCOUNTS: [(&str, Role); 7] = [
-    ("admin", Role::Admin),
-    ("officer", Role::Officer),
-    ("supervisor", Role::Supervisor),
-    ("auditor", Role::Auditor),
-    ("analyst", Role::Analyst),
-    ("inspector", Role::Inspector),
-    ("annotator", Role::Annotator),
-];
-
-/// Name of the token in the file `tokens/<account>`.
-const FIRST_TOKEN: &str = "first";
+use super::{directory, plan::Plan};
 
 /// Directory of a node.
 pub fn node_dir(network: &Path, node: NodeId) -> PathBuf {
@@ -95,7 +67,7 @@ pub fn token_file(network: &Path, node: NodeId, account: &str) -> PathBuf {
 /// The directory is made beside its final place and renamed at the end, so that a network is
 /// there whole or not at all.
 pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<Genesis> {
-    let config = NetworkConfig::read(config_file, contracts)?;
+    let plan = Plan::read(config_file, contracts)?;
     if dir.exists() {
         bail!("{} already exists: remove it or choose another --dir", dir.display());
     }
@@ -103,202 +75,29 @@ pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<
     if unfinished.exists() {
         fs::remove_dir_all(&unfinished)?;
     }
-    let genesis = write_network(&config, config_file, contracts, &unfinished)?;
+    let genesis = write_network(&plan, &unfinished).inspect_err(|_| {
+        let _ = fs::remove_dir_all(&unfinished);
+    })?;
     fs::rename(&unfinished, dir)?;
     Ok(genesis)
 }
 
-fn write_network(
-    config: &NetworkConfig,
-    config_file: &Path,
-    contracts: &Path,
-    dir: &Path,
-) -> anyhow::Result<Genesis> {
-    let created_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
-    let validity = (created_ms, NO_END_MS);
-    let mut identities = Vec::new();
-    let members = config
-        .members
-        .iter()
-        .map(|member| {
-            let keys = dir.join("members").join(&member.id);
-            fs::create_dir_all(&keys)?;
-            let admin = new_key(&keys.join("admin.key"))?;
-            identities.push(identity(&admin, &member.id, Role::Admin, validity));
-            Ok(Member {
-                id: member.id.clone(),
-                name: member.name.clone(),
-                country: member.country.clone(),
-                root_key: new_key(&keys.join("root.key"))?.public().to_bytes(),
-            })
-        })
-        .collect::<anyhow::Result<Vec<_>>>()?;
-    let lookup_key = keyfile::random();
-    let mut nodes = Vec::new();
-    for entry in &config.nodes {
-        let (node, key) = write_node(entry, &lookup_key, dir)?;
-        identities.push(identity(&key, &entry.member, Role::Node, validity));
-        nodes.push(node);
-    }
-    let contracts = install_contracts(config, contracts, &dir.join("code"))?;
-    let genesis = sorted(Genesis {
-        version: precinto_protocol::limits::PROTOCOL_VERSION,
-        name: config.name.clone(),
-        created_ms,
-        members,
-        nodes,
-        identities,
-        contracts,
-        parameters: config
-            .parameters
-            .iter()
-            .map(|(name, value)| Parameter { name: name.clone(), value: *value })
-            .collect(),
-    });
-    Problems::check(config_file, genesis.problems())?;
-    fs::write(dir.join(GENESIS_FILE), cbor::encode(&genesis))?;
+fn write_network(plan: &Plan, dir: &Path) -> anyhow::Result<Genesis> {
+    let founders = plan.outline.members.iter().map(|member| plan.create_founder(member, dir));
+    let founders = founders.collect::<anyhow::Result<Vec<_>>>()?;
+    let (genesis, lookup_key) = (plan.genesis(founders.iter()), keyfile::random());
+    directory::write_genesis(dir, &genesis)?;
+    directory::write_modules(dir, &plan.modules)?;
     for node in &genesis.nodes {
-        let (storage_id, node) = (node.storage_id, node.id);
-        let identity = StorageIdentity { storage_id, node, genesis: genesis.hash() };
-        boot::create_storage(&node_dir(dir, node).join("data"), identity)?;
+        directory::complete_node(dir, node, genesis.hash(), &lookup_key)?;
     }
     Ok(genesis)
 }
 
-/// As a genesis must be.
-pub(super) fn sorted(mut genesis: Genesis) -> Genesis {
-    genesis.members.sort_by(|a, b| a.id.cmp(&b.id));
-    genesis.nodes.sort_by_key(|node| node.id);
-    genesis.identities.sort_by_key(|identity| KeyId::of(&identity.public_key));
-    genesis.contracts.sort_by(|a, b| a.name.cmp(&b.name));
-    genesis.parameters.sort_by(|a, b| a.name.cmp(&b.name));
-    genesis
-}
-
-/// What genesis says of a key.
-pub(super) fn identity(
-    key: &SigningKey,
-    member: &str,
-    role: Role,
-    validity: (u64, u64),
-) -> Identity {
-    Identity {
-        public_key: key.public().to_bytes(),
-        member: member.into(),
-        roles: vec![role],
-        valid_from_ms: validity.0,
-        valid_until_ms: validity.1,
-        status: IdentityStatus::Active,
-    }
-}
-
-pub(super) fn new_key(path: &Path) -> anyhow::Result<SigningKey> {
-    let key = SigningKey::from_seed(&keyfile::random());
-    keyfile::create(path, &key.seed())?;
-    Ok(key)
-}
-
-fn write_node(
-    entry: &NodeEntry,
-    lookup_key: &[u8; 32],
-    dir: &Path,
-) -> anyhow::Result<(Node, SigningKey)> {
-    let place = node_dir(dir, entry.id);
-    let keys = place.join("keys");
-    fs::create_dir_all(&keys)?;
-    fs::create_dir_all(place.join("tokens"))?;
-    keyfile::create(&keys.join("lookup.key"), lookup_key)?;
-    let about = format!(
-        "Node {} of {}. Paths are relative to this file. `precinto node config` shows the effective values.",
-        entry.id, entry.member
-    );
-    let genesis = Path::new("../..").join(GENESIS_FILE);
-    fs::write(place.join(NODE_FILE), node_file(entry, &about, &genesis, Path::new("../../code")))?;
-    write_accounts(dir, entry.id)?;
-    new_node(entry, &keys)
-}
-
-/// Makes the keys of a new node in the directory `keys`; gives what genesis says of it, and the key that is its
-/// identity.
-pub(super) fn new_node(entry: &NodeEntry, keys: &Path) -> anyhow::Result<(Node, SigningKey)> {
-    let identity = new_key(&keys.join("identity.key"))?;
-    let network = new_key(&keys.join("network.key"))?;
-    let attestation = new_key(&keys.join("attestation.key"))?;
-    let node = Node {
-        id: entry.id,
-        member: entry.member.clone(),
-        role: entry.role,
-        identity_key: identity.public().to_bytes(),
-        network_key: network.public().to_bytes(),
-        attestation_key: attestation.public().to_bytes(),
-        addresses: vec![entry.p2p.to_string()],
-        storage_id: keyfile::random(),
-        retired_ms: None,
-    };
-    Ok((node, identity))
-}
-
-/// The configuration of a node, with a comment about it and the places of genesis and contract modules.
-pub(super) fn node_file(entry: &NodeEntry, about: &str, genesis: &Path, code: &Path) -> String {
-    let quoted = |text: &dyn std::fmt::Display| format!("\"{text}\"");
-    let values = [
-        ("node", entry.id.to_string()),
-        ("genesis", quoted(&genesis.display())),
-        ("data", quoted(&"data")),
-        ("code", quoted(&code.display())),
-        ("keys", quoted(&"keys")),
-        ("p2p", quoted(&entry.p2p)),
-        ("api", quoted(&entry.api)),
-    ];
-    format!("# {about}\n\n{}", settings::template(&values.into()))
-}
-
-/// Writes the accounts that every node gets, and their tokens.
-fn write_accounts(dir: &Path, node: NodeId) -> anyhow::Result<()> {
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
-    let mut accounts = Vec::new();
-    for (name, role) in ACCOUNTS {
-        let mut account = Account::new(name, BTreeSet::from([role]))?;
-        let (text, token) = ApiToken::new(FIRST_TOKEN, BTreeSet::from([role]), now_ms, None);
-        account.add_token(token)?;
-        keyfile::write_new(&token_file(dir, node, name), &text)?;
-        accounts.push(account);
-    }
-    Ok(Accounts::create(&node_dir(dir, node).join(USERS_FILE), accounts)?)
-}
-
-fn install_contracts(
-    config: &NetworkConfig,
-    from: &Path,
-    to: &Path,
-) -> anyhow::Result<Vec<ContractEntry>> {
-    fs::create_dir_all(to)?;
-    config
-        .contracts
-        .iter()
-        .map(|contract| {
-            let file = from.join(format!("{}.wasm", contract.name));
-            let module = fs::read(&file).with_context(|| {
-                format!(
-                    "cannot read module {}: build the contracts with `make contracts`",
-                    file.display()
-                )
-            })?;
-            let code_hash = sha256(&[&module]);
-            fs::write(to.join(format!("{code_hash}.wasm")), &module)?;
-            Ok(ContractEntry {
-                id: contract.id,
-                name: contract.name.clone(),
-                version: 1,
-                code_hash,
-                policies: contract.policies.clone(),
-            })
-        })
-        .collect()
-}
-
 #[cfg(test)]
 pub(super) mod tests {
+    use precinto_protocol::registry::NO_END_MS;
+
     use super::*;
 
     #[test]
@@ -309,8 +108,76 @@ pub(super) mod tests {
         assert!(genesis.identities.iter().all(|identity| identity.valid_until_ms == NO_END_MS));
     }
 
-    /// The development network, with empty modules for its contracts.
-    pub(in crate::setup) fn development_network(root: &Path) -> PathBuf {
+    /// A network file with the members `a`, `b` and `c`, each with one voter. It ends in the table of parameters.
+    pub(in crate::setup) fn small_network() -> String {
+        let mut text = String::from("name = \"small\"\n");
+        for (node, id) in [(1, "a"), (2, "b"), (3, "c")] {
+            text += &format!(
+                "[[members]]\nid = \"{id}\"\nname = \"Customs {id}\"\ncountry = \"UY\"\n\
+                 [[nodes]]\nid = {node}\nmember = \"{id}\"\nrole = \"voter\"\n\
+                 p2p = \"127.0.0.1:770{node}\"\napi = \"127.0.0.1:870{node}\"\n"
+            );
+        }
+        text + "[contracts.governance]\n[contracts.aeo]\n[parameters]\n"
+    }
+
+    pub(in crate::setup) fn init_text(root: &Path, text: &str) -> anyhow::Result<Genesis> {
+        fs::write(root.join("network.toml"), text).unwrap();
+        init(&root.join("network.toml"), &contracts(root), &root.join("network"))
+    }
+
+    fn refusal(text: &str) -> String {
+        let root = tempfile::tempdir().unwrap();
+        let error = init_text(root.path(), text).unwrap_err();
+        assert_eq!(fs::read_dir(root.path()).unwrap().count(), 2, "only the inputs remain");
+        error.to_string()
+    }
+
+    #[test]
+    fn parameters_and_policies_that_cannot_work_are_refused_together() {
+        let policy = "[contracts.aeo]\ncertify = \"owner and 7 of others\"\n";
+        let text = small_network().replace("[contracts.aeo]\n", policy);
+        let error = refusal(&(text + "atest-members = 2\ncall-fuel = 20\nmax-expiry-ms = 0\n"));
+        for part in ["4 problems", "atest-members", "call-fuel", "max-expiry-ms", "7 of others"] {
+            assert!(error.contains(part), "{error}");
+        }
+        assert!(refusal(&(small_network() + "attest-members = 9\n")).contains("at most 3"));
+    }
+
+    #[test]
+    fn a_member_needs_a_name_and_a_node_its_own_reachable_address() {
+        let changed = |from: &str, to: &str| refusal(&small_network().replace(from, to));
+        assert!(changed("Customs b", "").contains("member b: name"));
+        assert!(changed("127.0.0.1:7701", "0.0.0.0:7701").contains("unspecified"));
+        assert!(changed(":7702", ":7701").contains("already in use"));
+    }
+
+    #[test]
+    fn a_host_name_is_advertised_and_the_listen_address_is_separate() {
+        let root = tempfile::tempdir().unwrap();
+        let text = small_network()
+            .replace("127.0.0.1:7701", "localhost:7701")
+            .replace("127.0.0.1:7702", "b.example:7702")
+            .replace("127.0.0.1:7703\"", "c.example:443\"\nlisten = \"127.0.0.3:7703\"");
+        let genesis = init_text(root.path(), &text).unwrap();
+        assert_eq!(genesis.nodes[0].addresses, ["localhost:7701"]);
+        assert_eq!(genesis.version, 2);
+        for (node, listen) in [(1, "127.0.0.1:7701"), (2, "0.0.0.0:7702"), (3, "127.0.0.3:7703")] {
+            let file = node_dir(&root.path().join("network"), node).join(NODE_FILE);
+            let config = precinto_server::node_config::NodeConfig::read(&file).unwrap();
+            assert_eq!(config.p2p.to_string(), listen);
+        }
+    }
+
+    #[test]
+    fn a_network_file_can_ask_for_version_1() {
+        let root = tempfile::tempdir().unwrap();
+        let text = small_network() + "protocol-version = 1\n";
+        assert_eq!(init_text(root.path(), &text).unwrap().version, 1);
+    }
+
+    /// The manifests of all contracts, with stand-ins for their modules.
+    pub(in crate::setup) fn contracts(root: &Path) -> PathBuf {
         let contracts = root.join("contracts");
         fs::create_dir(&contracts).unwrap();
         let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../contracts");
@@ -323,6 +190,12 @@ pub(super) mod tests {
             fs::write(contracts.join(format!("{name}.wasm")), &name).unwrap();
             fs::copy(manifest, contracts.join(format!("{name}.toml"))).unwrap();
         }
+        contracts
+    }
+
+    /// The development network.
+    pub(in crate::setup) fn development_network(root: &Path) -> PathBuf {
+        let contracts = contracts(root);
         let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../network-configs/dev.toml");
         let dir = root.join("network");
         init(&config, &contracts, &dir).unwrap();

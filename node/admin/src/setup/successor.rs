@@ -7,22 +7,16 @@
 //!       genesis.cbor  code/   the directory stands by itself
 //!       replace-node.cbor     what the member's admin signs to register it
 //!       nodes.cbor            written then: whom it may connect to
+//!       epoch                 written with it, if the channel has had a recovery
 //! ```
 
 use std::{fs, net::SocketAddr, path::Path};
 
 use anyhow::{Context, bail};
-use precinto_protocol::{
-    cbor,
-    governance::{ReplaceNode, Successor},
-    identity::NodeId,
-    keys::SigningKey,
-    registry::NO_END_MS,
-};
+use precinto_protocol::{cbor, governance::ReplaceNode, identity::NodeId};
 use precinto_server::{
     files,
     genesis::GENESIS_FILE,
-    keyfile,
     node::boot,
     node_config::{NODE_FILE, NodeConfig},
 };
@@ -31,7 +25,7 @@ use toml::{Table, Value};
 
 use super::{
     backup::{Backup, private_directory},
-    init::new_key,
+    keys::{NodeKeys, check_addresses},
 };
 
 /// The registration of a new node, in its directory: CBOR of [`ReplaceNode`].
@@ -76,7 +70,9 @@ pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
     backup.unpack(&unfinished)?;
     fs::write(unfinished.join(NODE_FILE), configuration(backup, new)?)?;
     let config = NodeConfig::read(&unfinished.join(NODE_FILE))?;
-    let request = request(backup, new, &config)?;
+    let request = request(backup, new, &config).inspect_err(|_| {
+        let _ = fs::remove_dir_all(&unfinished);
+    })?;
     let identity = StorageIdentity {
         storage_id: request.successor.storage_id,
         node: new.node,
@@ -109,35 +105,23 @@ fn configuration(backup: &Backup, new: &NewNode) -> anyhow::Result<String> {
 
 /// Makes the node's keys and what registers them.
 fn request(backup: &Backup, new: &NewNode, config: &NodeConfig) -> anyhow::Result<ReplaceNode> {
-    let [identity, network, attestation] = ["identity.key", "network.key", "attestation.key"]
-        .map(|name| new_key(&config.keys.join(name)));
-    let (identity, network, attestation) = (identity?, network?, attestation?);
-    let successor = Successor {
-        id: new.node,
-        replaces: backup.node,
-        identity_key: identity.public().to_bytes(),
-        network_key: network.public().to_bytes(),
-        attestation_key: attestation.public().to_bytes(),
-        addresses: match new.address.is_empty() {
-            true => vec![config.p2p.to_string()],
-            false => new.address.clone(),
-        },
-        storage_id: keyfile::random(),
+    let addresses = match new.address.is_empty() {
+        true => vec![config.p2p.to_string()],
+        false => new.address.clone(),
     };
-    let message = successor.possession(&backup.genesis.hash());
-    let sign = |key: &SigningKey| key.sign(message.as_bytes());
-    Ok(ReplaceNode {
-        identity_possession: sign(&identity),
-        network_possession: sign(&network),
-        attestation_possession: sign(&attestation),
-        valid_until_ms: NO_END_MS,
-        successor,
-    })
+    // A backup does not know the current nodes; `node replace` compares the addresses with theirs.
+    check_addresses(&addresses, [])?;
+    let keys = NodeKeys::at(&config.keys)?;
+    Ok(keys.registration(new.node, backup.node, addresses, &backup.genesis.hash()))
 }
 
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::{keys::PublicKey, registry::NodeRole};
+    use precinto_protocol::{
+        keys::PublicKey,
+        registry::{NO_END_MS, NodeRole},
+    };
+    use precinto_server::keyfile;
 
     use super::*;
     use crate::setup::init::{node_dir, tests::development_network};
@@ -189,6 +173,18 @@ mod tests {
         assert_eq!(request.valid_until_ms, NO_END_MS);
         assert!(make(&backup, &new_node(6), &dir).is_err(), "the directory is taken");
         assert!(make(&backup, &new_node(1), &root.path().join("x")).is_err(), "ids rise");
+    }
+
+    #[test]
+    fn an_unspecified_listen_address_needs_an_advertised_address() {
+        let root = tempfile::tempdir().unwrap();
+        let backup = Backup::take(&network(root.path())).unwrap();
+        let dir = root.path().join("new");
+        let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
+        assert!(make(&backup, &new, &dir).unwrap_err().to_string().contains("--address"));
+        assert!(!dir.exists() && !dir.with_extension("unfinished").exists());
+        new.address.push("node.example:7705".into());
+        make(&backup, &new, &dir).unwrap();
     }
 
     #[test]

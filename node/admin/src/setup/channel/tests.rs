@@ -1,0 +1,125 @@
+use super::*;
+use crate::setup::init::{node_dir, tests::development_network};
+
+fn joining(network: &Path, member: &str, port: u16) -> Joining {
+    Joining {
+        p2p: Some(([127, 0, 0, 1], port).into()),
+        address: Vec::new(),
+        admin_key: Some(network.join("members").join(member).join("admin.key")),
+    }
+}
+
+fn again() -> Joining {
+    Joining { p2p: None, address: Vec::new(), admin_key: None }
+}
+
+fn draft(network: &Path) -> Draft {
+    let main = ChannelFiles::read(&node_dir(network, 1)).unwrap().configuration().unwrap();
+    let members = ["uy-dna", "br-rfb"].map(MemberId::from);
+    Draft::new("drugs", &members, 1, &main).unwrap()
+}
+
+fn refusal(joined: anyhow::Result<Joined>) -> String {
+    format!("{:#}", joined.unwrap_err())
+}
+
+#[test]
+fn a_draft_goes_round_until_every_member_has_the_same_channel() {
+    let root = tempfile::tempdir().unwrap();
+    let network = development_network(root.path());
+    let [uruguay, brazil, peru] = [1, 2, 3].map(|node| node_dir(&network, node));
+    let file = root.path().join("drugs.draft");
+    draft(&network).write(&file).unwrap();
+
+    let mut first = Draft::read(&file).unwrap();
+    assert!(refusal(first.join(&uruguay, &again(), &file)).contains("--p2p"));
+    let waits = first.join(&uruguay, &joining(&network, "uy-dna", 7801), &file).unwrap();
+    assert_eq!(waits, Joined::Awaiting(vec!["br-rfb".into()]));
+    let stranger = first.join(&peru, &joining(&network, "pe-sunat", 7803), &file);
+    assert!(refusal(stranger).contains("pe-sunat is not a member of channel drugs"));
+
+    let mut second = Draft::read(&file).unwrap();
+    let open = second.join(&brazil, &joining(&network, "br-rfb", 7802), &file).unwrap();
+    let Joined::Open { channel, fingerprint: expected } = open else { panic!("{open:?}") };
+    assert_eq!(channel, second.genesis().hash());
+    assert_eq!(Draft::read(&file).unwrap().join(&uruguay, &again(), &file).unwrap(), open);
+    for dir in [&uruguay, &brazil] {
+        let files = ChannelFiles::read(&dir.join("channels/drugs")).unwrap();
+        assert_eq!((files.genesis.hash(), files.genesis.version), (channel, 2));
+        let key = keyfile::read(&files.config.keys.join("lookup.key")).unwrap();
+        assert_eq!(fingerprint(&key), expected);
+        assert!(!fs::read(&file).unwrap().windows(32).any(|it| it == key.as_slice()));
+        assert!(files.config.data.exists() && files.config.code.exists());
+    }
+    assert!(!peru.join("channels").exists());
+    assert!(refusal(second.join(&uruguay, &again(), &file)).contains("already"));
+}
+
+#[test]
+fn a_draft_that_was_changed_on_its_way_is_refused() {
+    let root = tempfile::tempdir().unwrap();
+    let network = development_network(root.path());
+    let [uruguay, brazil] = [1, 2].map(|node| node_dir(&network, node));
+    let (mut draft, file) = (draft(&network), root.path().join("drugs.draft"));
+    draft.join(&uruguay, &joining(&network, "uy-dna", 7801), &file).unwrap();
+    draft.genesis.nodes[0].attestation_key = [7; 32];
+    draft.join(&brazil, &joining(&network, "br-rfb", 7802), &file).unwrap();
+    assert!(refusal(draft.join(&uruguay, &again(), &file)).contains("attestation.key"));
+    draft.genesis.members[0].root_key = [7; 32];
+    assert!(refusal(draft.join(&uruguay, &again(), &file)).contains("do not join"));
+}
+
+#[test]
+fn names_and_members_that_cannot_be_are_told() {
+    let root = tempfile::tempdir().unwrap();
+    let network = development_network(root.path());
+    let main = ChannelFiles::read(&node_dir(&network, 1)).unwrap().configuration().unwrap();
+    let refusal = |name: &str, member: &str| {
+        let drafted = Draft::new(name, &[member.into()], 1, &main);
+        drafted.err().map(|error| error.to_string()).unwrap_or_default()
+    };
+    assert!(refusal("main", "uy-dna").contains("not a valid name for an additional channel"));
+    assert!(refusal("../x", "uy-dna").contains("not a valid name for an additional channel"));
+    assert!(refusal("drugs", "uy-dn").contains("the members are br-rfb, "));
+    assert_eq!(refusal("drugs", "uy-dna"), "");
+}
+
+#[test]
+fn a_draft_of_format_1_keeps_its_format_and_its_key() {
+    let root = tempfile::tempdir().unwrap();
+    let network = development_network(root.path());
+    let (file, genesis) = (root.path().join("drugs.draft"), draft(&network).genesis);
+    let first = FirstFormat { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
+    fs::write(&file, cbor::encode(&first)).unwrap();
+    let join = |node: u64, joining: Joining| {
+        Draft::read(&file).unwrap().join(&node_dir(&network, node), &joining, &file).unwrap()
+    };
+    join(1, joining(&network, "uy-dna", 7801));
+    let open = join(2, joining(&network, "br-rfb", 7802));
+    let channel = cbor::decode::<FirstFormat>(&fs::read(&file).unwrap()).unwrap().genesis.hash();
+    assert_eq!(open, Joined::Open { channel, fingerprint: fingerprint(&[5; 32]) });
+    assert_eq!(join(1, again()), open);
+}
+
+#[test]
+fn inherited_problems_are_warnings_and_addresses_are_checked() {
+    let root = tempfile::tempdir().unwrap();
+    let network = development_network(root.path());
+    let (dir, file) = (node_dir(&network, 1), root.path().join("solo.draft"));
+    let mut main = ChannelFiles::read(&dir).unwrap().configuration().unwrap();
+    main.parameters.iter_mut().find(|it| it.name == parameter::CALL_FUEL).unwrap().value = 20;
+    main.contracts[0].policies[0].policy = "owner and 2 of others".into();
+    main.contracts[0].version = 3;
+    let mut draft = Draft::new("solo", &["uy-dna".into()], 1, &main).unwrap();
+    let warnings = draft.warnings().join("; ");
+    assert!(warnings.contains("call-fuel") && warnings.contains("2 of others"), "{warnings}");
+    assert!(!warnings.contains("attest-members") && !warnings.contains("voter"), "{warnings}");
+    assert_eq!(draft.genesis.contracts[0].version, 1);
+    let mut own = joining(&network, "uy-dna", 7801);
+    own.p2p = Some(([0, 0, 0, 0], 7801).into());
+    assert!(refusal(draft.join(&dir, &own, &file)).contains("--address"));
+    own.address = vec!["127.0.0.1:7702".into()];
+    assert!(refusal(draft.join(&dir, &own, &file)).contains("in use by node 2"));
+    own.address = vec!["uy.example:7801".into()];
+    assert!(matches!(draft.join(&dir, &own, &file).unwrap(), Joined::Open { .. }));
+}

@@ -1,0 +1,165 @@
+//! Distributes a channel's lookup key through files that anybody may read.
+//!
+//! The key is encrypted to each recipient with the X25519 construction of age: an ephemeral key agreement,
+//! HKDF-SHA-256 salted with both public keys, and ChaCha20-Poly1305 with a zero nonce. A recipient's X25519 key is
+//! derived from the seed of one of its signing keys, so it needs no file of its own.
+
+use anyhow::{Context, ensure};
+use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce, aead::Aead};
+use hkdf::Hkdf;
+use minicbor::{Decode, Encode};
+use precinto_protocol::{
+    cbor,
+    hash::{Hash, tagged},
+    keys::{SigningKey, verify_signature},
+};
+use precinto_server::keyfile;
+use sha2::Sha256;
+use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
+use zeroize::Zeroizing;
+
+/// Returns the value by which members compare a lookup key without revealing it.
+pub(super) fn fingerprint(lookup_key: &[u8; 32]) -> Hash {
+    tagged("precinto/lookup-key-fingerprint", &[lookup_key.as_slice()])
+}
+
+fn private_key(owner: &SigningKey) -> Zeroizing<[u8; 32]> {
+    Zeroizing::new(tagged("precinto/envelope-key", &[owner.seed().as_slice()]).0)
+}
+
+/// An encryption key, signed by its owner.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub(super) struct Recipient {
+    #[cbor(n(0), with = "minicbor::bytes")]
+    key: [u8; 32],
+    #[cbor(n(1), with = "minicbor::bytes")]
+    signature: [u8; 64],
+}
+
+impl Recipient {
+    /// Returns the encryption key of `owner`, signed for use in `context`.
+    pub(super) fn new(owner: &SigningKey, context: &Hash) -> Recipient {
+        let key = x25519(*private_key(owner), X25519_BASEPOINT_BYTES);
+        Recipient { key, signature: owner.sign(Self::digest(&key, context).as_bytes()) }
+    }
+
+    /// Whether the public key `owner` signed this encryption key for `context`.
+    pub(super) fn is_of(&self, owner: &[u8; 32], context: &Hash) -> bool {
+        verify_signature(owner, Self::digest(&self.key, context).as_bytes(), &self.signature)
+    }
+
+    fn digest(key: &[u8; 32], context: &Hash) -> Hash {
+        tagged("precinto/recipient", &[context.as_bytes(), key.as_slice()])
+    }
+}
+
+#[derive(Clone, Encode, Decode)]
+struct Envelope {
+    #[cbor(n(0), with = "minicbor::bytes")]
+    ephemeral: [u8; 32],
+    #[cbor(n(1), with = "minicbor::bytes")]
+    ciphertext: Vec<u8>,
+}
+
+impl Envelope {
+    fn seal(secret: &[u8; 32], recipient: &[u8; 32]) -> Option<Envelope> {
+        let private = Zeroizing::new(keyfile::random::<32>());
+        let ephemeral = x25519(*private, X25519_BASEPOINT_BYTES);
+        let cipher = cipher(x25519(*private, *recipient), &ephemeral, recipient)?;
+        let ciphertext = cipher.encrypt(&Nonce::default(), secret.as_slice()).ok()?;
+        Some(Envelope { ephemeral, ciphertext })
+    }
+
+    fn open(&self, private: &[u8; 32]) -> Option<Zeroizing<[u8; 32]>> {
+        let recipient = x25519(*private, X25519_BASEPOINT_BYTES);
+        let cipher = cipher(x25519(*private, self.ephemeral), &self.ephemeral, &recipient)?;
+        let secret = cipher.decrypt(&Nonce::default(), self.ciphertext.as_slice()).ok()?;
+        <[u8; 32]>::try_from(Zeroizing::new(secret).as_slice()).ok().map(Zeroizing::new)
+    }
+}
+
+/// Returns `None` for the all-zero shared secret, which a low-order public key produces.
+fn cipher(shared: [u8; 32], ephemeral: &[u8; 32], to: &[u8; 32]) -> Option<ChaCha20Poly1305> {
+    let shared = Zeroizing::new(shared);
+    if *shared == [0; 32] {
+        return None;
+    }
+    let (salt, mut key) = ([*ephemeral, *to].concat(), Zeroizing::new([0u8; 32]));
+    let derivation = Hkdf::<Sha256>::new(Some(salt.as_slice()), shared.as_slice());
+    derivation.expand(b"precinto/lookup-key/X25519", key.as_mut_slice()).ok()?;
+    ChaCha20Poly1305::new_from_slice(key.as_slice()).ok()
+}
+
+/// A lookup key, encrypted to each recipient and signed by its sender.
+#[derive(Clone, Encode, Decode)]
+pub(super) struct SealedKey {
+    #[n(0)]
+    fingerprint: Hash,
+    #[n(1)]
+    envelopes: Vec<Envelope>,
+    #[cbor(n(2), with = "minicbor::bytes")]
+    signature: [u8; 64],
+}
+
+impl SealedKey {
+    /// Encrypts `lookup_key` to the recipients, and signs the result for `context`.
+    pub(super) fn new<'a>(
+        lookup_key: &[u8; 32],
+        recipients: impl Iterator<Item = &'a Recipient>,
+        sender: &SigningKey,
+        context: &Hash,
+    ) -> anyhow::Result<SealedKey> {
+        let envelopes: Option<Vec<Envelope>> =
+            recipients.map(|recipient| Envelope::seal(lookup_key, &recipient.key)).collect();
+        let envelopes = envelopes.context("a recipient's encryption key is invalid")?;
+        let mut sealed =
+            SealedKey { fingerprint: fingerprint(lookup_key), envelopes, signature: [0; 64] };
+        sealed.signature = sender.sign(sealed.digest(context).as_bytes());
+        Ok(sealed)
+    }
+
+    /// Checks that one of the public keys `senders` signed for `context`, and decrypts the envelope of `owner`.
+    pub(super) fn open(
+        &self,
+        owner: &SigningKey,
+        mut senders: impl Iterator<Item = [u8; 32]>,
+        context: &Hash,
+    ) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+        let digest = self.digest(context);
+        ensure!(
+            senders.any(|sender| verify_signature(&sender, digest.as_bytes(), &self.signature)),
+            "the encrypted lookup key has no valid signature: the file was modified"
+        );
+        let private = private_key(owner);
+        let opened = self.envelopes.iter().find_map(|envelope| envelope.open(&private));
+        opened
+            .filter(|key| fingerprint(key) == self.fingerprint)
+            .context("the file does not contain the lookup key for this recipient")
+    }
+
+    fn digest(&self, context: &Hash) -> Hash {
+        let content = cbor::encode(&(&self.fingerprint, &self.envelopes));
+        tagged("precinto/sealed-key", &[context.as_bytes(), content.as_slice()])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::iter::once;
+
+    use super::*;
+
+    #[test]
+    fn only_a_recipient_opens_the_key_and_only_from_the_expected_sender() {
+        let [sender, owner, stranger] = [1, 2, 3].map(|seed| SigningKey::from_seed(&[seed; 32]));
+        let (context, from) = (Hash([4; 32]), sender.public().to_bytes());
+        let recipient = Recipient::new(&owner, &context);
+        let sealed = SealedKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
+        assert_eq!(*sealed.open(&owner, once(from), &context).unwrap(), [9; 32]);
+        assert!(sealed.open(&stranger, once(from), &context).is_err());
+        assert!(sealed.open(&owner, once(stranger.public().to_bytes()), &context).is_err());
+        assert!(sealed.open(&owner, once(from), &Hash::ZERO).is_err());
+        let weak = Recipient { key: [0; 32], ..recipient };
+        assert!(SealedKey::new(&[9; 32], once(&weak), &sender, &context).is_err());
+    }
+}

@@ -1,0 +1,131 @@
+//! The key files of a new member or node, and the addresses that a new node registers.
+
+use std::{collections::BTreeSet, fs, path::Path};
+
+use anyhow::{bail, ensure};
+use precinto_protocol::{
+    governance::{MAX_ADDRESSES, ReplaceNode, Successor, address_problem},
+    hash::{Hash, tagged},
+    identity::NodeId,
+    keys::SigningKey,
+    registry::{NO_END_MS, Node},
+};
+use precinto_server::{files, keyfile, network_config::NodeEntry};
+
+const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
+
+/// Reads a key file, and creates it first if it is missing. An interrupted command thus resumes with the same keys.
+pub(super) fn key_at(file: &Path) -> anyhow::Result<SigningKey> {
+    if !file.exists() {
+        fs::create_dir_all(file.parent().expect("a key file is in a directory"))?;
+        let unfinished = file.with_extension("unfinished");
+        let _ = fs::remove_file(&unfinished);
+        keyfile::create(&unfinished, &keyfile::random())?;
+        files::publish(&unfinished, file)?;
+    }
+    keyfile::read_signing_key(file)
+}
+
+/// The three signing keys of a node.
+pub(super) struct NodeKeys {
+    pub(super) identity: SigningKey,
+    network: SigningKey,
+    attestation: SigningKey,
+}
+
+impl NodeKeys {
+    /// Reads the keys in `dir`, and creates those that are missing.
+    pub(super) fn at(dir: &Path) -> anyhow::Result<NodeKeys> {
+        let [identity, network, attestation] = NODE_KEYS.map(|name| key_at(&dir.join(name)));
+        Ok(NodeKeys { identity: identity?, network: network?, attestation: attestation? })
+    }
+
+    /// Reads the keys in `dir`, which must be those that `node` lists.
+    pub(super) fn of(node: &Node, dir: &Path) -> anyhow::Result<NodeKeys> {
+        let listed = [node.identity_key, node.network_key, node.attestation_key];
+        for (name, listed) in NODE_KEYS.into_iter().zip(listed) {
+            let file = dir.join(name);
+            ensure!(
+                keyfile::read_signing_key(&file)?.public().to_bytes() == listed,
+                "{} is not the key listed for node {}: the list was modified, or belongs to another attempt to join",
+                file.display(),
+                node.id
+            );
+        }
+        NodeKeys::at(dir)
+    }
+
+    /// Derived from a secret key: unique to the node, and the same when a command is repeated.
+    fn storage_id(&self) -> [u8; 16] {
+        let hash = tagged("precinto/storage-id", &[self.identity.seed().as_slice()]);
+        std::array::from_fn(|index| hash.0[index])
+    }
+
+    /// Returns the node's registry entry.
+    pub(super) fn node(&self, entry: &NodeEntry) -> Node {
+        Node {
+            id: entry.id,
+            member: entry.member.clone(),
+            role: entry.role,
+            identity_key: self.identity.public().to_bytes(),
+            network_key: self.network.public().to_bytes(),
+            attestation_key: self.attestation.public().to_bytes(),
+            addresses: entry.addresses.clone(),
+            storage_id: self.storage_id(),
+            retired_ms: None,
+        }
+    }
+
+    /// Returns the node's registration in a running channel, with the proofs of possession of its keys.
+    pub(super) fn registration(
+        &self,
+        id: NodeId,
+        replaces: NodeId,
+        addresses: Vec<String>,
+        channel: &Hash,
+    ) -> ReplaceNode {
+        let successor = Successor {
+            id,
+            replaces,
+            identity_key: self.identity.public().to_bytes(),
+            network_key: self.network.public().to_bytes(),
+            attestation_key: self.attestation.public().to_bytes(),
+            addresses,
+            storage_id: self.storage_id(),
+        };
+        let message = successor.possession(channel);
+        ReplaceNode {
+            identity_possession: self.identity.sign(message.as_bytes()),
+            network_possession: self.network.sign(message.as_bytes()),
+            attestation_possession: self.attestation.sign(message.as_bytes()),
+            valid_until_ms: NO_END_MS,
+            successor,
+        }
+    }
+}
+
+/// Refuses addresses that peers cannot dial, that are repeated, or that an active node among `others` has.
+pub fn check_addresses<'a>(
+    addresses: &[String],
+    others: impl IntoIterator<Item = &'a Node>,
+) -> anyhow::Result<()> {
+    const HINT: &str = "specify the address at which peers reach the node with --address HOST:PORT";
+    ensure!(
+        (1..=MAX_ADDRESSES).contains(&addresses.len()),
+        "a node must have 1 to {MAX_ADDRESSES} addresses"
+    );
+    let mut own = BTreeSet::new();
+    for address in addresses {
+        if let Some(problem) = address_problem(address) {
+            bail!("address {address:?}: {problem}; {HINT}");
+        }
+        ensure!(own.insert(address.to_ascii_lowercase()), "address {address:?} is given twice");
+    }
+    for node in others.into_iter().filter(|node| node.is_active()) {
+        if let Some(taken) = node.addresses.iter().find(|it| own.contains(&it.to_ascii_lowercase()))
+        {
+            bail!("address {taken:?} is already in use by node {}; {HINT}", node.id);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,214 @@
+//! The plan of a new network: everything in its genesis except the keys, with the contract modules.
+
+use std::{fs, path::Path};
+
+use anyhow::Context;
+use minicbor::{Decode, Encode, bytes::ByteVec};
+use precinto_protocol::{
+    cbor,
+    genesis::{Genesis, Parameter},
+    governance::CONTRACT,
+    hash::{Hash, sha256, tagged},
+    identity::{KeyId, Role},
+    limits::{NEWEST_VERSION, PROTOCOL_VERSION},
+    registry::{ContractEntry, Identity, IdentityStatus, Member, NO_END_MS, Node, parameter},
+};
+use precinto_server::{
+    fields::Problems,
+    network_config::{NetworkConfig, NodeEntry},
+};
+
+use super::{
+    directory::{self, member_key},
+    keys::key_at,
+};
+
+/// A network before its members have keys.
+#[derive(Clone, Encode, Decode)]
+pub(super) struct Plan {
+    /// The genesis with placeholder keys, so that the rules of a genesis apply before any key exists.
+    #[n(0)]
+    pub(super) outline: Genesis,
+    /// Id, default listen address and default API address of each node.
+    #[n(1)]
+    sockets: Vec<(u64, String, String)>,
+    #[n(2)]
+    pub(super) modules: Vec<ByteVec>,
+}
+
+/// The public keys that one member brings to a genesis.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub(super) struct Founder {
+    #[n(0)]
+    pub(super) member: Member,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub(super) admin_key: [u8; 32],
+    #[n(2)]
+    pub(super) nodes: Vec<Node>,
+}
+
+impl Plan {
+    /// Reads and checks a network file, with the modules `<contract>.wasm` and their manifests in `contracts`.
+    pub(super) fn read(file: &Path, contracts: &Path) -> anyhow::Result<Plan> {
+        let config = NetworkConfig::read(file, contracts)?;
+        let (mut entries, mut modules) = (Vec::new(), Vec::new());
+        for contract in config.contracts {
+            let module = contracts.join(format!("{}.wasm", contract.name));
+            let module = fs::read(&module).with_context(|| {
+                let module = module.display();
+                format!("cannot read module {module}: build the contracts with `make contracts`")
+            })?;
+            let (id, name, policies) = (contract.id, contract.name, contract.policies);
+            let code_hash = sha256(&[module.as_slice()]);
+            entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
+            modules.push(ByteVec::from(module));
+        }
+        let is_first = |(name, value): &(String, u64)| {
+            name == parameter::PROTOCOL_VERSION && *value == u64::from(PROTOCOL_VERSION)
+        };
+        let version = match config.parameters.iter().any(is_first) {
+            true => PROTOCOL_VERSION,
+            false => newest_version(&entries),
+        };
+        let mut count = 0u64;
+        let mut placeholder = || {
+            count += 1;
+            tagged("precinto/placeholder", &[count.to_be_bytes().as_slice()]).0
+        };
+        let members = config.members.into_iter().map(|it| Member {
+            id: it.id,
+            name: it.name,
+            country: it.country,
+            root_key: placeholder(),
+        });
+        let members: Vec<Member> = members.collect();
+        let nodes = config.nodes.iter().map(|it| Node {
+            id: it.id,
+            member: it.member.clone(),
+            role: it.role,
+            identity_key: placeholder(),
+            network_key: placeholder(),
+            attestation_key: placeholder(),
+            addresses: it.addresses.clone(),
+            storage_id: [0; 16],
+            retired_ms: None,
+        });
+        let nodes: Vec<Node> = nodes.collect();
+        let created_ms = directory::now_ms()?;
+        let identities = nodes.iter().map(|node| node_identity(node, created_ms)).collect();
+        let parameters = config.parameters.into_iter();
+        let outline = sorted(Genesis {
+            version,
+            name: config.name,
+            created_ms,
+            members,
+            nodes,
+            identities,
+            contracts: entries,
+            parameters: parameters.map(|(name, value)| Parameter { name, value }).collect(),
+        });
+        let sockets = config.nodes.iter().map(|it| (it.id, it.p2p.to_string(), it.api.to_string()));
+        let plan = Plan { outline, sockets: sockets.collect(), modules };
+        plan.check(file)?;
+        Ok(plan)
+    }
+
+    /// Refuses a plan that cannot become a working network; `file` is its source.
+    pub(super) fn check(&self, file: &Path) -> anyhow::Result<()> {
+        Problems::check(file, self.outline.founding_problems())?;
+        directory::check_modules(&self.outline.contracts, &self.modules)
+    }
+
+    /// Returns the hash of the terms, which cover the modules through their code hashes.
+    pub(super) fn terms(&self) -> Hash {
+        tagged("precinto/founding-terms", &[&cbor::encode(&(&self.outline, &self.sockets))])
+    }
+
+    /// Returns the nodes that a member is to run.
+    pub(super) fn nodes_of(&self, member: &str) -> anyhow::Result<Vec<NodeEntry>> {
+        let entry = |node: &Node| -> anyhow::Result<NodeEntry> {
+            let sockets = self.sockets.iter().find(|it| it.0 == node.id);
+            let (_, p2p, api) = sockets.context("a node has no listen address")?;
+            Ok(NodeEntry {
+                id: node.id,
+                member: node.member.clone(),
+                role: node.role,
+                addresses: node.addresses.clone(),
+                p2p: p2p.parse().context("a node has an invalid listen address")?,
+                api: api.parse().context("a node has an invalid API address")?,
+            })
+        };
+        self.outline.nodes.iter().filter(|node| node.member == member).map(entry).collect()
+    }
+
+    /// Creates the keys of a member and of its nodes in the network directory `dir`; keeps those that exist.
+    pub(super) fn create_founder(&self, member: &Member, dir: &Path) -> anyhow::Result<Founder> {
+        let root_key = key_at(&member_key(dir, &member.id, "root"))?.public().to_bytes();
+        let admin_key = key_at(&member_key(dir, &member.id, "admin"))?.public().to_bytes();
+        let mut nodes = Vec::new();
+        for entry in self.nodes_of(&member.id)? {
+            nodes.push(directory::prepare_node(dir, &entry)?.node(&entry));
+        }
+        Ok(Founder { member: Member { root_key, ..member.clone() }, admin_key, nodes })
+    }
+
+    /// Whether a founder is a member of the plan and adds nothing to it but keys.
+    pub(super) fn admits(&self, founder: &Founder) -> bool {
+        let slot = |it: &Node| (it.id, it.member.clone(), it.role, it.addresses.clone());
+        let planned = self.outline.nodes.iter().filter(|it| it.member == founder.member.id);
+        let is_it = |it: &Member| Member { root_key: it.root_key, ..founder.member.clone() } == *it;
+        self.outline.members.iter().any(is_it)
+            && planned.map(slot).eq(founder.nodes.iter().map(slot))
+    }
+
+    /// Returns the genesis with the keys of all members.
+    pub(super) fn genesis<'a>(&self, founders: impl Iterator<Item = &'a Founder>) -> Genesis {
+        let mut genesis = Genesis {
+            members: Vec::new(),
+            nodes: Vec::new(),
+            identities: Vec::new(),
+            ..self.outline.clone()
+        };
+        let from_ms = genesis.created_ms;
+        for Founder { member, admin_key, nodes } in founders {
+            genesis.members.push(member.clone());
+            genesis.nodes.extend(nodes.iter().cloned());
+            genesis.identities.push(identity(*admin_key, &member.id, Role::Admin, from_ms));
+            genesis.identities.extend(nodes.iter().map(|node| node_identity(node, from_ms)));
+        }
+        sorted(genesis)
+    }
+}
+
+/// Returns the newest protocol version that the governance contract among `contracts` supports.
+pub(super) fn newest_version(contracts: &[ContractEntry]) -> u32 {
+    let governs = |it: &ContractEntry| it.name == CONTRACT && it.policy("propose").is_some();
+    if contracts.iter().any(governs) { NEWEST_VERSION } else { PROTOCOL_VERSION }
+}
+
+/// Puts the lists of a genesis in their required order.
+pub(super) fn sorted(mut genesis: Genesis) -> Genesis {
+    genesis.members.sort_by(|a, b| a.id.cmp(&b.id));
+    genesis.nodes.sort_by_key(|node| node.id);
+    genesis.identities.sort_by_key(|identity| KeyId::of(&identity.public_key));
+    genesis.contracts.sort_by(|a, b| a.name.cmp(&b.name));
+    genesis.parameters.sort_by(|a, b| a.name.cmp(&b.name));
+    genesis
+}
+
+/// Returns the genesis entry of a key, which does not expire.
+pub(super) fn identity(public_key: [u8; 32], member: &str, role: Role, from_ms: u64) -> Identity {
+    Identity {
+        public_key,
+        member: member.into(),
+        roles: vec![role],
+        valid_from_ms: from_ms,
+        valid_until_ms: NO_END_MS,
+        status: IdentityStatus::Active,
+    }
+}
+
+/// Returns the genesis entry of a node's identity key.
+pub(super) fn node_identity(node: &Node, from_ms: u64) -> Identity {
+    identity(node.identity_key, &node.member, Role::Node, from_ms)
+}

@@ -1,0 +1,211 @@
+//! `precinto network request`: the keys of a new member or node, and its request to join a running network.
+
+use std::{
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    slice,
+};
+
+use anyhow::{Context, ensure};
+use minicbor::{Decode, Encode};
+use precinto_protocol::{
+    genesis::{Genesis, is_member_id},
+    governance::{Action, Applicant, Configuration, NewNode},
+    hash::Hash,
+    identity::{MemberId, NodeId},
+    keys::verify_signature,
+    registry::{FIRST_ROOT_SIGNER, Member, NodeRole},
+};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    network_config::{NodeEntry, default_listen},
+};
+
+use super::{
+    directory::{self, member_key},
+    envelope::Recipient,
+    handover,
+    keys::{check_addresses, key_at},
+};
+
+const KIND: &str = "request to join";
+
+/// The member and node that ask to join.
+#[derive(Debug, clap::Args)]
+pub struct Asking {
+    /// The network's genesis.cbor, obtained from a member
+    #[arg(long, value_name = "FILE")]
+    pub genesis: PathBuf,
+    /// Id of your member
+    #[arg(long, value_name = "ID")]
+    pub member: MemberId,
+    /// Official name of a new member; omit it to add a node to an existing member
+    #[arg(long, requires = "country", value_name = "TEXT")]
+    pub name: Option<String>,
+    /// ISO 3166-1 alpha-2 code of a new member
+    #[arg(long, requires = "name", value_name = "CC")]
+    pub country: Option<String>,
+    /// Number of the new node; must be higher than every node number that the network has ever had
+    #[arg(long)]
+    pub node: NodeId,
+    /// Role of the new node: voter or learner
+    #[arg(long, value_parser = role)]
+    pub role: NodeRole,
+    /// Address at which peers reach the node; may be repeated
+    #[arg(long, required = true, value_name = "HOST:PORT")]
+    pub address: Vec<String>,
+    /// Address on which the node listens for peers; default: the first --address, or its port on all interfaces if it
+    /// has a host name other than localhost
+    #[arg(long, value_name = "IP:PORT")]
+    pub listen: Option<SocketAddr>,
+    /// Address on which the node listens for clients
+    #[arg(long, value_name = "IP:PORT")]
+    pub api: SocketAddr,
+}
+
+fn role(text: &str) -> Result<NodeRole, &'static str> {
+    match text {
+        "voter" => Ok(NodeRole::Voter),
+        "learner" => Ok(NodeRole::Learner),
+        _ => Err("expected voter or learner"),
+    }
+}
+
+impl Asking {
+    /// Checks what the genesis alone can tell; the proposal checks the request against the current configuration.
+    /// Returns the new member, if there is one, without its root key.
+    fn check(&self, genesis: &Genesis) -> anyhow::Result<Option<Member>> {
+        let (id, node) = (&self.member, self.node);
+        ensure!(
+            is_member_id(id),
+            "--member {id:?}: use 1 to 16 lower-case letters, digits and hyphens"
+        );
+        let highest = genesis.nodes.iter().map(|it| it.id).max().unwrap_or(0);
+        ensure!(
+            node > highest && node < FIRST_ROOT_SIGNER,
+            "--node {node}: the number must be above {highest} and below {FIRST_ROOT_SIGNER}"
+        );
+        check_addresses(&self.address, [])?;
+        let Some((name, country)) = self.name.clone().zip(self.country.clone()) else {
+            return Ok(None);
+        };
+        let before = Configuration::of_genesis(genesis);
+        ensure!(
+            before.member(id).is_none(),
+            "{id} is a founding member: omit --name and --country to add a node to it"
+        );
+        let member = Member { id: id.clone(), name, country, root_key: [0; 32] };
+        let mut after = before.clone();
+        after.members.push(member.clone());
+        // These problems name the member. Others may differ from before merely in the count of members.
+        let own = format!("member {id}:");
+        let problems: Vec<_> =
+            after.problems().into_iter().filter(|it| it.starts_with(&own)).collect();
+        ensure!(problems.is_empty(), "{}", problems.join("; "));
+        Ok(Some(member))
+    }
+}
+
+/// A request to register a node, and perhaps its member. It contains only public data.
+#[derive(Encode, Decode)]
+pub struct Request {
+    #[n(0)]
+    pub(super) channel: Hash,
+    #[n(1)]
+    pub(super) node: NewNode,
+    /// The encryption key for the welcome, signed by the node's identity key.
+    #[n(2)]
+    pub(super) recipient: Recipient,
+    #[n(3)]
+    applicant: Option<Applicant>,
+}
+
+impl Request {
+    /// Creates the keys in the network directory `dir` and writes the new request `file`. A repeated request for a
+    /// node that has not joined yet uses the same keys.
+    pub fn create(asking: &Asking, dir: &Path, file: &Path) -> anyhow::Result<Request> {
+        ensure!(!file.exists(), "{} already exists", file.display());
+        let genesis = read_genesis(&asking.genesis)?;
+        let (channel, member) = (genesis.hash(), asking.check(&genesis)?);
+        if dir.join(GENESIS_FILE).exists() {
+            ensure!(
+                read_genesis(&dir.join(GENESIS_FILE))?.hash() == channel,
+                "{} belongs to another network: choose another --dir",
+                dir.display()
+            );
+        } else {
+            directory::check_unused(dir, GENESIS_FILE)?;
+        }
+        let p2p = asking.listen.or_else(|| default_listen(&asking.address[0]));
+        let entry = NodeEntry {
+            id: asking.node,
+            member: asking.member.clone(),
+            role: asking.role,
+            addresses: asking.address.clone(),
+            p2p: p2p.context("--listen is required")?,
+            api: asking.api,
+        };
+        directory::write_genesis(dir, &genesis)?;
+        let keys = directory::prepare_node(dir, &entry)?;
+        let request = keys.registration(entry.id, 0, entry.addresses, &channel);
+        let node = NewNode { member: entry.member, role: entry.role, request };
+        let applicant = member.map(|member| applicant(member, &node, &channel, dir)).transpose()?;
+        let recipient = Recipient::new(&keys.identity, &channel);
+        let request = Request { channel, node, recipient, applicant };
+        handover::write(file, KIND, &request)?;
+        Ok(request)
+    }
+
+    /// Reads a request and verifies its signatures.
+    pub fn read(file: &Path) -> anyhow::Result<Request> {
+        let request: Request = handover::read(file, KIND)?;
+        let Request { channel, node, recipient, applicant } = &request;
+        let invalid = || format!("{} is not a valid request", file.display());
+        node.verify(channel, &verify_signature).with_context(invalid)?;
+        if let Some(applicant) = applicant {
+            applicant.verify(channel, &verify_signature).with_context(invalid)?;
+            let is_same = applicant.nodes.as_slice() == slice::from_ref(node);
+            ensure!(is_same, "{}: the member did not sign this node", invalid());
+        }
+        ensure!(
+            recipient.is_of(&node.request.successor.identity_key, channel),
+            "{}: the node did not sign the encryption key",
+            invalid()
+        );
+        Ok(request)
+    }
+
+    /// Returns the genesis hash of the network that the request is for.
+    pub fn channel(&self) -> Hash {
+        self.channel
+    }
+
+    /// Returns the action with which a proposal grants the request.
+    pub fn action(&self) -> Action {
+        match &self.applicant {
+            Some(applicant) => Action::AddMember(applicant.clone()),
+            None => Action::AddNode(self.node.clone()),
+        }
+    }
+}
+
+fn applicant(
+    member: Member,
+    node: &NewNode,
+    channel: &Hash,
+    dir: &Path,
+) -> anyhow::Result<Applicant> {
+    let root = key_at(&member_key(dir, &member.id, "root"))?;
+    let admin = key_at(&member_key(dir, &member.id, "admin"))?;
+    let mut applicant = Applicant {
+        member: Member { root_key: root.public().to_bytes(), ..member },
+        admin_key: admin.public().to_bytes(),
+        nodes: vec![node.clone()],
+        root_signature: [0; 64],
+        admin_signature: [0; 64],
+    };
+    let digest = applicant.digest(channel);
+    applicant.root_signature = root.sign(digest.as_bytes());
+    applicant.admin_signature = admin.sign(digest.as_bytes());
+    Ok(applicant)
+}

@@ -1,0 +1,204 @@
+//! `precinto network welcome`: what a newly registered node needs from a member before it can start.
+
+use std::{iter::once, path::Path};
+
+use anyhow::{Context, ensure};
+use minicbor::{Decode, Encode, bytes::ByteVec};
+use precinto_protocol::{
+    cbor,
+    hash::{Hash, sha256, tagged},
+    identity::NodeId,
+    registry::{ContractEntry, Node},
+};
+use precinto_server::{
+    files,
+    genesis::{GENESIS_FILE, read_genesis},
+    keyfile,
+    node::{ChannelFiles, boot::CodeDirectory},
+    node_config::NODE_FILE,
+};
+
+use super::{
+    directory,
+    envelope::{SealedKey, fingerprint},
+    founding::Ready,
+    handover::{self, Handover},
+    init::node_dir,
+    keys::NodeKeys,
+    request::Request,
+};
+
+const KIND: &str = "welcome";
+
+/// The state of a channel, as the sponsor's node reports it.
+#[derive(Encode, Decode)]
+pub struct Registry {
+    /// Active and retired nodes.
+    #[n(0)]
+    pub nodes: Vec<Node>,
+    /// The active contracts.
+    #[n(1)]
+    pub contracts: Vec<ContractEntry>,
+    /// The number of recoveries so far.
+    #[n(2)]
+    pub epoch: u32,
+}
+
+#[derive(Encode, Decode)]
+struct Welcome {
+    #[n(0)]
+    channel: Hash,
+    #[n(1)]
+    node: NodeId,
+    #[n(2)]
+    registry: Registry,
+    /// The modules of the genesis and of the active contracts. The node fetches any others from its peers.
+    #[n(3)]
+    modules: Vec<ByteVec>,
+    /// Signed by the sponsor's node for [`context`].
+    #[n(4)]
+    sealed: SealedKey,
+}
+
+fn context(channel: &Hash, registry: &Registry) -> Hash {
+    tagged("precinto/welcome", &[channel.as_bytes(), cbor::encode(registry).as_slice()])
+}
+
+/// Writes the new welcome `file` for a request, with the lookup key and modules of the node in `sponsor`.
+pub fn create(
+    request: &Request,
+    sponsor: &Path,
+    registry: Registry,
+    file: &Path,
+) -> anyhow::Result<Ready> {
+    ensure!(!file.exists(), "{} already exists", file.display());
+    let own = ChannelFiles::read(sponsor)?;
+    let (config, genesis) = (own.config, own.genesis);
+    let (channel, asked) = (genesis.hash(), request.node.node());
+    let node = asked.id;
+    ensure!(request.channel == channel, "the request is for another network: {}", request.channel);
+    let registered = registry.nodes.iter().find(|it| it.id == node).with_context(|| {
+        format!("node {node} is not registered: a proposal with this request must be enacted first")
+    })?;
+    ensure!(
+        (&registered.member, registered.identity_key) == (&asked.member, asked.identity_key),
+        "node {node} is registered with another member or other keys than those of this request"
+    );
+    ensure!(registered.is_active(), "node {node} is retired");
+
+    let (code, mut hashes, mut modules) = (CodeDirectory(config.code), Vec::new(), Vec::new());
+    for contract in genesis.contracts.iter().chain(&registry.contracts) {
+        if hashes.contains(&contract.code_hash) {
+            continue;
+        }
+        let path = code.file(&contract.code_hash);
+        let name = path.display();
+        let module = files::read_small(&path).with_context(|| format!("cannot read {name}"))?;
+        ensure!(sha256(&[module.as_slice()]) == contract.code_hash, "{name} is damaged");
+        hashes.push(contract.code_hash);
+        modules.push(ByteVec::from(module));
+    }
+    let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
+    let sender = keyfile::read_signing_key(&config.keys.join("identity.key"))?;
+    let signed = context(&channel, &registry);
+    let sealed = SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signed)?;
+    handover::write(file, KIND, &Welcome { channel, node, registry, modules, sealed })?;
+    let fingerprint = fingerprint(&lookup_key);
+    Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![node] })
+}
+
+/// Whether a file for `network join` is a welcome.
+pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
+    Ok(Handover::read(file, "network draft or welcome")?.kind == KIND)
+}
+
+/// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
+pub fn join(file: &Path, member: Option<&str>, dir: &Path) -> anyhow::Result<Ready> {
+    let Welcome { channel, node: id, registry, modules, sealed } = handover::read(file, KIND)?;
+    let place = node_dir(dir, id);
+    ensure!(
+        place.join("keys").exists(),
+        "{} has no request for node {id}: use the --dir of `precinto network request`",
+        dir.display()
+    );
+    let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
+    ensure!(genesis.hash() == channel, "the welcome is from another network: {channel}");
+    let active = || registry.nodes.iter().filter(|it| it.is_active());
+    let node = active().find(|it| it.id == id).context("the welcome does not list its node")?;
+    ensure!(member.is_none_or(|it| it == node.member), "the welcome is for member {}", node.member);
+    let keys = NodeKeys::of(node, &place.join("keys"))?;
+    let senders = active().map(|it| it.identity_key);
+    let lookup_key = sealed.open(&keys.identity, senders, &context(&channel, &registry))?;
+    directory::check_modules(&genesis.contracts, &modules)?;
+    directory::check_modules(&registry.contracts, &modules)?;
+    if !place.join(NODE_FILE).exists() {
+        directory::write_modules(dir, &modules)?;
+        directory::write_contacts(&place, &registry.nodes, registry.epoch)?;
+    }
+    directory::complete_node(dir, node, channel, &lookup_key)?;
+    let fingerprint = fingerprint(&lookup_key);
+    Ok(Ready { network: genesis.name, channel, fingerprint, nodes: vec![id] })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use precinto_protocol::{governance::Action, keys::SigningKey, registry::NodeRole};
+
+    use super::*;
+    use crate::setup::{
+        envelope::Recipient,
+        init::{
+            local_nodes,
+            tests::{init_text, small_network},
+        },
+        request::Asking,
+    };
+
+    #[test]
+    fn a_registered_node_joins_in_a_new_or_an_existing_directory() {
+        let root = tempfile::tempdir().unwrap();
+        let genesis = init_text(root.path(), &small_network()).unwrap();
+        let network = root.path().join("network");
+        let sponsor = node_dir(&network, 1);
+        for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
+            let (dir, is_new) = (root.path().join(dir), member == "d");
+            let [asked, answer] = ["request", "welcome"].map(|it| dir.with_extension(it));
+            let asking = Asking {
+                genesis: network.join(GENESIS_FILE),
+                member: member.into(),
+                name: is_new.then(|| "Customs d".into()),
+                country: is_new.then(|| "PY".into()),
+                node,
+                role: NodeRole::Learner,
+                address: vec![format!("localhost:770{node}")],
+                listen: None,
+                api: ([127, 0, 0, 1], 8700).into(),
+            };
+            Request::create(&asking, &dir, &asked).unwrap();
+            let mut request = Request::read(&asked).unwrap();
+            assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new);
+            let is_local = || local_nodes(&dir).unwrap().iter().any(|it| it.id == node);
+            assert!(!is_local());
+
+            let registry = |new: Option<Node>| Registry {
+                nodes: genesis.nodes.iter().cloned().chain(new).collect(),
+                contracts: genesis.contracts.clone(),
+                epoch: 2,
+            };
+            let early = create(&request, &sponsor, registry(None), &answer).unwrap_err();
+            assert!(early.to_string().contains("not registered"));
+            let registered = registry(Some(request.node.node()));
+            let sent = create(&request, &sponsor, registered, &answer).unwrap();
+            assert_eq!(join(&answer, None, &dir).unwrap(), sent);
+            assert_eq!(join(&answer, Some(member), &dir).unwrap(), sent);
+            assert!(is_local());
+            assert_eq!(fs::read_to_string(node_dir(&dir, node).join("epoch")).unwrap(), "2\n");
+
+            request.recipient = Recipient::new(&SigningKey::from_seed(&[1; 32]), &request.channel);
+            handover::write(&asked, "request to join", &request).unwrap();
+            assert!(Request::read(&asked).err().unwrap().to_string().contains("encryption key"));
+        }
+    }
+}
