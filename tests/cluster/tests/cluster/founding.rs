@@ -11,6 +11,7 @@ use std::{
 };
 
 use precinto_cluster_tests::{Network, Program, contracts, eventually, share_compiled_contracts};
+use precinto_protocol::hash::tagged;
 use serde_json::Value;
 
 pub(crate) const UY: &str = "uy-dna";
@@ -182,6 +183,27 @@ fn network_file(api: Ipv4Addr, installed: &[&str]) -> String {
     text + "[parameters]\nattest-members = 2\ncall-fuel = 20000000\nmax-expiry-ms = 600000\n"
 }
 
+/// Changes a member's name in the draft that Uruguay has signed, first without and then with a matching checksum.
+fn a_tampered_draft_is_refused(shell: Shell<'_>) {
+    // The file is the CBOR array ["network draft", checksum, content].
+    const CHECKSUM: Range<usize> = 17..49;
+    const CONTENT: usize = 54;
+    let checksum = |draft: &[u8]| tagged("precinto/handover", &[&draft[CONTENT..]]);
+    let mut draft = fs::read(shell.root.join("network.draft")).unwrap();
+    assert_eq!(draft[CHECKSUM], checksum(&draft).as_bytes()[..]);
+    let join = format!("network join tampered.draft --member {BR}");
+
+    let name = draft.windows(13).position(|it| it == b"Customs of PE").unwrap();
+    draft[name] = b'K';
+    fs::write(shell.root.join("tampered.draft"), &draft).unwrap();
+    shell.refused(BR, &join, "is damaged");
+
+    let matching = checksum(&draft);
+    draft[CHECKSUM].copy_from_slice(matching.as_bytes());
+    fs::write(shell.root.join("tampered.draft"), &draft).unwrap();
+    shell.refused(BR, &join, "the draft was modified");
+}
+
 fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str]) {
     fs::write(shell.root.join("network.toml"), network_file(api, installed)).unwrap();
     std::os::unix::fs::symlink(contracts(), shell.root.join("contracts")).unwrap();
@@ -190,12 +212,7 @@ fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str]) {
         |member| shell.json(member, &format!("network join network.draft --member {member}"));
     assert_eq!(join(UY)["awaiting"], serde_json::json!([BR, PE]));
 
-    let mut draft = fs::read(shell.root.join("network.draft")).unwrap();
-    let name = draft.windows(13).position(|it| it == b"Customs of UY").unwrap();
-    draft[name] = b'K';
-    fs::write(shell.root.join("tampered.draft"), draft).unwrap();
-    shell.refused(BR, &format!("network join tampered.draft --member {BR}"), "altered");
-
+    a_tampered_draft_is_refused(shell);
     assert_eq!(join(BR)["awaiting"], serde_json::json!([PE]));
     let joined = [PE, UY, BR].map(join);
     for field in ["channel", "lookup_key_fingerprint"] {

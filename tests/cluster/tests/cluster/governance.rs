@@ -5,9 +5,9 @@ use std::{fs, time::Duration};
 use precinto_cluster_tests::{Author, Load, Network, audit, contracts};
 use serde_json::{Value, json};
 
+use crate::exchange::WAIT;
 use crate::founding::{
-    BR, PE, UY, WITHIN, adopt, assert_keys_stay_with_their_members, found, sealed, shell, verify,
-    voters,
+    BR, PE, UY, adopt, assert_keys_stay_with_their_members, found, sealed, shell, verify, voters,
 };
 
 const CL: &str = "cl-sna";
@@ -111,7 +111,7 @@ async fn upgrade_aeo_while_chile_is_down(network: &mut Network, author: &Author)
 
     let enacted = enact(network, proposal, &[UY, BR, PE]).await;
     assert_eq!(enacted["installs"]["installed"], 3, "{enacted}");
-    let refused = network.client(1).submit(&author.certify("STALE"), Some(WITHIN)).await;
+    let refused = network.client(1).submit(&author.certify("STALE"), Some(WAIT)).await;
     assert_eq!(refused.unwrap_err().code(), Some("contract-changed"));
 
     let hash = enacted["modules"][0]["code_hash"].as_str().unwrap();

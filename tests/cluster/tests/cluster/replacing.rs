@@ -136,7 +136,7 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     assert!(network.ended(LEARNER).await.success(), "it ends in good order");
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());
-    assert!(network.node(LEARNER).log().contains("a replaced node cannot start again"));
+    assert!(network.node(LEARNER).log().contains("a retired node cannot start again"));
     let author = Author::enrol(&network, VOTERS[1]).await;
     write(&network, author, VOTERS[1], 5).await;
     audit::assert_agreement(&network, &[VOTERS[0], VOTERS[1], VOTERS[2], NEW]).await;
