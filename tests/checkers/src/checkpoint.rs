@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_protocol::{hash::Hash, identity::NodeId};
+use precinto_protocol::{hash::Hash, identity::NodeId, membership::Membership};
 
 use crate::{Verdict, ensure};
 
@@ -65,6 +65,12 @@ impl CheckpointChecker {
                 format!("node {node} signed root {root} of size {size}; the log has {known:?}")
             })
         })
+    }
+
+    /// A recovery cuts the log at `size`. The survivors stay bound by what they signed.
+    pub fn cut(&mut self, size: u64, survivors: &Membership) {
+        self.released.retain(|signed, (node, _)| *signed <= size || survivors.contains(*node));
+        self.largest.retain(|node, _| survivors.contains(*node));
     }
 
     /// Number of sizes that were signed.

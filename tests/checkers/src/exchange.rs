@@ -123,6 +123,12 @@ impl ExchangeChecker {
         Ok(())
     }
 
+    /// A recovery discards the blocks after `height`.
+    pub fn cut(&mut self, height: u64) {
+        self.registers.split_off(&(height + 1));
+        self.executed.split_off(&(height + 1));
+    }
+
     /// An owner notarizes something else than it keeps.
     pub fn never_valid(&mut self, commitment: Hash) {
         self.never_valid.push(commitment);

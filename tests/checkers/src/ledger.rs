@@ -79,6 +79,16 @@ impl LedgerChecker {
         self.compare(node, block)
     }
 
+    /// A recovery block replaces the blocks from its height on. The block counts as that of node 0.
+    ///
+    /// # Errors
+    /// The block does not follow the one before it.
+    pub fn recovered(&mut self, block: &BlockSeen) -> Verdict {
+        self.blocks.truncate(block.height as usize);
+        self.snapshots.split_off(&block.height);
+        self.compare(0, block)
+    }
+
     fn compare(&mut self, node: NodeId, block: &BlockSeen) -> Verdict {
         let index = block.height as usize;
         if let Some((other, known)) = self.blocks.get(index) {

@@ -15,12 +15,14 @@
 //! | [`client`] | is anything acknowledged lost, applied twice, contradicted or taken back |
 //! | [`linear`] | is each key's history of calls that of one register |
 //! | [`exchange`] | are private records given and taken where that is agreed, and nowhere else |
+//! | [`ballots`] | does the configuration change only by proposals with enough yes ballots |
 //! | [`checkpoint`] | are all signatures of one log, and does no node sign below what it signed |
 //!
 //! # Invariants
 //! Same reports, same answers: no clock, no randomness, no I/O. Times are the owner's, in any unit.
 #![forbid(unsafe_code)]
 
+pub mod ballots;
 pub mod checkpoint;
 pub mod client;
 pub mod exchange;

@@ -4,7 +4,10 @@ use std::{
     collections::BTreeMap,
     env, fs,
     path::PathBuf,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use precinto_core::open::Tools;
@@ -13,11 +16,10 @@ use precinto_protocol::{
     agreements,
     block::Origin,
     genesis::Genesis,
-    governance,
+    governance::{self, SignedStatement},
     hash::{Hash, sha256, tagged},
     identity::{KeyId, MemberId, NodeId, Role},
     keys::SigningKey,
-    limits::PROTOCOL_VERSION,
     records::control,
     registry::{ContractEntry, Identity, IdentityStatus, Member, MethodPolicy, Node, NodeRole},
 };
@@ -52,6 +54,8 @@ pub(crate) enum KeyUse {
     Admin,
     /// Of officers, counted over all members.
     Officer,
+    /// A member's root key.
+    Root,
 }
 
 /// The key for `usage` of `number`.
@@ -78,14 +82,14 @@ pub(crate) fn member_of(node: NodeId, genesis: &Genesis, nodes: &[Node]) -> Memb
     listed.unwrap_or_else(|| genesis.members[0].id.clone())
 }
 
-/// What does not change while a world runs.
+/// What only a recovery changes while a world runs.
 pub(crate) struct Channel {
     /// Its genesis.
     pub genesis: Genesis,
     /// Ledger and epoch.
     pub origin: Origin,
-    /// Runs contracts.
-    runtime: Arc<Runtime>,
+    /// The signed statement with which the epoch began.
+    pub recovery: Option<SignedStatement>,
 }
 
 impl Channel {
@@ -94,12 +98,12 @@ impl Channel {
     pub(crate) fn new(parameters: &Parameters) -> Channel {
         let genesis = genesis(parameters);
         let origin = Origin { channel: genesis.hash(), epoch: 0 };
-        Channel { genesis, origin, runtime: runtime() }
+        Channel { genesis, origin, recovery: None }
     }
 
-    /// What execution needs, for one process.
+    /// What execution needs, with every module.
     pub(crate) fn tools(&self) -> Tools {
-        Tools { runtime: self.runtime.clone(), keys: Arc::new(KeyCache::new()) }
+        Code::shared().tools()
     }
 
     /// Whose storage a node has.
@@ -110,12 +114,6 @@ impl Channel {
 
 fn genesis(parameters: &Parameters) -> Genesis {
     let numbers = 1..=parameters.members;
-    let member = |number| Member {
-        id: member_id(number),
-        name: format!("Administration {number}"),
-        country: "UY".into(),
-        root_key: [0; 32],
-    };
     let nodes: Vec<Node> = (1..=parameters.voters + parameters.learners)
         .map(|id| {
             let voter = id <= parameters.voters;
@@ -138,7 +136,7 @@ fn genesis(parameters: &Parameters) -> Genesis {
     );
     identities.sort_by_key(|identity| KeyId::of(&identity.public_key));
     let genesis = Genesis {
-        version: PROTOCOL_VERSION,
+        version: parameters.protocol,
         name: "simulation/main".into(),
         created_ms: START_MS,
         members: numbers.map(member).collect(),
@@ -149,6 +147,16 @@ fn genesis(parameters: &Parameters) -> Genesis {
     };
     assert_eq!(genesis.problems(), Vec::<String>::new());
     genesis
+}
+
+/// Returns the member with this number, as the registry lists it.
+pub(crate) fn member(number: u64) -> Member {
+    Member {
+        id: member_id(number),
+        name: format!("Administration {number}"),
+        country: "UY".into(),
+        root_key: key(KeyUse::Root, number).public().to_bytes(),
+    }
 }
 
 /// A node as the registry lists it.
@@ -200,9 +208,12 @@ fn contracts() -> Vec<ContractEntry> {
         precinto_protocol::registry::GOVERNANCE_CONTRACT,
         governance::CONTRACT,
         "owner.admin",
-        &["enrol", "promote-node", "replace-node", "revoke"],
+        &["enrol", "promote-node", "propose", "replace-node", "revoke", "vote", "withdraw"],
     );
-    governance.policies.push(MethodPolicy { method: "seal".into(), policy: "owner.node".into() });
+    let by_nodes =
+        |method: &str| MethodPolicy { method: method.into(), policy: "owner.node".into() };
+    governance.policies.extend(["advance", "installed", "seal"].map(by_nodes));
+    governance.policies.sort_by(|a, b| a.method.cmp(&b.method));
     vec![
         contract(AGREEMENTS_ID, agreements::CONTRACT, "owner.admin", &agreements),
         contract(
@@ -241,22 +252,69 @@ fn target() -> PathBuf {
     built.expect("contracts are built beside the program: scripts/build-contracts.sh").into()
 }
 
-struct Modules;
+/// Returns the module to which `probe` is upgraded: the same code, with a custom section that changes its hash.
+fn upgrade() -> Vec<u8> {
+    [&modules()[PROBE][..], b"\x00\x03\x02v2"].concat()
+}
+
+/// Returns the code hash of the upgrade.
+pub(crate) fn upgrade_hash() -> Hash {
+    sha256(&[&upgrade()])
+}
+
+/// A code directory. The flag says whether it holds the upgrade.
+struct Modules(Arc<AtomicBool>);
 
 impl CodeSource for Modules {
     fn code(&self, hash: &Hash) -> Result<Option<Vec<u8>>, String> {
-        Ok(modules().values().find(|code| sha256(&[code]) == *hash).cloned())
+        let upgrade = self.0.load(Ordering::Relaxed).then(upgrade);
+        Ok(modules().values().chain(&upgrade).find(|code| sha256(&[code]) == *hash).cloned())
     }
 }
 
-/// One engine with its compiled modules for all worlds of the process.
-fn runtime() -> Arc<Runtime> {
-    static RUNTIME: OnceLock<Arc<Runtime>> = OnceLock::new();
-    let runtime = RUNTIME.get_or_init(|| {
-        let engine = Arc::new(Engine::new().expect("this machine runs the engine"));
-        let folder = target().join("simulation-modules");
-        let modules = ModuleCache::open(engine, &folder).expect("a folder for compiled modules");
-        Arc::new(Runtime::new(modules, Box::new(Modules)))
-    });
-    runtime.clone()
+/// The modules of a machine. Clones share them.
+#[derive(Clone)]
+pub(crate) struct Code {
+    runtime: Arc<Runtime>,
+    has_upgrade: Arc<AtomicBool>,
+}
+
+impl Code {
+    /// Returns the modules of the genesis, without the upgrade.
+    pub(crate) fn own() -> Code {
+        static ENGINE: OnceLock<Arc<Engine>> = OnceLock::new();
+        let engine =
+            ENGINE.get_or_init(|| Arc::new(Engine::new().expect("this machine runs the engine")));
+        let modules = ModuleCache::open(engine.clone(), &target().join("simulation-modules"));
+        let modules = modules.expect("a folder for compiled modules");
+        let has_upgrade = Arc::new(AtomicBool::new(false));
+        let source = Box::new(Modules(has_upgrade.clone()));
+        Code { runtime: Arc::new(Runtime::new(modules, source)), has_upgrade }
+    }
+
+    /// Returns all modules, loaded once for all worlds of the process.
+    pub(crate) fn shared() -> Code {
+        static SHARED: OnceLock<Code> = OnceLock::new();
+        let complete = || {
+            let code = Code::own();
+            code.store_upgrade();
+            code
+        };
+        SHARED.get_or_init(complete).clone()
+    }
+
+    /// Adds the upgrade.
+    pub(crate) fn store_upgrade(&self) {
+        self.has_upgrade.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the upgrade is among the modules.
+    pub(crate) fn has_upgrade(&self) -> bool {
+        self.has_upgrade.load(Ordering::Relaxed)
+    }
+
+    /// Returns what execution needs, for one process.
+    pub(crate) fn tools(&self) -> Tools {
+        Tools { runtime: self.runtime.clone(), keys: Arc::new(KeyCache::new()) }
+    }
 }

@@ -44,10 +44,11 @@ pub(crate) fn call(
     let lifetime_ms = if hasty { stage.random.between(50, 3_000) } else { 120_000 };
     let mut nonce = [0; 16];
     nonce[..8].copy_from_slice(&stage.random.next().to_be_bytes());
+    let active = stage.watch.registry.configuration.contract(contract);
     let call = Call {
         channel: stage.channel.origin.channel,
         contract: contract.into(),
-        contract_version: 1,
+        contract_version: active.map_or(1, |it| it.version),
         method: method.into(),
         args,
         nonce,
@@ -55,6 +56,12 @@ pub(crate) fn call(
         on_behalf: None,
     };
     Transaction::new(Statement::sign(call, author))
+}
+
+/// Draws the number of a key. Each epoch has its own keys, because a recovery may cut off acknowledged writes.
+fn key_number(stage: &mut Stage) -> u64 {
+    let keys = stage.parameters.keys;
+    keys * u64::from(stage.channel.origin.epoch) + stage.random.below(keys)
 }
 
 /// The same statement with another signature: the encoding ends in it and an empty list.
@@ -263,7 +270,7 @@ impl Clients {
         if kind >= 1_000 - governance {
             return self.change_identities(stage);
         }
-        let number = stage.random.below(stage.parameters.keys);
+        let number = key_number(stage);
         let register = format!("r{number}").into_bytes();
         let (method, purpose, key) = match kind {
             0..550 => {
@@ -281,6 +288,8 @@ impl Clients {
             _ => cbor::encode(&(bytes(&key),)),
         };
         let (_, officer) = *stage.random.pick(&self.officers).expect("one is left");
+        // Other officers may belong to a removed member, or their enrolment may have been cut off.
+        let officer = if stage.calm && stage.parameters.is_governed() { 1 } else { officer };
         let hasty = !stage.calm && stage.random.chance(stage.parameters.hasty);
         let author = crate::channel::key(KeyUse::Officer, officer);
         let transaction = call(stage, (PROBE, method, args), &author, hasty);
@@ -291,7 +300,8 @@ impl Clients {
     fn change_identities(&mut self, stage: &mut Stage) -> Doing {
         let at = stage.random.below(self.officers.len() as u64) as usize;
         let (member, officer) = self.officers[at];
-        let (method, args, purpose) = if self.officers.len() > 2 && stage.random.chance(500) {
+        let may_go = self.officers.len() > 2 && (officer != 1 || !stage.parameters.is_governed());
+        let (method, args, purpose) = if may_go && stage.random.chance(500) {
             if stage.random.chance(700) {
                 self.officers.remove(at);
             }
@@ -320,7 +330,7 @@ impl Clients {
     }
 
     fn read(&mut self, linearizable: bool, stage: &mut Stage) -> Doing {
-        let number = stage.random.below(stage.parameters.keys);
+        let number = key_number(stage);
         let (method, key) = match stage.random.chance(600) {
             true => ("get", format!("r{number}")),
             false => ("len", format!("l{number}")),

@@ -6,7 +6,7 @@ use precinto_protocol::{
     checkpoint::SignedCheckpoint, identity::NodeId, transaction::TransactionId,
 };
 
-use crate::{faults::Ending, history::Told};
+use crate::{contacts::Contacts, faults::Ending, history::Told};
 
 /// Something that happens at one moment of virtual time.
 #[derive(Debug)]
@@ -31,6 +31,10 @@ pub(crate) enum Event {
     Ends(Ending),
     /// The operator looks after lost nodes.
     Operator,
+    /// The members' admins look at the proposals.
+    Council,
+    /// A majority of the voters is destroyed.
+    Disaster,
 }
 
 /// Which process of a machine: they are counted, so that what was due in an ended one is dropped.
@@ -61,6 +65,8 @@ pub(crate) enum Wake {
     Look,
     /// Somebody files a record, or decides about an agreement.
     Office,
+    /// The node makes its own governance calls.
+    Duties,
     /// An answer of this number did not come.
     GiveUp(u64),
 }
@@ -103,7 +109,7 @@ pub(crate) enum Body {
     /// The sender's newest checkpoint.
     Checkpoint(SignedCheckpoint),
     /// Nodes that the sender's registry lists.
-    Nodes(Vec<NodeId>),
+    Nodes(Contacts),
 }
 
 /// What a client asks a node.

@@ -7,7 +7,7 @@ use crate::{
     event::Event,
     machine::{Machine, State},
     network::Link,
-    parameters::{FaultKind, MS, Parameters, SECOND},
+    parameters::{FaultKind, MS, SECOND},
     random::Random,
     stage::Stage,
     world::World,
@@ -80,7 +80,8 @@ impl World {
             FaultKind::Flood => return self.flood(),
             FaultKind::BitFlip => return self.flip_bits(node),
             FaultKind::Wipe => return self.wipe(node),
-            FaultKind::Replace => return self.may_lose(node) && self.replace(node),
+            FaultKind::Replace if self.may_lose(node) => self.replace(node),
+            FaultKind::Replace => return false,
         }
         true
     }
@@ -130,16 +131,17 @@ impl World {
     }
 
     /// A minority of clocks may be wrong at a time: more cannot be told from the right ones. Where
-    /// nodes are lost, none is off by so much that voters refuse its blocks: what such a leader left
+    /// nodes are lost or voted out, none is off by so much that voters refuse its blocks: what such a leader left
     /// in its own log keeps a last pair of voters from committing until time has got there.
     fn jump_clock(&mut self, node: NodeId) -> bool {
         let wrong = self.machines.values().filter(|machine| machine.skew_ms != 0).count() as u64;
         if wrong >= (self.stage.parameters.voters - 1) / 2 {
             return false;
         }
-        let Stage { random, parameters: Parameters { faults, .. }, .. } = &mut self.stage;
+        let Stage { random, parameters, .. } = &mut self.stage;
         let length = random.around(2 * SECOND);
-        let losses = faults.iter().any(|(kind, _)| kind.loses_a_node());
+        let losses = parameters.is_governed()
+            || parameters.faults.iter().any(|(kind, _)| kind.loses_a_node());
         let far = match (losses, random.chance(300)) {
             (true, _) => MAX_CLOCK_AHEAD_MS / 2 - 1,
             (false, true) => 3_600_000,
@@ -183,7 +185,7 @@ impl World {
     }
 
     /// The first node that believes to lead.
-    fn leader(&self) -> Option<NodeId> {
+    pub(crate) fn leader(&self) -> Option<NodeId> {
         let leads = |machine: &&Machine| {
             let process = machine.process.as_ref();
             process.is_some_and(|it| it.status().role == RaftRole::Leader)

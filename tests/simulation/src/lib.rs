@@ -25,6 +25,9 @@
 
 mod channel;
 mod clients;
+mod contacts;
+mod council;
+mod disaster;
 mod event;
 mod faults;
 mod guard;
@@ -41,6 +44,6 @@ mod trace;
 mod watch;
 mod world;
 
-pub use parameters::{FaultKind, Parameters};
+pub use parameters::{FaultKind, Parameters, Scenario};
 pub use runner::{add_counts, run_seeds};
 pub use world::{Report, run};

@@ -1,12 +1,12 @@
 //! A machine: a disk and a clock that outlive the processes on it.
 
-use std::collections::BTreeSet;
-
 use precinto_exchange::memory::MemoryStore;
 use precinto_protocol::identity::NodeId;
 use precinto_storage::{ChannelDirectory, memory::MemoryVolume};
 
 use crate::{
+    channel::Code,
+    contacts::Contacts,
     node::{Host, Process, Served},
     stage::{Stage, Step},
 };
@@ -45,7 +45,8 @@ pub(crate) struct Machine {
     /// The process, while it runs.
     pub process: Option<Box<Process>>,
     /// Nodes it has heard of.
-    pub contacts: BTreeSet<NodeId>,
+    pub contacts: Contacts,
+    code: Code,
     life: u64,
     served: Served,
 }
@@ -55,7 +56,7 @@ impl Machine {
     ///
     /// # Errors
     /// None, on a disk that works.
-    pub(crate) fn new(node: NodeId, contacts: BTreeSet<NodeId>, stage: &Stage) -> Step<Machine> {
+    pub(crate) fn new(node: NodeId, stage: &Stage) -> Step<Machine> {
         let volume = MemoryVolume::new();
         ChannelDirectory::in_memory(volume.clone()).create(stage.channel.identity(node))?;
         Ok(Machine {
@@ -68,7 +69,8 @@ impl Machine {
             damaged: false,
             failing: false,
             process: None,
-            contacts,
+            contacts: Contacts::of(stage.watch.nodes()).with(node),
+            code: if stage.parameters.upgrades { Code::own() } else { Code::shared() },
             life: 0,
             served: Served::new(),
         })
@@ -87,6 +89,7 @@ impl Machine {
             skew_ms: self.skew_ms,
             directory: ChannelDirectory::in_memory(self.volume.clone()),
             store: self.store.clone(),
+            code: self.code.clone(),
         };
         let served = self.served.clone();
         stage.trace.event(stage.now, self.node, "starts", self.life, &[]);

@@ -4,10 +4,12 @@
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, PromoteNode, ReplaceNode, Successor},
+    hash::Hash,
     identity::NodeId,
     keys::SigningKey,
     membership::Membership,
     registry::{Node, NodeRole},
+    transaction::Transaction,
 };
 
 use crate::{
@@ -50,16 +52,21 @@ impl World {
     /// Whether `node` may be lost now: nothing else is, and a majority of voters is left that is on
     /// its feet or gets up again.
     pub(crate) fn may_lose(&self, node: NodeId) -> bool {
-        let mut others = self.machines.values();
         let nodes = self.stage.watch.nodes();
         let listed = nodes.iter().find(|it| it.id == node && it.is_active());
         let wanted = Membership::wanted(nodes);
         let spare = |node: &Node| node.role == NodeRole::Learner || wanted.voters.len() >= 3;
         listed.is_some_and(spare)
             && !nodes.iter().any(|node| node.role == NodeRole::Joining && node.is_active())
-            && self.operator.is_idle()
-            && others.all(|it| !it.is_broken() || self.is_replaced(it.node))
+            && self.is_whole()
+            && !self.is_deciding()
             && *self.stage.watch.raft.group() == wanted
+    }
+
+    /// Whether no node is lost or being replaced.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.operator.is_idle()
+            && self.machines.values().all(|it| !it.is_broken() || self.is_replaced(it.node))
     }
 
     /// The operators look after the nodes.
@@ -77,7 +84,8 @@ impl World {
         let find = |id| nodes.iter().find(|node| node.id == id);
         let (member, step) = match (find(task.old), find(task.new)) {
             (Some(old), None) => {
-                (member_number(&old.member), ("replace-node", self.replacement(task)))
+                let request = request(task.new, task.old, &self.stage.channel.origin.channel);
+                (member_number(&old.member), ("replace-node", cbor::encode(&request)))
             }
             (_, Some(new)) if new.role == NodeRole::Joining => {
                 let promote = cbor::encode(&PromoteNode { node: task.new });
@@ -106,52 +114,77 @@ impl World {
         }
     }
 
-    /// Begins to put a new node in the place of `node`; `true` unless something is in the way.
-    pub(crate) fn replace(&mut self, node: NodeId) -> bool {
+    /// Begins to put a new node in the place of `node`.
+    pub(crate) fn replace(&mut self, node: NodeId) {
         if self.machines[&node].damaged {
             self.kill_for_good(node);
         }
-        let new = self.machines.keys().next_back().map_or(1, |last| last + 1);
-        let contacts = self.machines.keys().copied().chain([new]).collect();
-        let Ok(machine) = Machine::new(new, contacts, &self.stage) else { return false };
-        self.machines.insert(new, machine);
-        self.stage.after(0, Event::Start(new));
+        let new = self.new_node_id();
+        self.add_machine(new);
         self.operator.task = Some(Task { old: node, new });
-        true
     }
 
-    fn replacement(&self, task: Task) -> Vec<u8> {
-        let keys = [KeyUse::Identity, KeyUse::Network, KeyUse::Attestation];
-        let [identity, network, attestation] = keys.map(|usage| key(usage, task.new));
-        let public = |key: &SigningKey| key.public().to_bytes();
-        let successor = Successor {
-            id: task.new,
-            replaces: task.old,
-            identity_key: public(&identity),
-            network_key: public(&network),
-            attestation_key: public(&attestation),
-            addresses: vec![address(task.new)],
-            storage_id: storage_id(task.new),
-        };
-        let message = successor.possession(&self.stage.channel.origin.channel);
-        let proof = |key: &SigningKey| key.sign(message.as_bytes());
-        cbor::encode(&ReplaceNode {
-            identity_possession: proof(&identity),
-            network_possession: proof(&network),
-            attestation_possession: proof(&attestation),
-            successor,
-            valid_until_ms: END_MS,
-        })
+    /// Returns a node id that was never used or proposed.
+    pub(crate) fn new_node_id(&mut self) -> NodeId {
+        self.last_node += 1;
+        self.last_node
+    }
+
+    /// Starts a node on a new machine.
+    pub(crate) fn add_machine(&mut self, node: NodeId) {
+        let machine = Machine::new(node, &self.stage).expect("an empty disk works");
+        self.machines.insert(node, machine);
+        self.stage.after(0, Event::Start(node));
     }
 
     /// An admin of a member calls a method of governance at any node that is up.
-    fn submit(&mut self, member: u64, (method, args): (&str, Vec<u8>)) {
-        let up: Vec<NodeId> = self.in_state(State::Up).collect();
-        let Some(node) = self.stage.random.pick(&up).copied() else { return };
+    pub(crate) fn submit(&mut self, member: u64, (method, args): (&str, Vec<u8>)) {
+        let Some(node) = self.any_running() else { return };
         let admin = key(KeyUse::Admin, member);
         let transaction = call(&mut self.stage, (CONTRACT, method, args), &admin, false);
+        self.send_to(node, &transaction);
+    }
+
+    /// Submits a transaction at any node that is up.
+    pub(crate) fn send(&mut self, transaction: &Transaction) {
+        if let Some(node) = self.any_running() {
+            self.send_to(node, transaction);
+        }
+    }
+
+    fn send_to(&mut self, node: NodeId, transaction: &Transaction) {
         let request = Request { step: nobody(), ask: Ask::Submit(transaction.encode()) };
         self.stage.after(MS, Event::Request(node, request));
+    }
+
+    fn any_running(&mut self) -> Option<NodeId> {
+        let up: Vec<NodeId> = self.in_state(State::Up).collect();
+        self.stage.random.pick(&up).copied()
+    }
+}
+
+/// Returns the keys of node `id` with their proofs of possession.
+pub(crate) fn request(id: NodeId, replaces: NodeId, channel: &Hash) -> ReplaceNode {
+    let keys = [KeyUse::Identity, KeyUse::Network, KeyUse::Attestation];
+    let [identity, network, attestation] = keys.map(|usage| key(usage, id));
+    let public = |key: &SigningKey| key.public().to_bytes();
+    let successor = Successor {
+        id,
+        replaces,
+        identity_key: public(&identity),
+        network_key: public(&network),
+        attestation_key: public(&attestation),
+        addresses: vec![address(id)],
+        storage_id: storage_id(id),
+    };
+    let message = successor.possession(channel);
+    let proof = |key: &SigningKey| key.sign(message.as_bytes());
+    ReplaceNode {
+        identity_possession: proof(&identity),
+        network_possession: proof(&network),
+        attestation_possession: proof(&attestation),
+        successor,
+        valid_until_ms: END_MS,
     }
 }
 

@@ -1,6 +1,7 @@
 //! What a seed decides about a world.
 
 use precinto_consensus::Margin;
+use precinto_protocol::limits::{GOVERNED_VERSION, PROTOCOL_VERSION};
 
 use crate::random::Random;
 
@@ -11,6 +12,31 @@ const TYPICAL_BLOCK_BYTES: u64 = 1_024;
 pub(crate) const MS: u64 = 1_000;
 /// Microseconds in a second.
 pub(crate) const SECOND: u64 = 1_000 * MS;
+
+/// The highest seed that the mutation tests try. Their bugs must not be diluted by other scenarios.
+const LAST_PLAIN_SEED: u64 = 1_000;
+
+/// The changes of the configuration that a run includes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Scenario {
+    /// Members only replace their own nodes.
+    Plain,
+    /// Members also propose and vote.
+    Proposals,
+    /// Members propose and vote, and recover from the loss of a majority of the voters.
+    Recovery,
+}
+
+impl Scenario {
+    fn of(seed: u64) -> Scenario {
+        match seed % 5 {
+            _ if seed <= LAST_PLAIN_SEED => Scenario::Plain,
+            0 => Scenario::Plain,
+            1 => Scenario::Recovery,
+            _ => Scenario::Proposals,
+        }
+    }
+}
 
 /// The faults that a world may have in its first phase.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -98,6 +124,12 @@ impl FaultKind {
 /// See the module. Times in microseconds of virtual time, chances per mille.
 #[derive(Clone, Debug)]
 pub struct Parameters {
+    /// The changes of the configuration.
+    pub scenario: Scenario,
+    /// Protocol version of the genesis.
+    pub protocol: u32,
+    /// Whether members upgrade a contract, whose module each node must obtain.
+    pub upgrades: bool,
     /// Voters at the start: odd.
     pub voters: u64,
     /// Learners at the start.
@@ -145,11 +177,38 @@ impl Parameters {
         Margin { entries: self.keep_entries, bytes: self.keep_entries * TYPICAL_BLOCK_BYTES }
     }
 
+    /// Whether members propose and vote.
+    pub(crate) fn is_governed(&self) -> bool {
+        self.scenario != Scenario::Plain
+    }
+
     /// Those of a seed.
-    pub(crate) fn draw(random: &mut Random) -> Parameters {
+    pub(crate) fn draw(seed: u64, random: &mut Random) -> Parameters {
+        let mut parameters =
+            Parameters { scenario: Scenario::of(seed), ..Parameters::plain(random) };
+        if parameters.is_governed() {
+            let recovers = parameters.scenario == Scenario::Recovery;
+            let activates = !recovers && random.chance(250);
+            parameters.protocol = if activates { PROTOCOL_VERSION } else { GOVERNED_VERSION };
+            parameters.upgrades = random.chance(500);
+            parameters.members = random.between(3, 4);
+            // Proposals, not clients, should take most of a run's time.
+            parameters.think *= 2;
+            if recovers {
+                parameters.voters = parameters.voters.max(3);
+                parameters.faults.retain(|(kind, _)| !kind.loses_a_node());
+            }
+        }
+        parameters
+    }
+
+    fn plain(random: &mut Random) -> Parameters {
         let sizes = [1, 3, 3, 3, 3, 3, 5];
         let faults = FaultKind::ALL.into_iter().filter(|_| random.chance(500)).collect();
         Parameters {
+            scenario: Scenario::Plain,
+            protocol: PROTOCOL_VERSION,
+            upgrades: false,
             voters: sizes[random.below(sizes.len() as u64) as usize],
             learners: random.below(3),
             members: random.between(2, 4),

@@ -93,7 +93,7 @@ impl Stage {
             now: 0,
             queue: BTreeMap::new(),
             sequence: 0,
-            watch: Watch::new(&channel.genesis),
+            watch: Watch::new(&channel.genesis, parameters.is_governed()),
             random,
             parameters,
             channel,
@@ -117,6 +117,12 @@ impl Stage {
     /// Something is due within a process.
     pub(crate) fn wake(&mut self, delay: u64, (node, life): (NodeId, Life), wake: Wake) {
         self.after(delay, Event::Wake(node, life, wake));
+    }
+
+    /// Drops the messages and the timers of all nodes. Nodes of different epochs refuse each other's connections.
+    pub(crate) fn forget_nodes(&mut self) {
+        self.queue
+            .retain(|_, it| !matches!(it, Event::Arrive(_) | Event::Wake(..) | Event::Start(_)));
     }
 
     /// The next thing that happens; time goes there.

@@ -9,13 +9,15 @@ use precinto_protocol::{
 
 use crate::{
     clients::Clients,
+    council::{self, Council},
     event::{Event, Life},
     guard::guarded,
     machine::{Machine, State},
     node::{Process, extent},
     operator::Operator,
-    parameters::{MS, Parameters, SECOND},
+    parameters::{MS, Parameters, SECOND, Scenario},
     random::Random,
+    runner::add_counts,
     stage::{Stage, Step, Stop},
     trace::Trace,
     watch::Watch,
@@ -34,6 +36,9 @@ pub(crate) struct World {
     pub(crate) machines: BTreeMap<NodeId, Machine>,
     pub(crate) operator: Operator,
     pub(crate) clients: Clients,
+    pub(crate) council: Council,
+    /// The highest node id that was used or proposed.
+    pub(crate) last_node: NodeId,
 }
 
 /// What a world came to.
@@ -53,11 +58,12 @@ pub struct Report {
 /// Runs the world of a seed to its end; `lines`, if given, gets a line for everything that happens.
 pub fn run(seed: u64, lines: Option<Box<dyn Write>>) -> Report {
     let mut random = Random::new(seed);
-    let parameters = Parameters::draw(&mut random);
+    let parameters = Parameters::draw(seed, &mut random);
     let mut world = World::new(Stage::new(random, parameters, Trace::new(lines)));
     let violation = world.live(seed).err();
     let World { mut stage, .. } = world;
     stage.counts.insert("elections", stage.watch.raft.elections() as u64);
+    add_counts(&mut stage.counts, &stage.watch.counts);
     stage.counts.insert("transactions executed", stage.watch.model.executions().count() as u64);
     Report {
         parameters: stage.parameters,
@@ -71,8 +77,7 @@ pub fn run(seed: u64, lines: Option<Box<dyn Write>>) -> Report {
 impl World {
     fn new(mut stage: Stage) -> World {
         let ids: Vec<NodeId> = stage.channel.genesis.nodes.iter().map(|node| node.id).collect();
-        let contacts = ids.iter().copied().collect();
-        let machine = |id| match Machine::new(id, Clone::clone(&contacts), &stage) {
+        let machine = |id| match Machine::new(id, &stage) {
             Ok(machine) => (id, machine),
             Err(stop) => panic!("an empty disk that works: {stop:?}"),
         };
@@ -83,7 +88,16 @@ impl World {
         stage.after(stage.parameters.fault_every, Event::Fault);
         stage.after(SECOND, Event::Operator);
         let clients = Clients::new(&mut stage);
-        World { stage, machines, operator: Operator::default(), clients }
+        if stage.parameters.is_governed() {
+            stage.after(council::LOOK_EVERY, Event::Council);
+        }
+        if stage.parameters.scenario == Scenario::Recovery {
+            let trouble = stage.parameters.trouble;
+            let delay = stage.random.between(trouble / 3, 3 * trouble / 4);
+            stage.after(delay, Event::Disaster);
+        }
+        let (council, last_node) = (Council::default(), machines.len() as u64);
+        World { stage, machines, operator: Operator::default(), clients, council, last_node }
     }
 
     fn live(&mut self, seed: u64) -> Result<(), Violation> {
@@ -151,6 +165,14 @@ impl World {
                 self.end_fault(ending);
                 Ok(())
             }
+            Event::Council => {
+                self.deliberate();
+                Ok(())
+            }
+            Event::Disaster => self.disaster().map_err(|stop| match stop {
+                Stop::Violation(violation) => violation,
+                stop => Violation::new("recovery", format!("{stop:?}")),
+            }),
             Event::Operator => match self.look_after() {
                 Err(Stop::Violation(violation)) => Err(violation),
                 _ => Ok(()),
@@ -261,6 +283,9 @@ impl World {
             self.machines.values().any(|it| it.state == State::Lost && !self.is_replaced(it.node));
         if !self.operator.is_idle() || broken {
             return Some("a node is not replaced".into());
+        }
+        if self.is_deciding() {
+            return Some(format!("undecided proposals: {:?}", self.stage.watch.registry.pending));
         }
         nodes.iter().filter(|node| node.is_active()).find_map(|node| {
             let id = node.id;

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use precinto_simulation::{Report, add_counts, run_seeds};
 
 /// Worlds of the selection: what a pipeline has time for. `make simulate` runs more.
-const SELECTION: std::ops::Range<u64> = 0..60;
+const SELECTION: std::ops::Range<u64> = 0..40;
+
+/// Worlds in which members also propose, vote and recover.
+const GOVERNED: std::ops::Range<u64> = 1_001..1_018;
 
 fn reports(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Report> {
     let mut reports = BTreeMap::new();
@@ -14,6 +17,18 @@ fn reports(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Report> {
         true
     });
     reports
+}
+
+/// Runs worlds that must hold, and returns the sums of their counts.
+fn counts_of(seeds: std::ops::Range<u64>) -> BTreeMap<&'static str, u64> {
+    let mut total = BTreeMap::new();
+    for (seed, report) in reports(seeds) {
+        if let Some(failure) = report.failure(seed) {
+            panic!("{failure}");
+        }
+        add_counts(&mut total, &report.counts);
+    }
+    total
 }
 
 #[test]
@@ -31,13 +46,8 @@ fn the_same_seed_does_the_same() {
 /// A simulation in which nothing fails finds nothing.
 #[test]
 fn the_selection_holds_and_faults_happen_in_it() {
-    let mut total = BTreeMap::new();
-    for (seed, report) in reports(SELECTION) {
-        if let Some(failure) = report.failure(seed) {
-            panic!("{failure}");
-        }
-        add_counts(&mut total, &report.counts);
-    }
+    let mut total = counts_of(SELECTION);
+    add_counts(&mut total, &counts_of(GOVERNED));
     for what in [
         "fault: kill",
         "fault: power failure",
@@ -64,6 +74,25 @@ fn the_selection_holds_and_faults_happen_in_it() {
         "records given",
         "records taken",
         "records refused",
+        "enacted: node added",
+        "enacted: member admitted",
+        "enacted: learner promoted",
+        "enacted: follower demoted",
+        "enacted: leader demoted",
+        "enacted: node retired",
+        "enacted: member removed",
+        "enacted: parameter set",
+        "enacted: contract upgraded",
+        "enacted: protocol activated",
+        "group: voters demoted",
+        "group: learners promoted",
+        "proposals rejected",
+        "proposals expired",
+        "proposals failed by a conflict",
+        "blocks that waited for a module",
+        "recoveries completed",
+        "recovery: crashes during apply",
+        "recovery: snapshots installed",
     ] {
         let happened = total.get(what).copied().unwrap_or_default();
         assert!(happened > 0, "{what} never happened: {total:#?}");

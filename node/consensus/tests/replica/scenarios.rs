@@ -44,6 +44,8 @@ scenarios! {
     commit_ahead_of_applied
     compaction
     crash_before_fsync
+    demote_follower
+    demote_leader
     duplicates
     election
     empty_block
@@ -58,6 +60,7 @@ scenarios! {
     leader_crash
     leader_disk_hangs
     leader_disk_slow
+    leader_was_learner
     learner_not_in_quorum
     learner_not_in_read_quorum
     log_lost

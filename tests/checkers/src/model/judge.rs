@@ -2,6 +2,7 @@
 
 use precinto_protocol::{
     call::Signer,
+    governance,
     identity::{KeyId, Role},
     keys::PublicKey,
     outcome::{Outcome, code},
@@ -10,7 +11,7 @@ use precinto_protocol::{
     transaction::{Transaction, endorsement_digest},
 };
 
-use super::{Model, PROBE, probe};
+use super::{Model, PROBE, is_root_statement, probe};
 
 /// What the outcome of an executed transaction must be.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -65,13 +66,15 @@ impl Model {
         time_ms: u64,
     ) -> Option<&'static str> {
         let call = transaction.statement.call();
-        let contract = self.contracts.get(&call.contract);
+        let contract = self.contract(&call.contract);
         if author.status != IdentityStatus::Active {
             Some(code::IDENTITY_REVOKED)
         } else if time_ms < author.valid_from_ms || author.valid_until_ms <= time_ms {
             Some(code::IDENTITY_EXPIRED)
         } else if call.on_behalf.is_some() && !author.roles.contains(&Role::Node) {
             Some(code::NOT_A_NODE)
+        } else if self.recovering && !is_root_statement(transaction) {
+            Some(governance::code::RECOVERY_PENDING)
         } else if contract.is_none() {
             Some(code::UNKNOWN_CONTRACT)
         } else if contract.is_some_and(|contract| contract.version != call.contract_version) {
@@ -85,7 +88,10 @@ impl Model {
 
     fn policy(&self, transaction: &Transaction) -> Option<Policy> {
         let call = transaction.statement.call();
-        self.contracts.get(&call.contract)?.policy(&call.method)?.parse().ok()
+        if is_root_statement(transaction) {
+            return "anyone".parse().ok();
+        }
+        self.contract(&call.contract)?.policy(&call.method)?.parse().ok()
     }
 
     fn is_endorsed(&self, transaction: &Transaction, author: &Identity, time_ms: u64) -> bool {

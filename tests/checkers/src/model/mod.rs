@@ -4,6 +4,7 @@
 //! What the model does not know of (whether another contract accepts a call) it takes from the node;
 //! everything that it does know, the node must have decided the same.
 
+mod governed;
 mod judge;
 mod probe;
 #[cfg(test)]
@@ -15,6 +16,7 @@ use precinto_protocol::{
     block::Block,
     cbor,
     genesis::Genesis,
+    governance::{self, ProposalId, ROOT_STATEMENT},
     hash::Hash,
     identity::{KeyId, NodeId},
     limits::DEFAULT_MAX_EXPIRY_MS,
@@ -25,7 +27,7 @@ use precinto_protocol::{
 };
 
 use self::judge::Expected;
-use crate::{Verdict, Violation, client::Execution, ensure};
+use crate::{Verdict, Violation, ballots::BallotChecker, client::Execution, ensure};
 
 const CHECKER: &str = "model";
 
@@ -45,7 +47,12 @@ pub struct Contents {
 pub struct Model {
     channel: Hash,
     max_expiry_ms: u64,
-    contracts: BTreeMap<String, ContractEntry>,
+    /// The configuration, with the contracts.
+    ballots: BallotChecker,
+    /// The proposals that transactions of the next block are said to enact.
+    enacting: BTreeMap<TransactionId, ProposalId>,
+    /// Whether a recovery awaited its signatures before this block.
+    recovering: bool,
     identities: BTreeMap<KeyId, Identity>,
     /// Identity key of every node that ever was.
     node_keys: BTreeMap<NodeId, [u8; 32]>,
@@ -67,7 +74,9 @@ impl Model {
         Model {
             channel: genesis.hash(),
             max_expiry_ms: max_expiry.map_or(DEFAULT_MAX_EXPIRY_MS, |parameter| parameter.value),
-            contracts: genesis.contracts.iter().map(|c| (c.name.clone(), c.clone())).collect(),
+            ballots: BallotChecker::new(genesis),
+            enacting: BTreeMap::new(),
+            recovering: false,
             identities: identities.map(|i| (KeyId::of(&i.public_key), i.clone())).collect(),
             node_keys: genesis.nodes.iter().map(|node| (node.id, node.identity_key)).collect(),
             height: 0,
@@ -97,7 +106,7 @@ impl Model {
     pub fn block(&mut self, block: &Block, told: &[(TransactionId, Outcome)]) -> Verdict {
         let content = block.content();
         self.height += 1;
-        let mut told = told.iter();
+        let (mut told, mut recovered) = (told.iter(), false);
         for (index, item) in content.items.iter().enumerate() {
             // Of a void, expired or repeated item nothing may be told: it would be found in the place
             // of the next one, or left over.
@@ -112,8 +121,13 @@ impl Model {
             ensure(expected.allows(outcome), CHECKER, || {
                 format!("{at}, {id}, came out as {outcome:?}, expected is {expected:?}")
             })?;
-            self.execute(index as u32, &transaction, outcome, content.time_ms);
+            recovered |= *outcome == Outcome::Committed && is_root_statement(&transaction);
+            self.execute(index as u32, &transaction, outcome, content.time_ms)?;
         }
+        // Both take effect with the next block.
+        self.recovering &= !recovered;
+        let max_expiry = self.ballots.decided().parameters.get(parameter::MAX_EXPIRY_MS);
+        self.max_expiry_ms = max_expiry.copied().unwrap_or(self.max_expiry_ms);
         self.time_ms = content.time_ms;
         let surplus = told.next();
         ensure(surplus.is_none(), CHECKER, || {
@@ -147,24 +161,40 @@ impl Model {
     }
 
     fn contract_id(&self, name: &str) -> Option<u32> {
-        self.contracts.get(name).map(|contract| contract.id)
+        self.contract(name).map(|contract| contract.id)
+    }
+
+    fn contract(&self, name: &str) -> Option<&ContractEntry> {
+        self.ballots.decided().contracts.get(name)
     }
 
     /// An executed item: it is remembered, and takes effect if it was committed.
-    fn execute(&mut self, index: u32, transaction: &Transaction, outcome: &Outcome, time_ms: u64) {
+    fn execute(
+        &mut self,
+        index: u32,
+        transaction: &Transaction,
+        outcome: &Outcome,
+        time_ms: u64,
+    ) -> Verdict {
         let id = transaction.id();
         let call = transaction.statement.call();
         self.executed.insert(id, (self.height, call.expires_ms));
         let rejected = match outcome {
             Outcome::Committed => {
-                self.apply(transaction, time_ms);
+                self.apply(transaction, time_ms)?;
                 None
             }
             Outcome::Rejected { code } => Some(code.clone()),
         };
         let execution = Execution { height: self.height, index: Some(index), rejected };
         self.executions.push((id, execution));
+        Ok(())
     }
+}
+
+fn is_root_statement(transaction: &Transaction) -> bool {
+    let call = transaction.statement.call();
+    call.contract == governance::CONTRACT && call.method == ROOT_STATEMENT
 }
 
 /// The two maps are equal; if not, says where they differ first.

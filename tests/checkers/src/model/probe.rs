@@ -12,6 +12,7 @@ use precinto_protocol::{
 };
 
 use super::{Expected, Model, PROBE};
+use crate::Verdict;
 
 /// What becomes of a call of `probe` whose arguments are well-formed and within the limits.
 pub(super) fn expected(call: &Call) -> Expected {
@@ -35,7 +36,7 @@ where
 
 impl Model {
     /// The effects of a committed transaction.
-    pub(super) fn apply(&mut self, transaction: &Transaction, time_ms: u64) {
+    pub(super) fn apply(&mut self, transaction: &Transaction, time_ms: u64) -> Verdict {
         let statement = &transaction.statement;
         let call = statement.call();
         if call.contract == PROBE {
@@ -43,8 +44,10 @@ impl Model {
         } else if call.contract == governance::CONTRACT {
             let author = self.identities.get(&statement.key_id());
             let member = author.map(|author| author.member.clone()).unwrap_or_default();
+            self.ballots.called(&member, &call.method, &call.args)?;
             self.apply_governance(call, member, time_ms);
         }
+        self.enact(&transaction.id(), time_ms)
     }
 
     fn apply_probe(&mut self, call: &Call) {
@@ -108,11 +111,11 @@ impl Model {
         }
     }
 
-    fn enrol(&mut self, identity: Identity) {
+    pub(super) fn enrol(&mut self, identity: Identity) {
         self.identities.insert(KeyId::of(&identity.public_key), identity);
     }
 
-    fn revoke(&mut self, key_id: &KeyId, at_ms: u64) {
+    pub(super) fn revoke(&mut self, key_id: &KeyId, at_ms: u64) {
         let identity = self.identities.get_mut(key_id).expect("committed: it is enrolled");
         if identity.status == IdentityStatus::Active {
             identity.status = IdentityStatus::Revoked { at_ms };

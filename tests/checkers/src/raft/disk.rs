@@ -72,6 +72,14 @@ impl State {
 }
 
 impl PromisedDisk {
+    /// Returns a disk that has promised exactly what was found on it.
+    pub(super) fn holding(found: &Restart) -> PromisedDisk {
+        let HardState { term, vote, .. } = found.hard_state;
+        let log = (found.mark.index + 1..).zip(found.terms.iter().copied()).collect();
+        let state = State { term, vote, mark: found.mark, log };
+        PromisedDisk { promised: state.clone(), asked: VecDeque::new(), tip: state }
+    }
+
     /// Term of the entry that the task's first one follows, if it is known.
     pub(super) fn term_before(&self, task: &WriteTask) -> Option<u64> {
         let first = task.entries.first()?.index;

@@ -31,7 +31,9 @@ pub type Durable<'a> = &'a dyn Fn(NodeId, SnapshotMark) -> bool;
 /// The reports of one node must come in the order in which they happened; a write is reported as
 /// asked before it is reported as promised.
 pub struct RaftChecker {
-    /// The committed entries from index 1: term and digest.
+    /// The recovery block with which the epoch starts; index 0 in the first epoch.
+    start: SnapshotMark,
+    /// The committed entries after `start`: term and digest.
     history: Vec<(u64, Hash)>,
     /// The last entry that was committed in a term, which may be later than the entry's own.
     committed_in: BTreeMap<u64, SnapshotMark>,
@@ -64,6 +66,7 @@ impl RaftChecker {
     /// Before the first start of any node; `group` is that of the genesis.
     pub fn new(group: Membership) -> RaftChecker {
         RaftChecker {
+            start: SnapshotMark::default(),
             history: Vec::new(),
             committed_in: BTreeMap::new(),
             groups: BTreeMap::from([(0, group)]),
@@ -75,9 +78,28 @@ impl RaftChecker {
         }
     }
 
+    /// Starts an epoch at the recovery block `start`, with the Raft group `group` and the disks of the survivors. A node
+    /// that joins later has the group `at_genesis` until it installs a snapshot.
+    pub fn recovered(
+        start: SnapshotMark,
+        (at_genesis, group): (Membership, Membership),
+        survivors: impl IntoIterator<Item = (NodeId, Restart)>,
+    ) -> RaftChecker {
+        let disks = survivors.into_iter().map(|(node, it)| (node, PromisedDisk::holding(&it)));
+        let mut checker =
+            RaftChecker { start, disks: disks.collect(), ..RaftChecker::new(at_genesis) };
+        checker.groups.insert(start.index, group);
+        checker
+    }
+
     /// Index of the last entry that any replica handed out.
     pub fn committed(&self) -> u64 {
-        self.history.len() as u64
+        self.start.index + self.history.len() as u64
+    }
+
+    /// Returns the term and the digest of a committed entry of this epoch.
+    fn committed_at(&self, index: u64) -> Option<(u64, Hash)> {
+        self.history.get(index.checked_sub(self.start.index + 1)? as usize).copied()
     }
 
     /// The group after the last change that any node executed.
@@ -162,7 +184,7 @@ impl RaftChecker {
     /// What a replica shows after a step.
     ///
     /// # Errors
-    /// Two leaders in a term; a leader that lacks what was committed up to its term; a term, commit
+    /// Two leaders in a term; a leader that was demoted or removed; a leader that lacks what was committed up to its term; a term, commit
     /// or applied index that fell; something applied that is not committed; a group that is not the
     /// one that was executed.
     pub fn observed(&mut self, status: &Status, durable: Durable<'_>) -> Verdict {
@@ -182,6 +204,9 @@ impl RaftChecker {
         ensure(*group == *status.membership, CHECKER, || {
             let told = &status.membership;
             format!("node {node} counts with {told:?} at {}, executed is {group:?}", now.applied)
+        })?;
+        ensure(status.role != RaftRole::Leader || group.voters.contains(&node), CHECKER, || {
+            format!("node {node} leads {group:?}, in which it does not vote")
         })?;
         self.running.insert(node, now);
         if status.role == RaftRole::Leader { self.leads(node, now.term, durable) } else { Ok(()) }
@@ -241,8 +266,7 @@ impl RaftChecker {
             return Err(Violation::new(CHECKER, what));
         };
         if index <= self.committed() {
-            let known = self.history[index as usize - 1];
-            return ensure(known == (term, digest), CHECKER, || {
+            return ensure(self.committed_at(index) == Some((term, digest)), CHECKER, || {
                 format!("two histories: node {node} has another entry {index}, of term {term}")
             });
         }
@@ -259,7 +283,7 @@ impl RaftChecker {
 
     /// A leader counts with the group that it executed, which may lack the last change.
     fn is_on_a_quorum(&self, entry: SnapshotMark, durable: Durable<'_>) -> bool {
-        self.groups.values().rev().take(2).any(|group| {
+        self.groups.range(self.start.index..).rev().take(2).any(|(_, group)| {
             let holders = group.voters.iter().filter(|voter| durable(**voter, entry)).count();
             2 * holders > group.voters.len()
         })
@@ -268,11 +292,14 @@ impl RaftChecker {
     /// A node executed the entry at `index`, a change, and this is the group from there on.
     ///
     /// # Errors
-    /// Another node came to another group.
+    /// Another node came to another group, or more than one voter was promoted, demoted or removed.
     pub fn changed(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
         let known = self.group_at(index);
         let news = self.groups.keys().next_back().is_some_and(|last| *last < index);
         if known != group && news {
+            ensure(known.voters.symmetric_difference(&group.voters).count() <= 1, CHECKER, || {
+                format!("entry {index} changes several voters: from {known:?} to {group:?}")
+            })?;
             self.groups.insert(index, group.clone());
             return Ok(());
         }
@@ -352,7 +379,8 @@ impl RaftChecker {
     fn agreed(&self, node: NodeId, mark: SnapshotMark) -> Verdict {
         let known = match mark.index {
             0 => Some(0),
-            index => self.history.get(index as usize - 1).map(|(term, _)| *term),
+            index if index == self.start.index => Some(self.start.term),
+            index => self.committed_at(index).map(|(term, _)| term),
         };
         ensure(known == Some(mark.term), CHECKER, || {
             format!("node {node} begins after {mark:?}, which was not committed")
@@ -362,6 +390,11 @@ impl RaftChecker {
     /// Who led, by term: to see that there were elections.
     pub fn leaders(&self) -> BTreeSet<NodeId> {
         self.leaders.values().copied().collect()
+    }
+
+    /// Returns the leader of a term.
+    pub fn leader_of(&self, term: u64) -> Option<NodeId> {
+        self.leaders.get(&term).copied()
     }
 
     /// Number of terms that had a leader.

@@ -195,6 +195,26 @@ fn nodes_must_come_to_the_same_group() {
 }
 
 #[test]
+fn a_demoted_voter_that_leads_or_counts_is_found() {
+    let demoted = group(&[1, 2], &[3, 4]);
+    let mut checker = delivered();
+    checker.changed(1, 3, &demoted).expect("one voter fewer");
+    let leads = |node, term| Status {
+        membership: demoted.clone().into(),
+        ..status(node, RaftRole::Leader, term, 3)
+    };
+    assert_eq!(checker.observed(&leads(1, 1), &on(&VOTERS)), Ok(()));
+    assert!(checker.observed(&leads(3, 2), &on(&VOTERS)).is_err());
+
+    // Once the next change is executed, no leader counts with the group before the demotion.
+    checker.asked(1, &task(3, 4, &[1, 1])).expect("two more entries");
+    checker.committed_by(1, &[committed(4, 1)], &on(&[1, 2])).expect("on both voters");
+    checker.changed(1, 4, &group(&[1, 2], &[3])).expect("one learner fewer");
+    assert!(checker.committed_by(1, &[committed(5, 1)], &on(&[1, 3])).is_err());
+    assert!(delivered().changed(1, 3, &group(&[1], &[2, 3, 4])).is_err(), "two at once");
+}
+
+#[test]
 fn logs_that_differ_before_or_in_an_entry_are_found() {
     assert!(written().asked(1, &task(3, 4, &[1])).is_ok());
     let mut other = task(3, 4, &[1]);

@@ -14,7 +14,6 @@ use precinto_protocol::{
     cbor,
     checkpoint::SignedCheckpoint,
     genesis::Genesis,
-    governance,
     identity::NodeId,
     proof::{ProofBundle, Trust},
     registry::{Node, RegistryKey, Signer},
@@ -25,8 +24,8 @@ use precinto_storage::StorageError;
 use super::Process;
 use crate::{
     channel::{KeyUse, key, member_of},
-    clients::{call, nobody},
-    event::{Ask, Body, Event, Request},
+    contacts::Contacts,
+    event::Body,
     stage::{Stage, Step, Stop},
 };
 
@@ -39,7 +38,7 @@ pub(super) fn attestation(
 ) -> Result<Attestation, StorageError> {
     let attester = Attester {
         node,
-        member: member_of(node, &stage.channel.genesis, nodes),
+        member: member_of(node, &stage.channel.genesis, stage.watch.nodes()),
         origin: stage.channel.origin,
         key: key(KeyUse::Attestation, node),
         ledger,
@@ -71,9 +70,7 @@ impl Process {
         if let Some(newest) = self.attestation.newest() {
             self.to_all(&Body::Checkpoint(*newest), stage);
         }
-        let active = self.nodes.iter().filter(|node| node.is_active());
-        let nodes = active.map(|node| node.id).collect();
-        self.to_all(&Body::Nodes(nodes), stage);
+        self.to_all(&Body::Nodes(Contacts::of(&self.nodes)), stage);
         self.seal(stage)
     }
 
@@ -86,10 +83,7 @@ impl Process {
         let sealing = Sealing::of(&self.ledger.view(), &self.provable);
         let sealing = sealing.map_err(|error| Stop::Ends(error.to_string()))?;
         if let Sealing::Due(seal) | Sealing::Incomplete(seal) = sealing {
-            let what = (governance::CONTRACT, "seal", cbor::encode(&*seal));
-            let transaction = call(stage, what, &key(KeyUse::Identity, node), false);
-            let request = Request { step: nobody(), ask: Ask::Submit(transaction.encode()) };
-            stage.after(0, Event::Request(node, request));
+            self.call_governance("seal", cbor::encode(&*seal), stage);
             stage.count("seals submitted");
         }
         Ok(())

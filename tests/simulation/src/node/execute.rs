@@ -2,20 +2,26 @@
 
 use std::sync::Arc;
 
-use precinto_consensus::{Committed, SnapshotMark};
-use precinto_core::apply::{self, Done};
+use precinto_consensus::{Committed, Input, SnapshotMark};
+use precinto_core::apply::{self, ApplyError, Done, Job};
 use precinto_execution::precheck;
 
 use super::Process;
 use crate::{
     event::Wake,
+    parameters::MS,
     stage::{Stage, Step, Stop},
 };
+
+/// Pause before peers are asked again for a module that the next block needs.
+const FETCH_AGAIN_AFTER: u64 = 300 * MS;
 
 /// What the apply thread has to do.
 pub(crate) enum Work {
     /// A committed entry.
     Entry(Committed),
+    /// A committed entry that waits for a module.
+    Waiting(Committed, Job),
     /// The staged snapshot becomes the ledger.
     Install(SnapshotMark),
 }
@@ -29,6 +35,7 @@ impl Process {
     fn start_work(&mut self, stage: &mut Stage) {
         let usual = match self.work.front() {
             Some(Work::Entry(_)) if !self.executing => stage.parameters.execute,
+            Some(Work::Waiting(..)) if !self.executing => FETCH_AGAIN_AFTER,
             Some(Work::Install(_)) if !self.executing => stage.parameters.install,
             _ => return,
         };
@@ -40,7 +47,17 @@ impl Process {
     pub(super) fn executed(&mut self, stage: &mut Stage) -> Step {
         self.executing = false;
         match self.work.pop_front() {
-            Some(Work::Entry(entry)) => self.apply(&entry, stage)?,
+            Some(Work::Entry(entry)) => {
+                let keys = &self.tools.keys;
+                let job = apply::prepare(entry.clone(), |items| {
+                    items.iter().map(|item| precheck(item, keys)).collect()
+                });
+                self.apply(entry, job, stage)?;
+            }
+            Some(Work::Waiting(entry, job)) => {
+                self.fetch_module(stage);
+                self.apply(entry, job, stage)?;
+            }
             Some(Work::Install(mark)) => {
                 let done = self.install(mark, stage)?;
                 self.tell_done(&done, stage)?;
@@ -52,14 +69,17 @@ impl Process {
         Ok(())
     }
 
-    fn apply(&mut self, entry: &Committed, stage: &mut Stage) -> Step {
-        let keys = &self.tools.keys;
-        let job = apply::prepare(entry.clone(), |items| {
-            items.iter().map(|item| precheck(item, keys)).collect()
-        });
-        let done = self.applier.apply(job)?;
+    fn apply(&mut self, entry: Committed, job: Job, stage: &mut Stage) -> Step {
+        let done = match self.applier.apply(job) {
+            Err(ApplyError::MissingCode { job, .. }) => {
+                stage.count("blocks that waited for a module");
+                self.work.push_front(Work::Waiting(entry, job));
+                return Ok(());
+            }
+            done => done?,
+        };
         let (node, ledger) = (self.host.node, self.ledger.get());
-        stage.watch.applied(node, entry, &done, (self.applier.membership(), &ledger))?;
+        stage.watch.applied(node, &entry, &done, (self.applier.membership(), &ledger))?;
         if let Some(effects) = &done.effects {
             let events = effects.events.iter().map(|it| &it.event);
             stage.watch.exchange.block(done.height, stage.now, events)?;
@@ -86,6 +106,7 @@ impl Process {
         }
         if let Some(nodes) = &done.nodes {
             self.nodes.clone_from(nodes);
+            self.feed(Input::Contacts(self.contacts.ids(nodes)), stage);
             self.attestation.set_nodes(Arc::new(nodes.clone()));
             let own = nodes.iter().find(|node| node.id == self.host.node);
             if own.is_some_and(|own| !own.is_active()) {

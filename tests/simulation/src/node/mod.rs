@@ -9,9 +9,11 @@
 //! | clients and peers | [`serve`]: admission, forwarding, reads, status |
 //! | attestation | [`attest`] |
 //! | private records | [`exchange`] |
+//! | governance tasks | [`duties`] |
 
 mod agreed;
 mod attest;
+mod duties;
 mod exchange;
 mod execute;
 mod office;
@@ -21,7 +23,7 @@ mod snapshots;
 mod writer;
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, VecDeque},
     sync::Arc,
     time::Duration,
 };
@@ -50,7 +52,8 @@ use self::{
 };
 pub(crate) use self::{exchange::extent, snapshots::Served};
 use crate::{
-    channel::{KeyUse, key},
+    channel::{Code, KeyUse, key},
+    contacts::Contacts,
     event::{Body, Life, Packet, Wake},
     parameters::{MS, SECOND},
     stage::{Stage, Step, Stop},
@@ -83,6 +86,8 @@ pub(crate) struct Host {
     pub directory: ChannelDirectory,
     /// Where its private records are.
     pub store: MemoryStore,
+    /// Its contract modules.
+    pub code: Code,
 }
 
 /// See the module.
@@ -98,7 +103,7 @@ pub(crate) struct Process {
     queries: Queries,
     tools: Tools,
     nodes: Vec<Node>,
-    contacts: BTreeSet<NodeId>,
+    contacts: Contacts,
     handing_on: bool,
     writer: Writer,
     work: VecDeque<Work>,
@@ -125,14 +130,14 @@ impl Process {
     /// If it must not start, or a checker refuses what it found.
     pub(crate) fn start(
         host: Host,
-        contacts: BTreeSet<NodeId>,
+        contacts: Contacts,
         served: Served,
         stage: &mut Stage,
     ) -> Step<Process> {
         let node = host.node;
         let genesis = &stage.channel.genesis;
         let (raft_log, ledger) = host.directory.open(node, &stage.channel.origin.channel)?;
-        let tools = stage.channel.tools();
+        let tools = host.code.tools();
         let executor = open::open(&ledger, genesis, &tools)?;
         let nodes = Registry::new(&StatePort(ledger.view())).nodes()?;
         if nodes.iter().any(|it| it.id == node && !it.is_active()) {
@@ -144,7 +149,7 @@ impl Process {
             node,
             membership: executor.membership().clone(),
             nodes: nodes.clone(),
-            contacts: contacts.clone(),
+            contacts: contacts.ids(&nodes),
             signing_key: key(KeyUse::Identity, node),
             origin: stage.channel.origin,
             seed: stage.random.next(),
@@ -188,6 +193,7 @@ impl Process {
             host,
         };
         process.begin(stage);
+        process.feed(Input::Protocol(process.applier.protocol()?), stage);
         Ok(process)
     }
 
@@ -205,6 +211,9 @@ impl Process {
         ] {
             let delay = stage.random.below(every);
             self.wake(delay, wake, stage);
+        }
+        if stage.parameters.is_governed() {
+            self.wake(duties::LOOK_EVERY, Wake::Duties, stage);
         }
         self.reopen_snapshots(stage);
         self.soon_hand_on(stage);
@@ -252,6 +261,7 @@ impl Process {
                 self.wake(pause, Wake::Office, stage);
                 return self.work_at_office(stage);
             }
+            Wake::Duties => return self.see_to_duties(stage),
             Wake::GiveUp(number) => return self.give_up(number, stage),
         }
         Ok(())
@@ -279,8 +289,8 @@ impl Process {
             Body::Records(number, given) => return self.hear_records(number, Some(given), stage),
             Body::Checkpoint(signed) => return self.hear_checkpoint(signed, from, stage),
             Body::Nodes(nodes) => {
-                self.contacts.extend(nodes);
-                self.feed(Input::Contacts(self.contacts.clone()), stage);
+                self.contacts.hear(nodes, from, &self.nodes);
+                self.feed(Input::Contacts(self.contacts.ids(&self.nodes)), stage);
             }
         }
         Ok(())
@@ -290,7 +300,7 @@ impl Process {
     fn hears(&self, peer: NodeId) -> bool {
         match self.nodes.iter().find(|node| node.id == peer) {
             Some(node) => node.is_active() || self.applier.membership().contains(peer),
-            None => self.contacts.contains(&peer),
+            None => self.contacts.contains(peer),
         }
     }
 

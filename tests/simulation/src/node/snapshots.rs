@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use precinto_consensus::{Applied, Input, SnapshotMark, SnapshotOffer, SnapshotSource};
 use precinto_core::{apply::Done, open};
 use precinto_execution::Ledger as Executor;
-use precinto_protocol::{cbor, identity::NodeId};
+use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_storage::{
     LedgerInstall, StagedLedger, StorageError,
     snapshot::{Manifest, build},
@@ -13,6 +13,7 @@ use precinto_storage::{
 
 use super::Process;
 use crate::{
+    channel::upgrade_hash,
     event::{Body, Wake},
     parameters::SECOND,
     stage::{Stage, Step, Stop},
@@ -128,7 +129,14 @@ impl Process {
 
     fn stage(&mut self, stage: &mut Stage) -> Step {
         let Some(Fetch { offer, applied, install, .. }) = self.fetch.take() else { return Ok(()) };
-        match open::verify(install, &stage.channel.genesis, &self.tools) {
+        // If the module cannot be fetched, verification refuses the snapshot.
+        let reachable = !stage.parameters.upgrades || stage.calm || stage.random.chance(600);
+        let fetch = |hash: &Hash| {
+            if reachable && stage.parameters.upgrades && *hash == upgrade_hash() {
+                self.host.code.store_upgrade();
+            }
+        };
+        match open::verify_fetching(install, &stage.channel.genesis, &self.tools, &fetch) {
             Ok((ledger, executor)) => {
                 self.staged = Some(Staged { mark: offer.mark, ledger, executor });
                 self.feed(Input::SnapshotStaged(applied), stage);
@@ -190,6 +198,9 @@ impl Process {
         stage.watch.installed(self.host.node, &ledger)?;
         stage.trace.event(stage.now, self.host.node, "installed", mark.index, &[]);
         stage.count("snapshots installed");
+        if stage.channel.recovery.is_some() {
+            stage.count("recovery: snapshots installed");
+        }
         Ok(self.applier.install(ledger, executor)?)
     }
 }

@@ -229,8 +229,8 @@ impl Cluster {
     }
 
     pub(crate) fn tick(&mut self, id: NodeId) {
-        let contacts = self.checker.group().nodes.iter().map(|node| node.id).collect();
-        self.node(id).hear_of(contacts);
+        let registered = self.checker.group().nodes.clone();
+        self.node(id).hear_of(&registered);
         self.node(id).pass_tick();
         self.feed(id, Input::Tick);
     }

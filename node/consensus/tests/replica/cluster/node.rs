@@ -10,6 +10,7 @@ use precinto_protocol::{
     block::{Block, Origin},
     hash::{Hash, tagged},
     identity::NodeId,
+    registry::{self, NodeRole},
 };
 
 use super::{
@@ -72,6 +73,7 @@ pub(crate) struct Node {
     pub(crate) hold_disk: bool,
     pub(crate) hold_apply: bool,
     pub(crate) hold_owner: bool,
+    pub(crate) hold_contacts: bool,
     pub(crate) fail_staging: bool,
     pub(crate) snapshots: bool,
     // What came out, for assertions.
@@ -105,6 +107,7 @@ impl Node {
             hold_disk: false,
             hold_apply: false,
             hold_owner: false,
+            hold_contacts: false,
             fail_staging: false,
             snapshots: true,
             reads: Vec::new(),
@@ -123,9 +126,14 @@ impl Node {
         Ok(())
     }
 
-    /// What peers tell of who is registered.
-    pub(crate) fn hear_of(&mut self, contacts: BTreeSet<NodeId>) {
-        if self.contacts != contacts && self.is_alive() {
+    /// What peers tell of who is registered. A known learner is a contact only if it is said to be a voter by now.
+    pub(crate) fn hear_of(&mut self, registered: &[registry::Node]) {
+        // A crash may undo the registration of this node in its own ledger.
+        let is_contact = |it: &&registry::Node| {
+            it.role != NodeRole::Learner || it.id == self.id || !self.group.registers(it.id)
+        };
+        let contacts: BTreeSet<_> = registered.iter().filter(is_contact).map(|it| it.id).collect();
+        if self.contacts != contacts && self.is_alive() && !self.hold_contacts {
             self.inbox.push_back(Input::Contacts(contacts.clone()));
             self.contacts = contacts;
         }

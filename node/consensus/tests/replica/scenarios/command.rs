@@ -195,6 +195,7 @@ impl Command<'_> {
             "disk" => node.hold_disk = hold,
             "apply" => node.hold_apply = hold,
             "owner" => node.hold_owner = hold,
+            "contacts" => node.hold_contacts = hold,
             "staging" => node.fail_staging = hold,
             "snapshots" => node.snapshots = !hold,
             other => panic!("cannot hold {other}"),

@@ -1,5 +1,7 @@
 //! Hands what happens to the checkers.
 
+mod governed;
+
 use std::{collections::BTreeMap, fmt::Display};
 
 use minicbor::bytes::ByteVec;
@@ -22,9 +24,9 @@ use precinto_core::{
 };
 use precinto_execution::{Prechecked, precheck};
 use precinto_protocol::{
-    block::Block,
     cbor,
     genesis::Genesis,
+    governance::Configuration,
     hash::{Hash, sha256},
     identity::NodeId,
     log::{Frontier, leaf_hash},
@@ -38,6 +40,7 @@ use precinto_storage::{
     memory::MemoryVolume,
 };
 
+use self::governed::{Executed, Newest};
 use crate::{
     channel::Channel,
     history::History,
@@ -66,6 +69,14 @@ pub(crate) struct Watch {
     pub model: Model,
     /// What clients did.
     pub history: History,
+    /// The newest configuration and proposals; those of the genesis unless the run is governed.
+    pub registry: Newest,
+    /// How often each transition happened.
+    pub counts: BTreeMap<&'static str, u64>,
+    /// Whether members propose and vote.
+    governed: bool,
+    /// The blocks of a governed run, from which the model is rebuilt after a recovery.
+    blocks: Vec<Executed>,
     /// Every node's Raft log as it was opened last: what it holds is synced. That of a lost disk, too:
     /// what it acknowledged counted, and only one is lost at a time.
     logs: BTreeMap<NodeId, RaftLog>,
@@ -88,7 +99,7 @@ fn covers(logs: &BTreeMap<NodeId, RaftLog>, node: NodeId, entry: SnapshotMark) -
 
 impl Watch {
     /// At the genesis.
-    pub(crate) fn new(genesis: &Genesis) -> Watch {
+    pub(crate) fn new(genesis: &Genesis, governed: bool) -> Watch {
         let group = Membership::wanted(&genesis.nodes);
         Watch {
             raft: RaftChecker::new(group.clone()),
@@ -98,6 +109,13 @@ impl Watch {
             exchange: ExchangeChecker::default(),
             model: Model::new(genesis),
             history: History::default(),
+            registry: Newest {
+                configuration: Configuration::of_genesis(genesis),
+                pending: Vec::new(),
+            },
+            counts: BTreeMap::new(),
+            governed,
+            blocks: Vec::new(),
             logs: BTreeMap::new(),
             clocks: BTreeMap::new(),
             groups: vec![group],
@@ -169,7 +187,7 @@ impl Watch {
         done: &Done,
         (group, ledger): (&Membership, &Ledger),
     ) -> Step {
-        if entry.index == self.entries.len() as u64 + 1 {
+        if entry.index == self.entries.last().map_or(0, |last| last.index) + 1 {
             self.entries.push(entry.clone());
         }
         if entry.change.is_some() {
@@ -179,10 +197,7 @@ impl Watch {
         let head = ledger.head().expect("a block was executed");
         self.ledger.executed(node, &seen(&head.block), self.latest_ms())?;
         if done.height == self.model.height() + 1 {
-            let block = Block::decode(&entry.block).expect("it was decoded before it was executed");
-            let outcomes =
-                effects.outcomes.iter().map(|(id, record)| (*id, record.outcome.clone()));
-            self.model.block(&block, &outcomes.collect::<Vec<_>>())?;
+            self.new_block(entry, effects, ledger)?;
         }
         if let Some(nodes) = &done.nodes
             && done.height > self.nodes.0
@@ -195,7 +210,9 @@ impl Watch {
 
     /// This group is in force at a node from the entry at `index` on.
     fn grouped(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
+        let before = self.raft.group().clone();
         self.raft.changed(node, index, group)?;
+        self.count_change(&before, &self.raft.group().clone());
         if !self.groups.contains(group) {
             self.groups.push(group.clone());
         }

@@ -1,0 +1,220 @@
+//! The members' admins: they propose changes of the configuration, vote, and start the nodes that were admitted.
+
+use precinto_protocol::{
+    cbor,
+    genesis::Parameter,
+    governance::{
+        Action, Applicant, CONTRACT, Installation, NewNode, Proposal, ProposalStatus, Propose, Vote,
+    },
+    identity::{MemberId, NodeId},
+    limits::GOVERNED_VERSION,
+    registry::{Node, NodeRole},
+    transaction::Transaction,
+};
+
+use crate::{
+    channel::{KeyUse, PROBE, key, member, member_id, upgrade_hash},
+    clients::call,
+    event::Event,
+    machine::State,
+    operator::{member_number, request},
+    parameters::MS,
+    world::World,
+};
+
+/// Pause between two looks at the proposals.
+pub(crate) const LOOK_EVERY: u64 = 150 * MS;
+
+/// Maximum number of undecided proposals.
+const MAX_UNDECIDED: usize = 3;
+
+/// Number of active nodes from which no more are proposed.
+const MAX_NODES: usize = 7;
+
+/// Lifetime of an ordinary proposal: longer than any run.
+const LIFETIME_MS: u64 = 100_000;
+
+/// The proposals that are on their way to the ledger.
+#[derive(Default)]
+pub(crate) struct Council {
+    unexecuted: Vec<Transaction>,
+    /// The actions that were proposed last. Proposing them again causes a conflict.
+    last: Vec<Action>,
+    looks: u64,
+}
+
+impl World {
+    /// Whether a proposal may still change the configuration.
+    pub(crate) fn is_deciding(&self) -> bool {
+        !self.council.unexecuted.is_empty() || !self.stage.watch.registry.pending.is_empty()
+    }
+
+    /// Lets the admins take their next steps.
+    pub(crate) fn deliberate(&mut self) {
+        self.stage.after(LOOK_EVERY, Event::Council);
+        self.council.looks += 1;
+        self.welcome();
+        let watch = &self.stage.watch;
+        let (pending, model) = (watch.registry.pending.clone(), &watch.model);
+        let members = &model.ballots().decided().members;
+        // Intake refuses the keys of a removed member.
+        let may_sign = |it: &Transaction| {
+            let admin = |member: &MemberId| key(KeyUse::Admin, member_number(member)).key_id();
+            members.iter().any(|member| admin(member) == it.statement.key_id())
+        };
+        self.council.unexecuted.retain(|it| !model.has_executed(&it.id()) && may_sign(it));
+        if self.council.looks.is_multiple_of(4) {
+            for transaction in self.council.unexecuted.clone() {
+                self.send(&transaction);
+            }
+            if self.stage.calm && !pending.is_empty() {
+                // Ledger time advances only with blocks.
+                let args = cbor::encode(&(minicbor::bytes::ByteVec::from(b"idle".to_vec()),));
+                let officer = key(KeyUse::Officer, 1);
+                let transaction = call(&mut self.stage, (PROBE, "remove", args), &officer, false);
+                self.send(&transaction);
+            }
+        }
+        pending.iter().for_each(|proposal| self.vote(proposal));
+        let room = pending.len() + self.council.unexecuted.len() < MAX_UNDECIDED;
+        if room && !self.stage.calm && self.is_whole() && self.stage.random.chance(350) {
+            self.propose();
+        }
+    }
+
+    /// Starts a machine for each registered node that has none.
+    pub(crate) fn welcome(&mut self) {
+        let lacks = |node: &&Node| {
+            node.is_active()
+                && self.machines.get(&node.id).is_none_or(|it| it.state == State::Retired)
+        };
+        let new: Vec<NodeId> =
+            self.stage.watch.nodes().iter().filter(lacks).map(|it| it.id).collect();
+        for node in new {
+            self.add_machine(node);
+        }
+    }
+
+    fn vote(&mut self, proposal: &Proposal) {
+        let silent = proposal.electorate.iter().filter(|it| proposal.ballot(it).is_none());
+        for member in silent {
+            if self.stage.random.chance(400) {
+                let vote = Vote { proposal: proposal.id, approve: !self.stage.random.chance(70) };
+                self.submit(member_number(member), ("vote", cbor::encode(&vote)));
+            }
+        }
+        if proposal.status == ProposalStatus::Open && self.stage.random.chance(10) {
+            self.submit(
+                member_number(&proposal.proposer),
+                ("withdraw", cbor::encode(&proposal.id)),
+            );
+        }
+    }
+
+    fn propose(&mut self) {
+        let Some(actions) = (0..8).find_map(|_| self.valid_actions()) else { return };
+        self.council.last.clone_from(&actions);
+        let proposer = self.any_member();
+        let stage = &mut self.stage;
+        let (now_ms, random) = (stage.wall_ms(), &mut stage.random);
+        let (lifetime_ms, not_before_ms) = match random.below(10) {
+            0 => (random.between(200, 800), 0),
+            1 => (LIFETIME_MS, now_ms + random.below(1_500)),
+            _ => (LIFETIME_MS, 0),
+        };
+        let terms = Propose {
+            actions,
+            reason: "simulation".into(),
+            expires_ms: now_ms + lifetime_ms,
+            not_before_ms,
+            not_before_height: 0,
+        };
+        let admin = key(KeyUse::Admin, member_number(&proposer));
+        let transaction = call(stage, (CONTRACT, "propose", cbor::encode(&terms)), &admin, false);
+        self.send(&transaction);
+        self.council.unexecuted.push(transaction);
+    }
+
+    /// Draws actions, and returns them if they fit the newest configuration.
+    fn valid_actions(&mut self) -> Option<Vec<Action>> {
+        let mut actions = vec![self.action()?];
+        match self.stage.random.below(10) {
+            0 if self.is_deciding() => actions.clone_from(&self.council.last),
+            1 => actions.extend(self.action()),
+            _ => {}
+        }
+        let before = &self.stage.watch.registry.configuration;
+        let after = before.after(&actions, self.stage.wall_ms()).ok()?;
+        (after != *before).then_some(actions)
+    }
+
+    fn action(&mut self) -> Option<Action> {
+        let configuration = self.stage.watch.registry.configuration.clone();
+        if configuration.protocol < GOVERNED_VERSION {
+            return Some(Action::ActivateProtocol(GOVERNED_VERSION));
+        }
+        let nodes: Vec<&Node> = configuration.active_nodes().collect();
+        let (leader, owner) = (self.leader(), self.any_member());
+        let random = &mut self.stage.random;
+        let node = random.pick(&nodes)?.id;
+        let role = if random.chance(600) { NodeRole::Voter } else { NodeRole::Learner };
+        let grows = nodes.len() < MAX_NODES;
+        Some(match random.below(20) {
+            0..2 if grows => Action::AddNode(self.new_node(owner, role)),
+            2..4 if grows => Action::AddMember(self.applicant(role)),
+            4..9 => Action::SetRole { node, role: NodeRole::Voter },
+            9..11 => Action::SetRole { node, role: NodeRole::Learner },
+            11..13 => Action::SetRole { node: leader?, role: NodeRole::Learner },
+            13..15 => Action::RetireNode(node),
+            // The first member stays, because its officer makes the clients' last calls.
+            15..17 if owner != member_id(1) => Action::RemoveMember(owner),
+            17 => {
+                let (name, value) = match random.below(3) {
+                    0 => ("quorum-nodes", random.between(51, 100)),
+                    1 => ("quorum-members", random.between(51, 100)),
+                    _ => ("max-expiry-ms", random.between(360_000, 900_000)),
+                };
+                Action::SetParameter(Parameter { name: name.into(), value })
+            }
+            18.. if self.stage.parameters.upgrades => {
+                let probe = configuration.contract(PROBE)?.clone();
+                let (name, id, policies) = (probe.name, probe.id, probe.policies);
+                Action::InstallContract(Installation {
+                    name,
+                    id,
+                    code_hash: upgrade_hash(),
+                    policies,
+                })
+            }
+            _ => return None,
+        })
+    }
+
+    fn any_member(&mut self) -> MemberId {
+        let members = &self.stage.watch.registry.configuration.members;
+        self.stage.random.pick(members).expect("the first member stays").id.clone()
+    }
+
+    /// Returns the request for a node with a new id.
+    pub(crate) fn new_node(&mut self, member: MemberId, role: NodeRole) -> NewNode {
+        let id = self.new_node_id();
+        NewNode { member, role, request: request(id, 0, &self.stage.channel.origin.channel) }
+    }
+
+    fn applicant(&mut self, role: NodeRole) -> Applicant {
+        // The number is above those of the founding members, and unique like the node's id.
+        let number = self.stage.parameters.members + self.last_node + 1;
+        let (root, admin) = (key(KeyUse::Root, number), key(KeyUse::Admin, number));
+        let mut applicant = Applicant {
+            member: member(number),
+            admin_key: admin.public().to_bytes(),
+            nodes: vec![self.new_node(member_id(number), role)],
+            root_signature: [0; 64],
+            admin_signature: [0; 64],
+        };
+        let digest = applicant.digest(&self.stage.channel.origin.channel);
+        applicant.root_signature = root.sign(digest.as_bytes());
+        applicant.admin_signature = admin.sign(digest.as_bytes());
+        applicant
+    }
+}
