@@ -24,7 +24,7 @@ use crate::{
     configuration::{self, rejection},
     identities,
     methods::{add, check_possession, code},
-    scan,
+    proposals, scan,
 };
 
 /// Topic of every change of a node.
@@ -39,6 +39,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let successor = &args.successor;
     let mut old = nodes.own_active(&member, successor.replaces)?;
     check_successor(&nodes, successor)?;
+    proposals::check_unclaimed(host, successor.id, &successor.addresses)?;
     check_keys(host, &context, &args)?;
     nodes.check_settled()?;
     if old.role == NodeRole::Voter {
@@ -96,6 +97,7 @@ pub(crate) fn promote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let MoveNode { node, addresses } = decode_args(args)?;
     Nodes::read(host)?.own_active(&author(&host.context())?.member, node)?;
+    proposals::check_unclaimed(host, node, &addresses)?;
     let before = configuration::read(host);
     let mut after = before.clone();
     for moved in after.nodes.iter_mut().filter(|it| it.id == node) {

@@ -1,6 +1,6 @@
 //! Proposals and ballots. The rules are those of [`Proposal`]; this module stores the results.
 
-use alloc::{collections::BTreeSet, format, vec::Vec};
+use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 
 use precinto_contract::{
     Host, Key, Rejection, Result, author, bad_argument, decode_args, encode_result,
@@ -11,7 +11,7 @@ use precinto_protocol::{
         MAX_PROBLEM_BYTES, Proposal, ProposalEvent, ProposalId, ProposalStatus, Propose, Vote,
         code,
     },
-    identity::{KeyId, MemberId, Role},
+    identity::{KeyId, MemberId, NodeId, Role},
     registry::RegistryKey,
 };
 
@@ -179,6 +179,21 @@ fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
                     methods::code::ALREADY_ENROLLED,
                     format!("key {id} is already enrolled"),
                 ));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Refuses a node id or an address that a pending proposal would register. Otherwise one member could make that proposal fail.
+pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String]) -> Result<()> {
+    for (id, _) in pending(host)? {
+        for new in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
+            let new = &new.request.successor;
+            let is_claimed = |address: &String| new.addresses.iter().any(|it| it.eq_ignore_ascii_case(address));
+            if new.id == node || addresses.iter().any(is_claimed) {
+                let message = format!("proposal {id} would register node {} with this id or address: choose another", new.id);
+                return Err(Rejection::new(methods::code::ALREADY_REGISTERED, message));
             }
         }
     }

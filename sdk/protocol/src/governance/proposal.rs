@@ -264,6 +264,9 @@ impl Proposal {
                 "the remaining members are not more than half of all members: leave the channel instead",
             ));
         }
+        if let Some(id) = proposal.required().into_iter().find(|id| !proposal.electorate.contains(id)) {
+            return Err(Objection::invalid(format!("{id} cannot vote on this proposal, so it cannot get a node by it")));
+        }
         if cbor::encode(&proposal).len() > MAX_PROPOSAL_BYTES {
             return Err(Objection::invalid(format!(
                 "the proposal exceeds {MAX_PROPOSAL_BYTES} bytes: split it"
@@ -414,8 +417,14 @@ impl Proposal {
         let after =
             configuration.after(&self.terms.actions, time_ms).map_err(|it| conflict(it.message))?;
         let changes = configuration.changes(&after);
-        let lost = self.changes.iter().find(|change| !changes.contains(change));
-        match lost.or_else(|| changes.iter().find(|change| !self.changes.contains(change))) {
+        // A member must not block its removal by replacing one of its nodes.
+        let leaves = |change: &Change| {
+            let node = change.name.parse().ok().and_then(|id| configuration.node(id));
+            change.subject == Subject::Node && node.is_some_and(|it| Some(&it.member) == self.removes())
+        };
+        let lost = self.changes.iter().filter(|change| !changes.contains(change));
+        let gained = changes.iter().filter(|change| !self.changes.contains(change));
+        match lost.chain(gained).find(|change| !leaves(change)) {
             Some(Change { subject, name, .. }) => {
                 Err(conflict(format!("{subject} {name} has changed since the proposal was made")))
             }
