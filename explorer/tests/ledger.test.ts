@@ -10,7 +10,8 @@ test("every method of every contract has a sentence", () => {
     const manifest = readFileSync(`../contracts/${contract}/manifest.toml`, "utf8");
     return [...manifest.matchAll(/^\[methods\.(.+)\]/gm)].map((it) => `${contract}/${it[1]}`);
   });
-  assert.deepEqual(Object.keys(methods).sort(), [...declared, "unknownMethod"].sort());
+  // Execution handles root statements itself, so no manifest lists that method.
+  assert.deepEqual(Object.keys(methods).sort(), [...declared, "governance/root-statement", "unknownMethod"].sort());
 });
 
 story("a transaction is found, read and proven", async ({ open, step }) => {

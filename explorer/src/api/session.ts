@@ -12,6 +12,8 @@ export interface Session {
   /** Genesis hash of the channel. */
   genesis: string;
   members: Schemas["MemberAnswer"][];
+  /** Removed members, which old records still name. */
+  former: Schemas["MemberAnswer"][];
   /** Whether the account has one of these roles. */
   can: (...roles: Role[]) => boolean;
 }

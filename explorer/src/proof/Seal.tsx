@@ -93,6 +93,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
           {data && (
             <>
               <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
+              {data.proven.epoch > 0n && <Note>{t("recovered", { epoch: Number(data.proven.epoch) })}</Note>}
               <ul>
                 {members.map(({ id }, at) => (
                   <li key={id}>

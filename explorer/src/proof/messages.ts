@@ -30,6 +30,12 @@ export const messages = {
     "Sem assinatura nesta prova",
     "Aucune signature dans cette preuve",
   ],
+  recovered: [
+    "Epoch {epoch}: the members recovered this network after a loss of nodes. Transactions acknowledged just before a recovery may be missing.",
+    "Época {epoch}: los miembros recuperaron esta red tras una pérdida de nodos. Pueden faltar transacciones confirmadas justo antes de una recuperación.",
+    "Época {epoch}: os membros recuperaram esta rede após uma perda de nós. Podem faltar transações confirmadas pouco antes de uma recuperação.",
+    "Époque {epoch} : les membres ont rétabli ce réseau après une perte de nœuds. Des transactions validées juste avant une reprise peuvent manquer.",
+  ],
   notProven: ["Not proven", "No probado", "Não provado", "Non prouvé"],
   limits: [
     "Later changes, and whether the recorded statements are true. Your node serves this page: for a check that does not rely on the node, download the proof and use your own copy of the verifier.",

@@ -1,6 +1,6 @@
 /** The trust file against which this browser verifies proofs. It is pinned on first use. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
-import { readTrust, type Trust } from "precinto";
+import { readTrust, toHex, type Trust } from "precinto";
 import { api, channel, ok, queries } from "../api/client";
 
 const KEY = `trust:${channel ?? "main"}`;
@@ -11,14 +11,31 @@ export interface Pinned {
   text: string;
 }
 
+const read = (text: string): Trust => readTrust(new TextEncoder().encode(text));
+const write = (file: object): string => JSON.stringify(file, null, 2);
+
+/** Adds the contracts that members installed after the file was pinned. A pinned name or id never changes. */
+async function withNewContracts(text: string): Promise<string> {
+  const { channel, contracts } = read(text);
+  // The pinned file also serves while the node is unreachable.
+  const current = await ok(api.GET("/v1/trust")).catch(() => undefined);
+  if (current?.channel !== toHex(channel)) return text;
+  const ids = [...contracts.values()];
+  const added = Object.entries(current.contracts ?? {}).filter(
+    ([name, id]) => !contracts.has(name) && !ids.includes(id),
+  );
+  return write({ ...JSON.parse(text), contracts: Object.fromEntries([...contracts, ...added]) });
+}
+
 async function load(): Promise<Pinned> {
-  const text = localStorage.getItem(KEY) ?? JSON.stringify(await ok(api.GET("/v1/trust")), null, 2);
-  const trust = readTrust(new TextEncoder().encode(text));
+  const stored = localStorage.getItem(KEY);
+  const text = stored ? await withNewContracts(stored) : write(await ok(api.GET("/v1/trust")));
+  const trust = read(text);
   localStorage.setItem(KEY, text);
   return { trust, text };
 }
 
-const QUERY = { queryKey: ["trust"], queryFn: load, staleTime: Infinity };
+const QUERY = { queryKey: ["governance", "trust"], queryFn: load, staleTime: Infinity };
 
 export const pinnedTrust = (): Promise<Pinned> => queries.fetchQuery(QUERY);
 export const useTrust = (): UseQueryResult<Pinned> => useQuery(QUERY);

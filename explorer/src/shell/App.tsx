@@ -1,7 +1,8 @@
 /** Chooses between the login page and the application, and asks for a new login when the session ends. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useEffect, useState } from "react";
+import { type ReactElement, useEffect, useMemo, useState } from "react";
 import { api, ApiError, ok, queries } from "../api/client";
+import { GOVERNANCE } from "../api/governance";
 import { follow } from "../api/live";
 import { type Session, SessionContext } from "../api/session";
 import { useText } from "../text";
@@ -17,7 +18,7 @@ async function loadSession(): Promise<{ session: Session; height: number } | nul
     const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
     const can: Session["can"] = (...roles) => roles.some((role) => account.roles.includes(role));
     return {
-      session: { account, members, can, member: status.member, genesis: status.channel },
+      session: { account, members, former: [], can, member: status.member, genesis: status.channel },
       height: status.height,
     };
   } catch (error) {
@@ -36,8 +37,20 @@ export function App(): ReactElement {
   );
 }
 
-function LoggedIn({ session, height }: { session: Session; height: number }): ReactElement {
-  const t = useText(messages);
+/** Keeps the session's members current, because a proposal can admit or remove one. */
+function useCurrentMembers(session: Session): Session {
+  const members = useQuery({
+    queryKey: ["governance", "members"],
+    queryFn: async () => (await ok(api.GET("/v1/members"))).members,
+    initialData: session.members,
+    staleTime: Infinity,
+  }).data;
+  const former = useQuery(GOVERNANCE).data?.former_members;
+  return useMemo(() => ({ ...session, members, former: former ?? [] }), [session, members, former]);
+}
+
+function LoggedIn({ session: atLogin, height }: { session: Session; height: number }): ReactElement {
+  const [t, session] = [useText(messages), useCurrentMembers(atLogin)];
   const [expired, setExpired] = useState(false);
   useEffect(() => follow(height), [height]);
   useEffect(() => {

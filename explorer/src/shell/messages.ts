@@ -92,6 +92,7 @@ export const messages = {
   documents: ["Documents", "Documentos", "Documentos", "Documents"],
   tables: ["Tables", "Tablas", "Tabelas", "Tables"],
   ledger: ["Ledger", "Libro mayor", "Livro-razão", "Registre"],
+  governance: ["Governance", "Gobernanza", "Governança", "Gouvernance"],
   audit: ["Audit", "Auditoría", "Auditoria", "Audit"],
   admin: ["Administration", "Administración", "Administração", "Administration"],
 } satisfies Messages;

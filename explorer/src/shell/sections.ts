@@ -22,6 +22,7 @@ export const SECTIONS: Section[] = [
   { name: "documents", path: "/documents", page: lazy(() => import("../pages/documents")) },
   { name: "tables", path: "/tables", page: lazy(() => import("../pages/tables")) },
   { name: "ledger", path: "/ledger", page: lazy(() => import("../pages/ledger")) },
+  { name: "governance", path: "/governance", page: lazy(() => import("../pages/governance")) },
   { name: "audit", path: "/audit", page: lazy(() => import("../pages/audit")) },
   { name: "admin", path: "/admin", page: lazy(() => import("../pages/admin")), roles: ["admin"] },
 ];

@@ -34,6 +34,7 @@ export const common = {
   withheld: ["Not shared", "No compartido", "Não compartilhado", "Non partagé"],
   status: ["Status", "Estado", "Situação", "Statut"],
   administration: ["Administration", "Administración", "Administração", "Administration"],
+  formerMember: ["former member", "antiguo miembro", "ex-membro", "ancien membre"],
   transaction: ["Transaction", "Transacción", "Transação", "Transaction"],
   recorded: ["Recorded at", "Registrado el", "Registrado em", "Enregistré le"],
   provenance: ["Provenance", "Procedencia", "Proveniência", "Provenance"],

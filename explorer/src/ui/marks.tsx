@@ -1,6 +1,7 @@
 /** Small values that look the same on every page. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
+import type { Schemas } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
 import { common } from "../text/common";
@@ -46,39 +47,48 @@ export function Verdict({ tone, children, then }: { tone: Tone; children: ReactN
 }
 
 export interface Members {
-  /** The member's country, or its official name if another member has the same country. */
+  /** A current or former member. */
+  find: (id: string) => Schemas["MemberAnswer"] | undefined;
+  /** The member's country, or its official name if another member has the same country. A former member is marked. */
   name: (id: string) => string;
   /** The member's colour in tags and charts. */
   colour: (id: string) => string;
-  /** All members, as the options of a `Select`. */
+  /** The current members, as the options of a `Select`. */
   options: [id: string, name: string][];
+  /** The current and former members, as the options of a filter. */
+  filterOptions: [id: string, name: string][];
 }
 
 export function useMembers(): Members {
-  const [{ members }, format] = [useSession(), useFormat()];
+  const [{ members, former }, format, c] = [useSession(), useFormat(), useText(common)];
+  const known = [...members, ...former];
+  const find: Members["find"] = (id) => known.find((it) => it.id === id);
   const name = (id: string): string => {
-    const member = members.find((it) => it.id === id);
+    const member = find(id);
     if (!member) return id;
-    return members.some((it) => it !== member && it.country === member.country)
-      ? member.name
-      : format.country(member.country);
+    const peers = members.includes(member) ? members : known;
+    const shared = peers.some((it) => it.id !== id && it.country === member.country);
+    const text = shared ? member.name : format.country(member.country);
+    return members.includes(member) ? text : `${text} (${c("formerMember")})`;
   };
   return {
+    find,
     name,
     colour: (id) =>
       `var(--member-${
         Math.max(
           0,
-          members.findIndex((it) => it.id === id),
+          known.findIndex((it) => it.id === id),
         ) % 8
       })`,
     options: members.map(({ id }) => [id, name(id)]),
+    filterOptions: known.map(({ id }) => [id, name(id)]),
   };
 }
 
 export function Member({ id }: { id: string }): ReactElement {
-  const [{ members }, { name, colour }] = [useSession(), useMembers()];
-  const member = members.find((it) => it.id === id);
+  const { find, name, colour } = useMembers();
+  const member = find(id);
   return (
     <span className={css.member}>
       {member && (

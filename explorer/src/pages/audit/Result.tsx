@@ -71,7 +71,7 @@ function Refusal({ error: { reason, message } }: { error: Refused }): ReactEleme
 function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; file: ReactNode }): ReactElement {
   const { proven, exported, trust } = props;
   const { claims, disclosed } = proven;
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
   const signers = proven.signedBy.map((it) => it.member);
   const all = [...new Set([...trust.signers.signers.map((it) => it.member), ...signers])];
   const time = format.time(Number(proven.timeMs));
@@ -92,6 +92,7 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
           <p>{t("signedBy", { members: format.list(signers.map(members.name)), time })}</p>
         </div>
       </div>
+      {proven.epoch > 0n && <Note>{p("recovered", { epoch: Number(proven.epoch) })}</Note>}
       {content && (
         <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
       )}

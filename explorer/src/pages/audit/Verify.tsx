@@ -36,15 +36,18 @@ async function readChosenTrust(file: File): Promise<Trust | Refused> {
   }
 }
 
-/** Everything in a trust file that decides what a proof means. */
-const essence = ({ channel, signers, members, contracts }: Trust): string =>
+/** Everything in a trust file that decides whose signatures count. */
+const essence = ({ channel, signers, members }: Trust): string =>
   [
     toHex(channel),
     members,
     signers.attestMembers,
     signers.signers.map((it) => [it.node, it.member, toHex(it.key)]),
-    [...contracts].sort(),
   ].join("|");
+
+/** An older file agrees with the pinned one although it lacks the contracts that were installed later. */
+const agrees = (trust: Trust, pinned: Trust): boolean =>
+  essence(trust) === essence(pinned) && [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id);
 
 export function Verify(): ReactElement {
   const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
@@ -59,7 +62,7 @@ export function Verify(): ReactElement {
   });
   const read = trustFile ? chosen.data : pinned.data?.trust;
   const trust = read instanceof Refused || !read ? undefined : read;
-  const foreign = trust && (!pinned.data || essence(trust) !== essence(pinned.data.trust));
+  const foreign = trust && (!pinned.data || !agrees(trust, pinned.data.trust));
   const signers = [...new Set(trust?.signers.signers.map((it) => it.member))];
   const margin = (
     <>

@@ -67,7 +67,12 @@ export function Results(): ReactElement {
         <TextFilter label={t("words")} {...filters.bind("text")} />
         <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
         <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
-        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select
+          label={c("administration")}
+          blank={c("all")}
+          options={members.filterOptions}
+          {...filters.bind("member")}
+        />
         <Select
           label={t("finding")}
           blank={c("all")}

@@ -159,7 +159,7 @@ function supports({ claims }: Proven, digest: string, shown: View | null): boole
 }
 
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
-  const [t, c, { members }] = [useText(messages), useText(common), useSession()];
+  const [t, c, members] = [useText(messages), useText(common), useMembers()];
   const params = { path: { document: digest }, query: { proof: "bundle" } } as const;
   return (
     <>
@@ -178,7 +178,7 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
               <>
                 <Member id={found.issuer} />
                 <br />
-                {members.find((it) => it.id === found.issuer)?.name}
+                {members.find(found.issuer)?.name}
               </>,
             ],
             [c("recorded"), <Time at={found.issued_ms} />],

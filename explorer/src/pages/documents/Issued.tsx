@@ -28,7 +28,7 @@ export function Issued(): ReactElement {
         <Select
           label={t("issuer")}
           blank={text ? c("all") : false}
-          options={members.options}
+          options={members.filterOptions}
           {...filters.bind("issuer")}
           value={issuer ?? ""}
         />

@@ -16,7 +16,7 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
   useQuery({ queryKey: ["governance", "contracts"], queryFn: () => ok(api.GET("/v1/contracts")) });
 
 /** Returns an endorsement policy in words. Terms without words stay as they are. */
-function usePolicy(): (policy: string) => string {
+export function usePolicy(): (policy: string) => string {
   const [t, c] = [useText(messages), useText(common)];
   return (policy) =>
     policy === "owner"

@@ -1,5 +1,6 @@
 /** The evidence of misconduct that this node holds. */
 import { useQuery } from "@tanstack/react-query";
+import { FIRST_ROOT_SIGNER } from "precinto";
 import type { ReactElement } from "react";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
@@ -34,7 +35,7 @@ export function Evidence(): ReactElement {
                 empty=""
                 columns={[
                   { title: c("administration"), cell: (it) => <Member id={it.member} /> },
-                  { title: t("node"), text: (it) => it.node },
+                  { title: t("node"), text: (it) => (it.node < FIRST_ROOT_SIGNER ? it.node : t("rootKey")) },
                   { title: t("misconduct"), text: (it) => t.code("misconduct", it.misconduct ?? "unproven") },
                   { title: t("detected"), cell: (it) => <Time at={it.noticed_ms} /> },
                   {

@@ -41,7 +41,12 @@ export function Transactions(): ReactElement {
   return (
     <>
       <Row>
-        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select
+          label={c("administration")}
+          blank={c("all")}
+          options={members.filterOptions}
+          {...filters.bind("member")}
+        />
         <Select label={t("subject")} blank={c("all")} options={contracts} {...filters.bind("contract")} />
         <Select label={t("outcome")} blank={c("all")} options={statuses} {...filters.bind("status")} />
         <DayInput label={t("from")} {...filters.bind("from")} />

@@ -176,6 +176,7 @@ export const messages = {
     "L’horloge de ce nœud est inexacte. Prévenez son exploitant.",
   ],
   node: ["Node", "Nodo", "Nó", "Nœud"],
+  rootKey: ["Root key", "Clave raíz", "Chave raiz", "Clé racine"],
   thisNode: ["{id} (this node)", "{id} (este nodo)", "{id} (este nó)", "{id} (ce nœud)"],
   nodeRole: ["Role", "Rol", "Papel", "Rôle"],
   "node.leader": ["Leader", "Líder", "Líder", "Leader"],

@@ -122,6 +122,8 @@ export const terms = {
     "Modification d’une clé de signature",
   ],
   "event.node": ["Change of a node", "Cambio de un nodo", "Alteração de um nó", "Modification d’un nœud"],
+  "event.proposal": ["Step of a proposal", "Paso de una propuesta", "Etapa de uma proposta", "Étape d’une proposition"],
+  "event.root": ["Use of root keys", "Uso de claves raíz", "Uso de chaves raiz", "Utilisation de clés racines"],
   "event.signers": [
     "New set of signers",
     "Nuevo conjunto de firmantes",

@@ -19,7 +19,7 @@ export function Authorizations(): ReactElement {
   return (
     <>
       <Row>
-        <Select label={t("issuer")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select label={t("issuer")} blank={c("all")} options={members.filterOptions} {...filters.bind("member")} />
         <Select label={c("status")} blank={c("all")} options={t.options("standing")} {...filters.bind("standing")} />
         <Select label={t("role")} blank={c("all")} options={t.options("role")} {...filters.bind("role")} />
         <Select label={t("expiring")} blank={c("all")} options={periods} {...filters.bind("ends_within_days")} />

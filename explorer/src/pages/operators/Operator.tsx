@@ -222,7 +222,7 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
 }
 
 function Provenance({ state }: { state: State }): ReactElement {
-  const [t, c, person, { members }] = [useText(messages), useText(common), usePerson(), useSession()];
+  const [t, c, person, members] = [useText(messages), useText(common), usePerson(), useMembers()];
   const { member, number } = state.authorization;
   const last = state.history.at(-1);
   return (
@@ -248,7 +248,7 @@ function Provenance({ state }: { state: State }): ReactElement {
             <>
               <Member id={member} />
               <br />
-              {members.find((it) => it.id === member)?.name}
+              {members.find(member)?.name}
             </>,
           ],
           [

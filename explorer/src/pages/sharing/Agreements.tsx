@@ -24,7 +24,7 @@ export function Agreements(): ReactElement {
   return (
     <>
       <Row>
-        <Select label={t("party")} blank={c("all")} options={members.options} {...filters.bind("party")} />
+        <Select label={t("party")} blank={c("all")} options={members.filterOptions} {...filters.bind("party")} />
         <Select label={c("status")} blank={c("all")} options={states} {...filters.bind("status")} />
       </Row>
       <Loaded query={query}>

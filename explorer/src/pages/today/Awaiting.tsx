@@ -8,13 +8,15 @@ import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Section } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
+import { useSummary } from "../governance/Changes";
+import { needsBallot, PENDING, proposalPath } from "../governance/proposal";
 import { terms } from "../ledger/terms";
 import { Approvals } from "../operators/Approvals";
 import { ARRANGEMENTS, nextStep } from "../operators/Arrangements";
+import { AGREEMENTS } from "../sharing/status";
 import { messages } from "./messages";
 import {
   AEO_PROPOSALS,
-  AGREEMENTS,
   candidateModels,
   EXPIRING_KEYS,
   hasEnded,
@@ -42,10 +44,18 @@ export function Awaiting(): ReactElement {
   const records = useQuery({ ...RECORD_PROPOSALS, enabled });
   const models = useQuery({ queryKey: ["candidates"], queryFn: () => candidateModels(member), enabled, gcTime: 0 });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: can("admin") });
+  const [ballots, summary] = [useQuery({ ...PENDING, enabled: can("admin") }), useSummary()];
 
   const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const matters: Matter[] = [
-    // The operators' pages share this query, so it may have data although it is not enabled here.
+    // Other sections share these queries, so they may have data although they are not enabled here.
+    ...((can("admin") && ballots.data) || [])
+      .filter((it) => needsBallot(it, member))
+      .map(({ id, changes, expires_ms }) => ({
+        id: `ballot-${id}`,
+        text: t("ballot", { id, summary: summary(changes), day: format.day(expires_ms) }),
+        target: proposalPath(id),
+      })),
     ...((enabled && arrangements.data) || [])
       .filter((it) => nextStep(it, member) === "accept" && !hasEnded(it))
       .map(({ id, parties }) => ({
@@ -53,7 +63,7 @@ export function Awaiting(): ReactElement {
         text: t("arrangement", { id, partners: partners(parties) }),
         target: "/operators/arrangements",
       })),
-    ...(agreements.data ?? []).flatMap(({ id, parties, terms }) => {
+    ...((enabled && agreements.data) || []).flatMap(({ id, parties, terms }) => {
       const own = parties.find((it) => it.member === member);
       const staying = parties.filter((it) => it !== own && !it.left_ms).map((it) => it.member);
       if (!own || own.signed_ms || own.left_ms || staying.length === 0 || hasEnded(terms)) return [];
@@ -87,7 +97,7 @@ export function Awaiting(): ReactElement {
   ];
   const approvable = aeo.data?.filter((it) => enabled && !it.expired && it.proposed_by.pseudonym !== account.pseudonym);
   const count = matters.length + (approvable?.length ?? 0);
-  const sources = [aeo, arrangements, agreements, records, models, keys];
+  const sources = [aeo, arrangements, agreements, records, models, keys, ballots];
   const error = sources.find((it) => it.error)?.error;
   if (sources.some((it) => it.isLoading)) return <Loading />;
   return (

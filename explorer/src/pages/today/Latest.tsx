@@ -15,7 +15,7 @@ type Change = Listed & { similar: number };
 const ROWS = 8;
 const MAX_PAGES = 3;
 /** Nodes make these calls automatically. */
-const ROUTINE = ["agreements/reading", "agreements/destroyed"];
+const ROUTINE = ["agreements/reading", "agreements/destroyed", "governance/installed"];
 
 /** One row for each member and kind of change, so that an import does not hide everything else. */
 async function load(): Promise<Rows<Change>> {

@@ -44,6 +44,12 @@ export const messages = {
     "A chave de assinatura {id} ({roles}) expira em {day}. Renove-a antes.",
     "La clé de signature {id} ({roles}) expire le {day}. Renouvelez-la avant.",
   ],
+  ballot: [
+    "Proposal {id} ({summary}) awaits your administration’s vote until {day}.",
+    "La propuesta {id} ({summary}) espera el voto de su administración hasta el {day}.",
+    "A proposta {id} ({summary}) aguarda o voto de sua administração até {day}.",
+    "La proposition {id} ({summary}) attend le vote de votre administration jusqu’au {day}.",
+  ],
   filing: [
     "{person} proposes to file a record ({type}).",
     "{person} propone añadir un registro ({type}).",

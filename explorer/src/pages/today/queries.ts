@@ -15,11 +15,6 @@ export const AEO_PROPOSALS = {
     }),
 };
 
-export const AGREEMENTS = {
-  queryKey: ["agreements", "today"],
-  queryFn: async (): Promise<Schemas["AgreementAnswer"][]> => (await ok(api.GET("/v1/agreements"))).agreements,
-};
-
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 

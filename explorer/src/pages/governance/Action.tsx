@@ -1,0 +1,151 @@
+/** One action of a new proposal: its fields, and its form in the request. */
+import type { ReactElement, ReactNode } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import type { Governance } from "../../api/governance";
+import type { paths } from "../../api/schema";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Input, type Options, Select } from "../../ui/fields";
+import { Row } from "../../ui/layout";
+import { useMembers } from "../../ui/marks";
+import { messages as ledgerMessages } from "../ledger/messages";
+import { messages } from "./messages";
+
+export type ProposalForm = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
+
+const KINDS = ["set-parameter", "set-policy", "set-role", "retire-node", "remove-member", "activate-protocol"] as const;
+
+/** An action as it is typed. `target` names the parameter, `contract.method`, node or member that it concerns. */
+export interface Drafted {
+  kind?: (typeof KINDS)[number];
+  target?: string;
+  value?: string;
+}
+
+export interface Choices {
+  governance: Governance;
+  /** The active nodes. */
+  nodes: Schemas["NodeAnswer"][];
+  contracts: Schemas["ContractAnswer"][];
+}
+
+export async function loadChoices(): Promise<Omit<Choices, "governance">> {
+  const [{ nodes }, { contracts }] = await Promise.all([ok(api.GET("/v1/nodes")), ok(api.GET("/v1/contracts"))]);
+  return { nodes: nodes.filter((it) => !it.retired_ms), contracts };
+}
+
+/** Converts an action whose fields the browser has validated. */
+export function actionForm(
+  { kind, target = "", value = "" }: Drafted,
+  { governance }: Choices,
+): ProposalForm["actions"][number] {
+  const [contract = "", method = ""] = target.split(".");
+  switch (kind) {
+    case "set-parameter":
+      return { kind, name: target, value: Number(value) };
+    case "set-policy":
+      return { kind, contract, method, policy: value.trim() };
+    case "set-role":
+      return { kind, node: Number(target), role: value };
+    case "retire-node":
+      return { kind, node: Number(target) };
+    case "remove-member":
+      return { kind, member: target };
+    case "activate-protocol":
+      return { kind, version: governance.protocol_version + 1 };
+    case undefined:
+      throw new Error("The action has no kind.");
+  }
+}
+
+interface Props {
+  action: Drafted;
+  choices: Choices;
+  onChange: (action: Drafted) => void;
+}
+
+export function ActionFields({ action, choices, onChange }: Props): ReactElement {
+  const t = useText(messages);
+  const { protocol_version: active, newest_protocol_version: newest } = choices.governance;
+  // Under protocol version 1, a proposal can only activate version 2.
+  const kinds = KINDS.filter((it) => (it === "activate-protocol" ? active < newest : active > 1));
+  const kind = kinds.find((it) => it === action.kind);
+  return (
+    <>
+      <Select
+        label={t("kind")}
+        required
+        options={kinds.map((it) => [it, t(`kind.${it}`)])}
+        value={kind ?? ""}
+        onChange={(chosen) => onChange({ kind: kinds.find((it) => it === chosen) })}
+      />
+      <Fields action={{ ...action, kind }} choices={choices} onChange={onChange} />
+    </>
+  );
+}
+
+function Fields({ action, choices: { governance, nodes, contracts }, onChange }: Props): ReactNode {
+  const [t, c, l, format] = [useText(messages), useText(common), useText(ledgerMessages), useFormat()];
+  const members = useMembers();
+  const { kind, target = "" } = action;
+  const value = {
+    required: true,
+    value: action.value ?? "",
+    onChange: (value: string) => onChange({ ...action, value }),
+  };
+  const choose = (label: string, options: Options, hint?: string): ReactElement => (
+    <Select required {...{ label, options, hint }} value={target} onChange={(target) => onChange({ kind, target })} />
+  );
+  const nodeOptions: Options = nodes.map(({ id, member, role }) => [
+    String(id),
+    `${t("nodeOf", { node: id, member: members.name(member) })} · ${l.code("node", role)}`,
+  ]);
+  switch (kind) {
+    case "set-parameter": {
+      const quorums = t.options("quorum").map(([name, decision]) => [name, t("quorumFor", { decision })] as const);
+      const current = governance.parameters.find((it) => it.name === target)?.value;
+      const hint = t("current", { value: current === undefined ? t("default") : format.number(current) });
+      const range = target.startsWith("quorum-") ? { min: 51, max: 100 } : { min: 0, max: Number.MAX_SAFE_INTEGER };
+      return (
+        <>
+          {choose(t("parameter"), [...t.options("parameter"), ...quorums])}
+          {target && <Input type="number" label={t("newValue")} hint={hint} {...range} {...value} />}
+        </>
+      );
+    }
+    case "set-policy": {
+      const policies = new Map<string, string>(
+        contracts.flatMap(({ name, methods }) => methods.map((it) => [`${name}.${it.name}`, it.policy])),
+      );
+      const hint = `${t("current", { value: policies.get(target) ?? "" })} ${t("policyHint")}`;
+      return (
+        <>
+          {choose(
+            l("method"),
+            [...policies.keys()].map((it) => [it, it]),
+          )}
+          {target && <Input label={t("newPolicy")} hint={hint} spellCheck={false} {...value} />}
+        </>
+      );
+    }
+    case "set-role":
+      return (
+        <Row>
+          {choose(l("node"), nodeOptions)}
+          <Select
+            label={t("newRole")}
+            options={["voter", "learner"].map((it) => [it, l.code("node", it)])}
+            {...value}
+          />
+        </Row>
+      );
+    case "retire-node":
+      return choose(l("node"), nodeOptions, t("retireHint"));
+    case "remove-member":
+      return choose(c("administration"), members.options, t("removeHint"));
+    case "activate-protocol":
+      return <p>{t("protocolHint", { version: governance.protocol_version + 1 })}</p>;
+    case undefined:
+      return null;
+  }
+}

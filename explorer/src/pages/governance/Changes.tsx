@@ -1,0 +1,96 @@
+/** The effect of a proposal: in one line, and as a table of values before and after. */
+import type { ReactElement, ReactNode } from "react";
+import { useFormat, useText } from "../../text";
+import { Hash, Member } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { usePolicy } from "../ledger/Contracts";
+import { messages as ledgerMessages } from "../ledger/messages";
+import css from "./governance.module.css";
+import type { Change } from "./proposal";
+import { terms } from "./text/terms";
+
+/** Returns the first change in words, with the number of the others. The API lists members and nodes first. */
+export function useSummary(): (changes: Change[]) => string {
+  const t = useText(terms);
+  return ([first, ...others]) => {
+    if (!first) return "";
+    const { subject, before, after } = first;
+    const key = `summary.${subject}`;
+    const how = !before ? "add" : !after ? "remove" : "change";
+    const name = subject !== "member" ? first.name : (after ?? before ?? first.name);
+    const text = key in terms ? t(key as "summary.node", { how, name, after: after ?? "" }) : `${subject} ${name}`;
+    return others.length > 0 ? t("andMore", { text, count: others.length }) : text;
+  };
+}
+
+/** A parameter's name, with its meaning if the explorer knows it. */
+export function Parameter({ name }: { name: string }): ReactElement {
+  const t = useText(terms);
+  return (
+    <div className={css.lines}>
+      {`parameter.${name}` in terms && t.code("parameter", name)}
+      {`quorum.${name}` in terms && t("quorumFor", { decision: t.code("quorum", name) })}
+      <code>{name}</code>
+    </div>
+  );
+}
+
+export function Changes({ changes }: { changes: Change[] }): ReactElement {
+  const t = useText(terms);
+  return (
+    <Table
+      label={t("changes")}
+      rows={changes}
+      empty=""
+      columns={[
+        { title: t("subject"), cell: (it) => <Subject of={it} /> },
+        { title: t("before"), cell: (it) => <Value subject={it.subject} value={it.before} /> },
+        { title: t("after"), cell: (it) => <Value subject={it.subject} value={it.after} /> },
+      ]}
+    />
+  );
+}
+
+function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
+  const t = useText(terms);
+  if (subject === "parameter") return <Parameter name={name} />;
+  return (
+    <div className={css.lines}>
+      {t.code("subject", subject)}
+      {name && <code>{name}</code>}
+    </div>
+  );
+}
+
+/** The ledger stores each value as text (`governance::Change`). Text of an unknown form is shown as it is. */
+function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
+  const [t, l, format, policy] = [useText(terms), useText(ledgerMessages), useFormat(), usePolicy()];
+  if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
+  const [, role, member] = (subject === "node" && /^(\w+), (\S+)$/.exec(value)) || [];
+  if (role && member) {
+    return (
+      <div className={css.lines}>
+        {l.code("node", role)}
+        <Member id={member} />
+      </div>
+    );
+  }
+  const [, version, hash] = (subject === "contract" && /^v(\d+) ([0-9a-f]{64})$/.exec(value)) || [];
+  if (version && hash) {
+    return (
+      <div className={css.lines}>
+        {l("version", { version })}
+        <Hash value={hash} />
+      </div>
+    );
+  }
+  if (subject === "policy") {
+    return (
+      <div className={css.lines}>
+        {policy(value)}
+        <code>{value}</code>
+      </div>
+    );
+  }
+  return subject === "parameter" && Number.isSafeInteger(Number(value)) ? format.number(Number(value)) : value;
+}

@@ -1,0 +1,238 @@
+/** One proposal: its status, its effect, the ballots and the installations. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement, ReactNode } from "react";
+import { ApiError, channel } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Empty, Loaded, Note } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Hash, Member, Status, Time, type Tone, useMembers, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { Changes, useSummary } from "./Changes";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+import { Command, PRECINTO, Warnings } from "./parts";
+import { ballotOf, isPending, loadProposal, needsBallot, type Proposal, toneOf } from "./proposal";
+import { Steps } from "./Steps";
+import { Timeline } from "./Timeline";
+
+type Props = { of: Proposal };
+
+/** Warnings depend on the connections between nodes, which change without an event. */
+const POLL_MS = 5_000;
+
+export function ProposalPage({ id }: { id: number }): ReactElement {
+  const [t, summary] = [useText(messages), useSummary()];
+  const query = useQuery({
+    queryKey: ["governance", "proposal", id],
+    queryFn: () => loadProposal(id),
+    refetchInterval: ({ state }) => (state.data && isPending(state.data) ? POLL_MS : false),
+  });
+  const unknown = query.error instanceof ApiError && query.error.code === "unknown-proposal";
+  return (
+    <Page
+      title={t("proposalTitle", { id })}
+      lead={query.data && summary(query.data.changes)}
+      actions={<LinkButton href="/governance">{t("allProposals")}</LinkButton>}
+    >
+      {unknown ? (
+        <Empty>{t("unknown")}</Empty>
+      ) : (
+        <Loaded query={query}>{(proposal) => <Content of={proposal} />}</Loaded>
+      )}
+    </Page>
+  );
+}
+
+function Content({ of }: Props): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const margin = (
+    <>
+      <Facts
+        items={[
+          [t("proposer"), <Member id={of.proposer} />],
+          [t("notBefore"), of.not_before_ms ? <Time at={of.not_before_ms} /> : null],
+          [t("notBeforeHeight"), of.not_before_height ? format.number(of.not_before_height) : null],
+          [t("expires"), isPending(of) && <Time at={of.expires_ms} />],
+        ]}
+      />
+      <Timeline of={of} />
+    </>
+  );
+  return (
+    <Columns margin={margin}>
+      <Stack>
+        <Answer of={of} />
+        <Warnings warnings={of.warnings} />
+        <Steps of={of} />
+      </Stack>
+      <Section title={t("reason")}>
+        <p className={css.reason}>{of.reason}</p>
+      </Section>
+      <Section title={t("changes")}>
+        <Changes changes={of.changes} />
+      </Section>
+      {of.new_keys.length + of.new_addresses.length > 0 && <Newcomers of={of} />}
+      {of.modules.length > 0 && <Modules of={of} />}
+      <Ballots of={of} />
+      <Installs of={of} />
+    </Columns>
+  );
+}
+
+function Answer({ of }: Props): ReactElement {
+  const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const verdict = `verdict.${of.status}`;
+  const values = {
+    count: Math.max(0, of.needed - of.yes),
+    time: format.time(of.closed_ms ?? of.not_before_ms ?? 0),
+    height: of.not_before_height ?? 0,
+  };
+  const waiting = `waiting.${of.waiting}`;
+  const awaited = of.required.filter((it) => !ballotOf(of, it));
+  return (
+    <>
+      <Verdict
+        tone={toneOf(of)}
+        then={
+          needsBallot(of, member)
+            ? t("yourBallot")
+            : of.status === "accepted" && waiting in messages && t(waiting as "waiting.time", values)
+        }
+      >
+        {verdict in messages ? t(verdict as "verdict.open", values) : of.status}
+      </Verdict>
+      {of.status === "open" && awaited.length > 0 && (
+        <p>{t("required", { list: format.list(awaited.map(members.name)) })}</p>
+      )}
+      {isPending(of) && !of.electorate.includes(member) && <p>{t("notEntitled")}</p>}
+      {of.failure && (
+        <Note tone="ended">
+          <p lang="en">{of.failure}</p>
+        </Note>
+      )}
+    </>
+  );
+}
+
+function Newcomers({ of }: Props): ReactElement {
+  const [t, members] = [useText(messages), useMembers()];
+  const holder = (member: string, node?: number | null): string =>
+    node ? t("nodeOf", { node, member: members.name(member) }) : members.name(member);
+  return (
+    <Section title={t("newcomers")}>
+      {isPending(of) && <p>{t("newcomersHint")}</p>}
+      <Facts
+        items={[
+          ...of.new_keys.map(({ member, node, purpose, key_id }): [string, ReactNode] => [
+            `${holder(member, node)} · ${t.code("key", purpose)}`,
+            <Hash value={key_id} whole />,
+          ]),
+          ...of.new_addresses.map(({ node, addresses }): [string, ReactNode] => [
+            t("addressesOf", { node }),
+            <code>{addresses.join(", ")}</code>,
+          ]),
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Modules({ of }: Props): ReactElement {
+  const t = useText(messages);
+  return (
+    <Section title={t("modules")}>
+      <Facts items={of.modules.map((it) => [it.contract, <Hash value={it.code_hash} whole />])} />
+      <p>{t("rebuild")}</p>
+      <Command>
+        {channel && `PRECINTO_CHANNEL=${channel} `}make verify-proposal PROPOSAL={of.id}
+      </Command>
+      {isPending(of) && (
+        <>
+          <p>{t("dryRun")}</p>
+          <Command>
+            {PRECINTO} contract dry-run {of.id} --audit DIR
+          </Command>
+        </>
+      )}
+    </Section>
+  );
+}
+
+function Ballots({ of }: Props): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const { yes, no, needed, electorate } = of;
+  function ballot(member: string): ReactElement {
+    const cast = ballotOf(of, member);
+    if (!cast) return <Status tone="neutral">{t(isPending(of) ? "notVotedYet" : "notVoted")}</Status>;
+    return (
+      <>
+        <Status tone={cast.approve ? "valid" : "ended"}>{c(cast.approve ? "yes" : "no")}</Status>{" "}
+        {!electorate.includes(member) && <small>{t("notCounted")}</small>}
+      </>
+    );
+  }
+  return (
+    <Section title={t("ballots")}>
+      <p>
+        {t("needed", { needed, total: electorate.length })} {t("cast", { yes, no })}
+      </p>
+      <Table
+        label={t("ballotsByMember")}
+        rows={[...new Set([...electorate, ...of.ballots.map((it) => it.member)])]}
+        empty=""
+        columns={[
+          {
+            title: c("administration"),
+            cell: (it) => (
+              <>
+                <Member id={it} /> {of.required.includes(it) && <small>{t("mustApprove")}</small>}
+              </>
+            ),
+          },
+          { title: t("ballot"), cell: ballot },
+          {
+            title: c("recorded"),
+            cell(member) {
+              const cast = ballotOf(of, member);
+              return cast && <Time at={cast.time_ms} />;
+            },
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+const INSTALL_TONES: Record<string, Tone> = { installed: "valid", failed: "ended" };
+
+function Installs({ of: { installs } }: Props): ReactNode {
+  const [t, c] = [useText(messages), useText(common)];
+  if (!installs) return null;
+  return (
+    <Section title={t("installs")}>
+      <p>{t("installed", { installed: installs.installed, needed: installs.needed })}</p>
+      <Table
+        label={t("installsByNode")}
+        rows={installs.nodes}
+        empty=""
+        columns={[
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          { title: t("subject.node"), text: (it) => it.node },
+          {
+            title: c("status"),
+            cell: (it) => (
+              <div className={css.lines}>
+                <Status tone={INSTALL_TONES[it.status] ?? "neutral"}>{t.code("install", it.status)}</Status>
+                {it.problem && <small lang="en">{it.problem}</small>}
+              </div>
+            ),
+          },
+          { title: c("recorded"), cell: (it) => it.time_ms && <Time at={it.time_ms} /> },
+        ]}
+      />
+    </Section>
+  );
+}

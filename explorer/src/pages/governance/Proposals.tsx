@@ -1,0 +1,101 @@
+/** The undecided proposals, and the history of the others. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { common } from "../../text/common";
+import { Loaded } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row, Section } from "../../ui/layout";
+import { Day, Member, Status, Verdict } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, List, Table } from "../../ui/tables";
+import { useSummary } from "./Changes";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+import {
+  FINAL_STATUSES,
+  isPending,
+  loadProposals,
+  needsBallot,
+  PENDING,
+  type Proposal,
+  proposalPath,
+  toneOf,
+} from "./proposal";
+
+export function Proposals(): ReactElement {
+  const [t, c, { member }, summary] = [useText(messages), useText(common), useSession(), useSummary()];
+  const [query, filters] = [useQuery(PENDING), useFilters("status")];
+  const status = FINAL_STATUSES.find((it) => it === filters.value.status);
+  const columns: Column<Proposal>[] = [
+    { title: t("number"), text: (it) => it.id },
+    {
+      title: t("proposal"),
+      cell: (it) => (
+        <div className={css.summary}>
+          <Link href={proposalPath(it.id)}>{summary(it.changes)}</Link>
+          <small>{it.reason}</small>
+        </div>
+      ),
+    },
+    {
+      title: c("status"),
+      cell: (it) => (
+        <div className={css.lines}>
+          <Status tone={toneOf(it)}>{t.code("status", it.status)}</Status>
+          {needsBallot(it, member) && <strong>{t("needsBallot")}</strong>}
+        </div>
+      ),
+    },
+    { title: t("yesVotes"), text: ({ yes, needed }) => t("tally", { yes, needed }) },
+    { title: t("proposer"), cell: (it) => <Member id={it.proposer} /> },
+  ];
+  const rowKey = ({ id }: Proposal): string => String(id);
+  return (
+    <>
+      <Loaded query={query}>
+        {(pending) => {
+          const due = pending.filter((it) => needsBallot(it, member));
+          return (
+            <>
+              <Verdict tone={due.length > 0 ? "neutral" : "valid"}>{t("due", { count: due.length })}</Verdict>
+              <Section title={t("pending")}>
+                <Table
+                  label={t("pendingProposals")}
+                  rows={[...due, ...pending.filter((it) => !due.includes(it))]}
+                  rowKey={rowKey}
+                  empty={t("nonePending")}
+                  columns={[...columns, { title: t("expires"), cell: (it) => <Day at={it.expires_ms} /> }]}
+                />
+              </Section>
+            </>
+          );
+        }}
+      </Loaded>
+      <Section title={t("history")}>
+        <Row>
+          <Select
+            label={c("status")}
+            blank={c("all")}
+            options={FINAL_STATUSES.map((it) => [it, t(`status.${it}`)])}
+            {...filters.bind("status")}
+          />
+        </Row>
+        {/* The list is live, because a proposal that closes moves here from the table above. */}
+        <List<Proposal>
+          label={t("closedProposals")}
+          queryKey={["governance", "history", status]}
+          rowKey={rowKey}
+          empty={t(status ? "noMatch" : "noHistory")}
+          load={async (cursor) => {
+            const { rows, next } = await loadProposals(status, cursor);
+            return { rows: rows.filter((it) => !isPending(it)), next };
+          }}
+          columns={[...columns, { title: t("closed"), cell: (it) => it.closed_ms && <Day at={it.closed_ms} /> }]}
+        />
+      </Section>
+    </>
+  );
+}

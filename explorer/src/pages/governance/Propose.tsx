@@ -1,0 +1,173 @@
+/** The form with which an administrator drafts a proposal, and the preview before it is submitted. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { useLocation } from "wouter";
+import { api, ApiError, ok } from "../../api/client";
+import { GOVERNANCE } from "../../api/governance";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
+import { announce, ErrorNote, Loaded, Note } from "../../ui/feedback";
+import { Button, Input, TextArea } from "../../ui/fields";
+import { Form, FormDialog } from "../../ui/forms";
+import { Actions, Facts, Page, Row, Stack } from "../../ui/layout";
+import { Time, useMembers } from "../../ui/marks";
+import { useDraft } from "../../ui/state";
+import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type ProposalForm } from "./Action";
+import { Changes } from "./Changes";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+import { Command, Notices, Override, PRECINTO } from "./parts";
+import { proposalPath } from "./proposal";
+
+const MAX_ACTIONS = 16;
+const MAX_REASON_BYTES = 1000;
+const MAX_DAYS = 365;
+
+const loadPreview = (body: ProposalForm) => ok(api.POST("/v1/proposals/preview", { body }));
+type Previewed = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
+
+export function Propose(): ReactElement {
+  const [t, { can }] = [useText(messages), useSession()];
+  return (
+    <Page title={t("propose")} lead={t("proposeLead")}>
+      <div className={css.form}>{can("admin") ? <Gate /> : <ErrorNote error={new ApiError("role-required")} />}</div>
+    </Page>
+  );
+}
+
+function Gate(): ReactElement {
+  const [rules, choices] = [
+    useQuery(GOVERNANCE),
+    useQuery({ queryKey: ["governance", "choices"], queryFn: loadChoices }),
+  ];
+  return (
+    <Loaded query={rules}>
+      {(governance) => (
+        <Stack>
+          <Notices of={governance} />
+          {governance.enabled && <Loaded query={choices}>{(it) => <Draft choices={{ ...it, governance }} />}</Loaded>}
+        </Stack>
+      )}
+    </Loaded>
+  );
+}
+
+function Draft({ choices }: { choices: Choices }): ReactElement {
+  const [t, [, navigate]] = [useText(messages), useLocation()];
+  const [previewed, setPreviewed] = useState<Previewed>();
+  const draft = useDraft("proposal", { actions: [{}] as Drafted[], reason: "", days: "30", notBefore: "", height: "" });
+  const { actions, reason, days, notBefore, height } = draft.value;
+  const tooLong = new TextEncoder().encode(reason).length > MAX_REASON_BYTES ? t("reasonTooLong") : "";
+  async function preview(): Promise<void> {
+    const body: ProposalForm = {
+      reason,
+      actions: actions.map((it) => actionForm(it, choices)),
+      expires_ms: Date.now() + Number(days) * DAY_MS,
+      not_before_ms: notBefore ? Date.parse(`${notBefore}Z`) : undefined,
+      not_before_height: height ? Number(height) : undefined,
+    };
+    setPreviewed({ body, preview: await loadPreview(body) });
+  }
+  async function submit(body: ProposalForm): Promise<void> {
+    const { proposal } = await ok(api.POST("/v1/proposals", { body }));
+    await refresh("governance");
+    draft.clear();
+    announce(t("proposed"));
+    navigate(proposalPath(proposal.id));
+  }
+  return (
+    <>
+      <Form submit={t("preview")} onSubmit={preview} onCancel={() => navigate("/governance")}>
+        {actions.map((action, at) => (
+          <div key={at} className={css.action} role="group" aria-label={t("action", { number: at + 1 })}>
+            <h2>{t("action", { number: at + 1 })}</h2>
+            <ActionFields
+              action={action}
+              choices={choices}
+              onChange={(changed) => draft.set({ actions: actions.with(at, changed) })}
+            />
+            {actions.length > 1 && (
+              <Actions>
+                <Button kind="link" onClick={() => draft.set({ actions: actions.toSpliced(at, 1) })}>
+                  {t("removeAction")}
+                </Button>
+              </Actions>
+            )}
+          </div>
+        ))}
+        {actions.length < MAX_ACTIONS && (
+          <Actions>
+            <Button onClick={() => draft.set({ actions: [...actions, {}] })}>{t("addAction")}</Button>
+          </Actions>
+        )}
+        <TextArea
+          ref={(it) => it?.setCustomValidity(tooLong)}
+          label={t("reason")}
+          hint={t("reasonHint")}
+          error={tooLong}
+          rows={3}
+          required
+          {...draft.bind("reason")}
+        />
+        <Row>
+          <Input type="number" label={t("expiresDays")} required min={1} max={MAX_DAYS} {...draft.bind("days")} />
+          <Input
+            type="datetime-local"
+            label={t("notBeforeUtc")}
+            optional
+            min={`${isoDay()}T00:00`}
+            max="9999-12-31T23:59"
+            {...draft.bind("notBefore")}
+          />
+          <Input
+            type="number"
+            label={t("notBeforeHeight")}
+            optional
+            min={1}
+            max={Number.MAX_SAFE_INTEGER}
+            {...draft.bind("height")}
+          />
+        </Row>
+      </Form>
+      <Note>
+        <p>{t("needsFiles")}</p>
+        <Command>{PRECINTO} --account admin proposal new --reason TEXT --add REQUEST</Command>
+        <Command>{PRECINTO} --account admin proposal new --reason TEXT --install MODULE.wasm</Command>
+      </Note>
+      {previewed && <Preview {...previewed} onSubmit={submit} onClose={() => setPreviewed(undefined)} />}
+    </>
+  );
+}
+
+function Preview(
+  props: Previewed & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
+): ReactElement {
+  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [force, setForce] = useState(false);
+  const { body, preview } = props;
+  return (
+    <FormDialog
+      title={t("previewTitle")}
+      submit={t("submit")}
+      cancel={t("edit")}
+      onSubmit={() => props.onSubmit({ ...body, force })}
+      onClose={props.onClose}
+    >
+      <Changes changes={preview.changes} />
+      <p className={css.reason}>{body.reason}</p>
+      <Facts
+        items={[
+          [t("electorate"), format.list(preview.electorate.map(members.name))],
+          [t("notBefore"), body.not_before_ms && <Time at={body.not_before_ms} />],
+          [t("notBeforeHeight"), body.not_before_height && format.number(body.not_before_height)],
+          [t("expires"), body.expires_ms && <Time at={body.expires_ms} />],
+        ]}
+      />
+      <p>
+        {t("needed", { needed: preview.needed, total: preview.electorate.length })} {t("notABallot")}
+      </p>
+      <Override warnings={preview.warnings} checked={force} onChange={setForce} />
+    </FormDialog>
+  );
+}

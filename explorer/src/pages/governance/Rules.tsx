@@ -1,0 +1,117 @@
+/** The rules in force: quorums, parameters and versions, with the former members and the root statements. */
+import type { ReactElement } from "react";
+import type { Governance } from "../../api/governance";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Facts, Section } from "../../ui/layout";
+import { Hash, Time, useMembers } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { BlockLink } from "../ledger/parts";
+import { Parameter } from "./Changes";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+
+export function Rules({ of }: { of: Governance }): ReactElement {
+  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  // The other sections show the quorums and the protocol version.
+  const parameters = of.parameters.filter(({ name }) => name !== "protocol-version" && !name.startsWith("quorum-"));
+  return (
+    <div className={css.rules}>
+      <Facts
+        items={[
+          [t("members"), of.members],
+          [t("subject.protocol"), t("protocols", { active: of.protocol_version, newest: of.newest_protocol_version })],
+          [t("epoch"), t("epochValue", { epoch: of.epoch })],
+        ]}
+      />
+      {of.enabled && (
+        <Section title={t("quorums")}>
+          <p>{t("quorumsLead")}</p>
+          <Table
+            label={t("decision")}
+            rows={of.quorums}
+            empty=""
+            columns={[
+              { title: t("decision"), text: (it) => t.code("quorum", it.name) },
+              {
+                title: t("share"),
+                text: (it) => (it.percent ? format.number(it.percent / 100, { style: "percent" }) : t("twoThirds")),
+              },
+              {
+                title: t("members"),
+                numeric: true,
+                text: (it) => t("ofMembers", { needed: it.needed, total: of.members }),
+              },
+            ]}
+          />
+        </Section>
+      )}
+      <Section title={t("parameters")}>
+        <Table
+          label={t("parameter")}
+          rows={parameters}
+          empty={t("noParameters")}
+          columns={[
+            { title: t("parameter"), cell: (it) => <Parameter name={it.name} /> },
+            {
+              title: t("value"),
+              numeric: true,
+              // JSON numbers above 2^53 arrive rounded.
+              text: ({ value }) => `${Number.isSafeInteger(value) ? "" : "≈ "}${format.number(value)}`,
+            },
+          ]}
+        />
+      </Section>
+      <Section title={t("former")}>
+        <Table
+          label={c("administration")}
+          rows={of.former_members}
+          empty={t("noFormer")}
+          columns={[
+            { title: c("administration"), text: (it) => `${it.name} (${format.country(it.country)})` },
+            { title: t("id"), cell: (it) => <code>{it.id}</code> },
+            { title: t("removed"), cell: (it) => <Time at={it.removed_ms} /> },
+          ]}
+        />
+      </Section>
+      <RootStatements of={of} />
+    </div>
+  );
+}
+
+function RootStatements({ of }: { of: Governance }): ReactElement {
+  const [t, c, format, members] = [useText(messages), useText(common), useFormat(), useMembers()];
+  return (
+    <Section title={t("statements")}>
+      <p>{t("statementsLead")}</p>
+      <Table
+        label={t("statement")}
+        rows={of.root_statements}
+        empty={t("noStatements")}
+        columns={[
+          {
+            title: t("statement"),
+            cell: ({ action, epoch, cut_off }) => (
+              <div className={css.lines}>
+                {action === "recover" ? t("recovered", { epoch: epoch + 1 }) : t.code("statement", action)}
+                {action === "recover" && <small>{t("cutOff", { count: cut_off ?? 0 })}</small>}
+              </div>
+            ),
+          },
+          { title: t("rootKeys"), text: (it) => format.list(it.members.map(members.name)) },
+          {
+            title: t("checkpoint"),
+            cell: (it) => (
+              <div className={css.lines}>
+                <Hash value={it.root} />
+                <small>{t("logSize", { size: it.size })}</small>
+              </div>
+            ),
+          },
+          { title: t("block"), cell: (it) => <BlockLink height={it.height} /> },
+          { title: c("recorded"), cell: (it) => <Time at={it.time_ms} /> },
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,37 @@
+/** The steps of a proposal, oldest first. */
+import type { ReactElement } from "react";
+import { useText } from "../../text";
+import { Section } from "../../ui/layout";
+import { Time, useMembers } from "../../ui/marks";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+import type { Proposal } from "./proposal";
+
+export function Timeline({ of }: { of: Proposal }): ReactElement {
+  const [t, { name }] = [useText(messages), useMembers()];
+  const steps = [
+    { at: of.created_ms, text: t("step.proposed", { member: name(of.proposer) }) },
+    ...of.ballots.map(({ member, approve, time_ms }) => ({
+      at: time_ms,
+      text: t(approve ? "step.yes" : "step.no", { member: name(member) }),
+    })),
+    ...(of.installs?.nodes ?? []).flatMap(({ node, status, time_ms }) =>
+      time_ms ? { at: time_ms, text: t(status === "failed" ? "step.failed" : "step.installed", { node }) } : [],
+    ),
+    ...(of.closed_ms ? [{ at: of.closed_ms, text: t.code("status", of.status) }] : []),
+  ].sort((a, b) => a.at - b.at);
+  return (
+    <Section title={t("timeline")}>
+      <ol className={css.timeline}>
+        {steps.map(({ at, text }, index) => (
+          <li key={index}>
+            {text}
+            <small>
+              <Time at={at} />
+            </small>
+          </li>
+        ))}
+      </ol>
+    </Section>
+  );
+}

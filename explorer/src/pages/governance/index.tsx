@@ -1,0 +1,60 @@
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement, ReactNode } from "react";
+import { Route, Switch } from "wouter";
+import { GOVERNANCE, type Governance as Overview } from "../../api/governance";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { NotFound, Page, Tabs } from "../../ui/layout";
+import { messages } from "./messages";
+import { Notices } from "./parts";
+import { ProposalPage } from "./ProposalPage";
+import { Proposals } from "./Proposals";
+import { Propose } from "./Propose";
+import { Rules } from "./Rules";
+
+export default function Governance(): ReactElement {
+  return (
+    <Switch>
+      <Route path="/governance">
+        <Tab content={(it) => it.enabled && <Proposals />} />
+      </Route>
+      <Route path="/governance/rules">
+        <Tab content={(it) => <Rules of={it} />} />
+      </Route>
+      <Route path="/governance/propose" component={Propose} />
+      <Route path="/governance/proposals/:id">
+        {({ id }) => (/^\d{1,15}$/.test(id) ? <ProposalPage id={Number(id)} /> : <NotFound />)}
+      </Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Tab({ content }: { content: (overview: Overview) => ReactNode }): ReactElement {
+  const [t, { can }, query] = [useText(messages), useSession(), useQuery(GOVERNANCE)];
+  const propose = (
+    <LinkButton kind="primary" href="/governance/propose">
+      {t("propose")}
+    </LinkButton>
+  );
+  return (
+    <Page title={t("title")} actions={can("admin") && query.data?.enabled && propose}>
+      <Tabs
+        tabs={[
+          ["/governance", t("proposals")],
+          ["/governance/rules", t("rules")],
+        ]}
+      />
+      <Loaded query={query}>
+        {(overview) => (
+          <>
+            <Notices of={overview} />
+            {content(overview)}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

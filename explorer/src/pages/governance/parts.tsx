@@ -1,0 +1,65 @@
+/** Pieces that several governance pages show. */
+import type { ReactElement, ReactNode } from "react";
+import { channel } from "../../api/client";
+import type { Governance } from "../../api/governance";
+import { useText } from "../../text";
+import { Note } from "../../ui/feedback";
+import { Check } from "../../ui/fields";
+import css from "./governance.module.css";
+import { messages } from "./messages";
+import type { Proposal } from "./proposal";
+
+/** The start of a command for the page's channel. */
+export const PRECINTO = channel ? `precinto --channel ${channel}` : "precinto";
+
+export const Command = ({ children }: { children: ReactNode }): ReactElement => (
+  <code className={css.command}>{children}</code>
+);
+
+/** Says why the channel takes no proposals, or only some. */
+export function Notices({ of }: { of: Governance }): ReactElement {
+  const t = useText(messages);
+  return (
+    <>
+      {!of.enabled && (
+        <Note tone="suspended">
+          <p>
+            <strong>{t("notEnabled")}</strong> {t("notEnabledHint")}
+          </p>
+          <Command>{PRECINTO} --account admin root enable --install governance.wasm --to FILE</Command>
+        </Note>
+      )}
+      {of.enabled && of.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}
+      {of.recovery_pending && <Note tone="ended">{t("recoveryPending")}</Note>}
+    </>
+  );
+}
+
+type Warned = { warnings: Proposal["warnings"] };
+
+/** The results of this node's pre-flight check. */
+export function Warnings({ warnings }: Warned): ReactNode {
+  const t = useText(messages);
+  return warnings.map(({ code, message }, at) => (
+    <Note key={at} tone="suspended">
+      {`warning.${code}` in messages && <p>{t.code("warning", code)}</p>}
+      <p lang="en">
+        <small>
+          {message} <code>[{code}]</code>
+        </small>
+      </p>
+    </Note>
+  ));
+}
+
+/** The warnings in a form, which cannot be submitted until the user overrides them. */
+export function Override(props: Warned & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
+  const [t, { warnings, ...check }] = [useText(messages), props];
+  if (warnings.length === 0) return null;
+  return (
+    <>
+      <Warnings warnings={warnings} />
+      <Check label={t("override")} required {...check} />
+    </>
+  );
+}
