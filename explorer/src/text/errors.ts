@@ -614,7 +614,7 @@ export const errors = {
     "Le nœud lit encore ses résultats de contrôle après un redémarrage. Réessayez bientôt.",
   ],
   "error.invalid-change": [
-    "This change is not valid. Correct what the details name.",
+    "This change is not valid. Correct the cause below.",
     "Este cambio no es válido. Corrija lo que indican los detalles.",
     "Esta alteração não é válida. Corrija o que os detalhes indicam.",
     "Cette modification n’est pas valide. Corrigez ce qu’indiquent les détails.",
@@ -704,7 +704,7 @@ export const errors = {
     "La gouvernance n’est pas activée sur ce canal. Tous les membres doivent d’abord signer une déclaration racine qui l’active.",
   ],
   "error.module-refused": [
-    "The node cannot accept this contract module. Correct what the details name, and build the module again.",
+    "The node cannot accept this contract module. Correct the cause below, and build the module again.",
     "El nodo no puede aceptar este módulo de contrato. Corrija lo que indican los detalles y compílelo de nuevo.",
     "O nó não pode aceitar este módulo de contrato. Corrija o que os detalhes indicam e compile-o de novo.",
     "Le nœud ne peut pas accepter ce module de contrat. Corrigez ce qu’indiquent les détails et recompilez le module.",
