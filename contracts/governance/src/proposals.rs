@@ -190,9 +190,13 @@ pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String
     for (id, _) in pending(host)? {
         for new in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {
             let new = &new.request.successor;
-            let is_claimed = |address: &String| new.addresses.iter().any(|it| it.eq_ignore_ascii_case(address));
+            let is_claimed =
+                |address: &String| new.addresses.iter().any(|it| it.eq_ignore_ascii_case(address));
             if new.id == node || addresses.iter().any(is_claimed) {
-                let message = format!("proposal {id} would register node {} with this id or address: choose another", new.id);
+                let message = format!(
+                    "proposal {id} would register node {} with this id or address: choose another",
+                    new.id
+                );
                 return Err(Rejection::new(methods::code::ALREADY_REGISTERED, message));
             }
         }

@@ -9,7 +9,7 @@ use precinto_admin::setup::{
     request::{Asking, Request},
     welcome::{self, Registry},
 };
-use precinto_protocol::genesis::Genesis;
+use precinto_protocol::{genesis::Genesis, governance::Action, identity::KeyId};
 use serde_json::json;
 
 use super::{
@@ -122,13 +122,21 @@ fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
 
 /// Creates a request to join.
 pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
-    let channel = Request::create(asking, dir, to)?.channel();
+    let request = Request::create(asking, dir, to)?;
+    let (channel, action) = (request.channel(), request.action());
+    // This key signed the whole request, so its id is the only one that voters must compare.
+    let (purpose, key) = match &action {
+        Action::AddMember(applicant) => ("root", &applicant.member.root_key),
+        other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
+    };
+    let key_id = KeyId::of(key).to_string();
     let (member, node, to) = (&asking.member, asking.node, to.display());
     output::result(
         json,
-        &json!({ "member": member, "node": node, "request": to.to_string() }),
+        &json!({ "member": member, "node": node, "request": to.to_string(), "key_id": key_id }),
         format_args!(
             "Created the request for node {node} of {member} in {to}, for the network with genesis hash\n{channel}.\n\
+             Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
              Send the file to a member, which runs:\n\n  \
              precinto proposal new --add {to} --reason TEXT\n  \
              precinto network welcome {to} --to WELCOME   (once the proposal is enacted)\n\n\

@@ -67,13 +67,13 @@ pub trait Contract {
     fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>>;
 }
 
-/// A contract whose state must be changed when a new version of it takes effect.
+/// A contract with the export `migrate`. Protocol versions 1 and 2 do not call it: a new version of a contract must read
+/// the state of the old one, and may convert entries when its methods touch them.
 pub trait Migrate: Contract {
-    /// Runs once, at the height at which the version takes effect, within one call's fuel. A larger
-    /// change is made lazily, entry by entry, by the methods.
+    /// Converts the contract's state, within one call's fuel.
     ///
     /// # Errors
-    /// A [`Rejection`]: the old version stays in force.
+    /// A [`Rejection`] leaves the state unchanged.
     fn migrate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>>;
 }
 

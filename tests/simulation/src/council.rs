@@ -46,11 +46,7 @@ pub(crate) struct Council {
 impl World {
     /// Whether a proposal may still change the configuration.
     pub(crate) fn is_deciding(&self) -> bool {
-        let registry = &self.stage.watch.registry;
-        // A proposal that needs the consent of a removed member can only expire.
-        let is_member = |id: &&MemberId| registry.configuration.member(id).is_some();
-        !self.council.unexecuted.is_empty()
-            || registry.pending.iter().any(|it| it.required().iter().all(is_member))
+        !self.council.unexecuted.is_empty() || !self.stage.watch.registry.pending.is_empty()
     }
 
     /// Lets the admins take their next steps.

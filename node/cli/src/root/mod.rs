@@ -95,6 +95,7 @@ pub enum RootCommand {
     /// Create a new admin key and the root call that enrols it, offline; submit the call within 7 days
     EnrolAdmin {
         #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         call: CallArgs,
         /// Revoke the member's other admin keys
         #[arg(long)]

@@ -46,8 +46,6 @@ pub(super) struct Signed {
 
 /// What attestation needs of the node.
 pub(super) struct Surroundings {
-    /// The nodes of the genesis: a peer that was offline may know no others.
-    pub at_genesis: Vec<Node>,
     /// All nodes of the channel.
     pub nodes: Registered,
     /// Where peers' word of new nodes goes.
@@ -164,11 +162,9 @@ impl Task {
     }
 
     fn tell_nodes(&self) {
-        let nodes = self.around.nodes.borrow();
-        let nodes: Vec<Node> = nodes.iter().filter(|node| node.is_active()).cloned().collect();
-        if nodes != self.around.at_genesis {
-            self.gossip(&Gossip::Nodes(nodes));
-        }
+        let nodes: Vec<Node> =
+            self.around.nodes.borrow().iter().filter(|node| node.is_active()).cloned().collect();
+        self.gossip(&Gossip::Nodes(nodes));
     }
 
     fn gossip(&self, gossip: &Gossip) {

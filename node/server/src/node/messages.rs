@@ -114,7 +114,7 @@ pub(super) enum Gossip {
     /// The sender's newest checkpoint.
     #[n(0)]
     Checkpoint(#[n(0)] SignedCheckpoint),
-    /// The active nodes, if they differ from those of the genesis: a peer that was offline may not know them.
+    /// The active nodes: a peer that was offline may not know them, or their roles and addresses.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
     /// A block of the sender's ledger, where somebody's checkpoint contradicts it: who has another one there can

@@ -472,7 +472,6 @@ impl Shared {
         };
         let (sender, signed) = watch::channel(Signed::default());
         let around = Surroundings {
-            at_genesis: self.genesis.nodes.clone(),
             nodes: self.registered.clone(),
             heard,
             network: self.network.clone(),

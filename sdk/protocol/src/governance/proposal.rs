@@ -264,8 +264,12 @@ impl Proposal {
                 "the remaining members are not more than half of all members: leave the channel instead",
             ));
         }
-        if let Some(id) = proposal.required().into_iter().find(|id| !proposal.electorate.contains(id)) {
-            return Err(Objection::invalid(format!("{id} cannot vote on this proposal, so it cannot get a node by it")));
+        if let Some(id) =
+            proposal.required().into_iter().find(|id| !proposal.electorate.contains(id))
+        {
+            return Err(Objection::invalid(format!(
+                "{id} cannot vote on this proposal, so it cannot get a node by it"
+            )));
         }
         if cbor::encode(&proposal).len() > MAX_PROPOSAL_BYTES {
             return Err(Objection::invalid(format!(
@@ -420,7 +424,8 @@ impl Proposal {
         // A member must not block its removal by replacing one of its nodes.
         let leaves = |change: &Change| {
             let node = change.name.parse().ok().and_then(|id| configuration.node(id));
-            change.subject == Subject::Node && node.is_some_and(|it| Some(&it.member) == self.removes())
+            change.subject == Subject::Node
+                && node.is_some_and(|it| Some(&it.member) == self.removes())
         };
         let lost = self.changes.iter().filter(|change| !changes.contains(change));
         let gained = changes.iter().filter(|change| !self.changes.contains(change));
@@ -461,7 +466,7 @@ impl Proposal {
         };
         let (needed, required) = (self.needed as usize, self.required());
         if self.electorate.len() - self.votes(false) < needed
-            || required.iter().any(|it| voted(it, false))
+            || required.iter().any(|it| voted(it, false) || !self.electorate.contains(it))
         {
             self.close(ProposalStatus::Rejected, time_ms);
             return None;

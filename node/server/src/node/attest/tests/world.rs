@@ -275,11 +275,14 @@ impl Peering {
 
     /// Waits for the next checkpoint that the node under test tells.
     pub(super) async fn next(&mut self) -> SignedCheckpoint {
-        let frame: Frame = soon(self.inbox.gossip.recv()).await.unwrap();
-        assert_eq!(frame.from, SUBJECT);
-        match cbor::decode(&frame.bytes).unwrap() {
-            Gossip::Checkpoint(heard) => heard,
-            other => panic!("nobody was registered, and these blocks are none: {other:?}"),
+        loop {
+            let frame: Frame = soon(self.inbox.gossip.recv()).await.unwrap();
+            assert_eq!(frame.from, SUBJECT);
+            match cbor::decode(&frame.bytes).unwrap() {
+                Gossip::Checkpoint(heard) => return heard,
+                Gossip::Nodes(_) => {}
+                other => panic!("these blocks are none: {other:?}"),
+            }
         }
     }
 }
@@ -348,7 +351,6 @@ impl World {
             provable: self.provable.clone(),
         };
         let around = Surroundings {
-            at_genesis: self.nodes.borrow().iter().filter(|node| node.id <= 4).cloned().collect(),
             nodes: self.nodes.subscribe(),
             heard: mpsc::channel(1).0,
             network: self.network.clone(),
