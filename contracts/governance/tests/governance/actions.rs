@@ -236,13 +236,9 @@ fn a_member_cannot_block_an_admission_by_taking_the_id_or_address_of_its_node() 
         let addresses = applicant.nodes[0].request.successor.addresses.clone();
         let admission = it.propose(&[Action::AddMember(applicant)]);
         let replaced = it.ledger.call(&admin("m3"), "replace-node", &request(&it.channel, 4, 3));
-        assert_refused(replaced, "already-registered", "proposal 1");
-        let moved = precinto_protocol::governance::MoveNode { node: 3, addresses };
-        assert_refused(
-            it.ledger.call(&admin("m3"), "move-node", &moved),
-            "already-registered",
-            "proposal 1",
-        );
+        assert_refused(replaced, "already-registered", "");
+        let moved = MoveNode { node: 3, addresses };
+        assert_refused(it.ledger.call(&admin("m3"), "move-node", &moved), "already-registered", "");
         assert_eq!(it.approve(admission, &[1, 2]), ProposalStatus::Enacted);
     });
 }

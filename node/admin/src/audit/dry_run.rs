@@ -8,7 +8,7 @@ use precinto_protocol::{
     governance::{CONTRACT, ROOT_STATEMENT},
     hash::sha256,
     outcome::{Outcome, OutcomeRecord},
-    registry::SYSTEM_CONTRACT,
+    registry::{RegistryKey, SYSTEM_CONTRACT},
     state::StateKey,
     transaction::{Transaction, TransactionId},
 };
@@ -135,7 +135,11 @@ impl DryRun {
         let sides = [real, dry].map(writes);
         let keys: BTreeSet<&StateKey> =
             sides.iter().flat_map(|side| side.keys().copied()).collect();
-        for key in keys.into_iter().filter(|key| key.contract() != SYSTEM_CONTRACT) {
+        // Execution writes the Raft group, whose changes between blocks a dry run does not repeat.
+        let group = RegistryKey::membership();
+        for key in
+            keys.into_iter().filter(|key| key.contract() != SYSTEM_CONTRACT && **key != group)
+        {
             let values = [0, 1].map(|side: usize| {
                 sides[side].get(key).cloned().unwrap_or_else(|| "not written".into())
             });

@@ -95,12 +95,12 @@ fn print(run: &DryRun) {
         }
         output::table(&table);
         output::line(format_args!(
-            "\nListed {} differences; --json has their keys and values",
+            "\nDifferences listed: {}; --json has their keys and values",
             differences.len()
         ));
     }
     output::line(format_args!(
-        "Compared {compared} transactions in blocks {from} to {to}: {difference_count} differences\n\
+        "Blocks {from} to {to}. Transactions compared: {compared}. Differences: {difference_count}\n\
          Fuel: {fuel_before} before, {fuel_after} with the proposed modules"
     ));
 }

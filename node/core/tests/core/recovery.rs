@@ -129,7 +129,7 @@ impl<'a> Storage<'a> {
         let place = BlockPlace { origin, term, raft_index: index, previous };
         let block = Block::sign(&content, place, &key(NODE));
         let entries = vec![LogEntry { index, term, payload: block.encode() }];
-        let hard_state = Some(HardState { term, ..HardState::default() });
+        let hard_state = Some(HardState { term, ..self.raft_log.hard_state() });
         self.raft_log.append(&[LogBatch { entries, hard_state, ..LogBatch::default() }]).unwrap();
         block
     }

@@ -99,6 +99,7 @@ fn every_ban_finds_its_line() {
         (THREADS, "use tokio::sync::mpsc;"),
         (THREADS, "thread_local!(static CACHE: Cell<u64> = Cell::new(0));"),
         (OUTSIDE, "std::fs::read(path)"),
+        (OUTSIDE, "use std::net::TcpStream;"),
         (OUTSIDE, "std::env::var(\"SEED\")"),
         (DICE, "let dice = rand::random::<u64>();"),
         (DICE, "getrandom::fill(&mut seed)"),
@@ -126,7 +127,8 @@ fn clippy_refuses_the_same() {
 
 /// The forbidden words of a line.
 fn found_in<'l>(line: &'l str, forbidden: &[&[&str]]) -> Vec<&'l str> {
-    let words = words(line);
+    // `core::net` has the types of addresses, and no sockets.
+    let words = words(line.strip_prefix("use core::net::").unwrap_or(line));
     let forbidden = forbidden.concat();
     let is_float = |word: &str| FLOATS.iter().any(|float| word.ends_with(float));
     words

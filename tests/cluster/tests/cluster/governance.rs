@@ -104,8 +104,7 @@ async fn upgrade_aeo_while_chile_is_down(network: &mut Network, author: &Author)
     let broken = "--account admin proposal new --reason test --install truncated/aeo.wasm";
     shell.refused(UY, broken, "module-refused");
     let proposal = propose(network, "--install next/aeo.wasm");
-    shell.audit(network.node(1).url()).await;
-    let dry_run = shell.json(UY, &format!("contract dry-run {proposal} --audit audited"));
+    let dry_run = shell.json(UY, &format!("contract dry-run {proposal} --audit dry-run"));
     assert!(dry_run["compared"].as_u64().unwrap() > 0, "{dry_run}");
     assert_eq!(dry_run["differences"], json!([]));
 
