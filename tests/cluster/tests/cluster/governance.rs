@@ -16,13 +16,13 @@ const CL: &str = "cl-sna";
 const PACE: Duration = Duration::from_millis(100);
 
 /// Opens a proposal of Uruguay, and returns its number.
-fn propose(network: &Network, actions: &str) -> u64 {
+pub(crate) fn propose(network: &Network, actions: &str) -> u64 {
     let command = format!("--account admin proposal new --reason test {actions}");
     shell(network).json(UY, &command)["id"].as_u64().unwrap()
 }
 
 /// Casts the yes votes of these members, each at its own node, and waits until the proposal is enacted.
-async fn enact(network: &Network, proposal: u64, members: &[&str]) -> Value {
+pub(crate) async fn enact(network: &Network, proposal: u64, members: &[&str]) -> Value {
     let (shell, show) = (shell(network), format!("proposal show {proposal}"));
     for member in members {
         shell.until(member, &show, |it| it["status"] == "open").await;
@@ -93,11 +93,16 @@ fn write_module(network: &Network, directory: &str, module: &[u8]) {
     fs::copy(contracts().join("aeo.toml"), directory.join("aeo.toml")).unwrap();
 }
 
+/// Writes `next/aeo.wasm`. An empty custom section named "v2" changes the hash, and not the behaviour.
+pub(crate) fn write_next_aeo(network: &Network) {
+    let module = fs::read(contracts().join("aeo.wasm")).unwrap();
+    write_module(network, "next", &[&module[..], &b"\x00\x03\x02v2"[..]].concat());
+}
+
 async fn upgrade_aeo_while_chile_is_down(network: &mut Network, author: &Author) {
     let module = fs::read(contracts().join("aeo.wasm")).unwrap();
     write_module(network, "truncated", &module[..module.len() / 2]);
-    // An empty custom section named "v2" changes the hash, and not the behaviour.
-    write_module(network, "next", &[&module[..], &b"\x00\x03\x02v2"[..]].concat());
+    write_next_aeo(network);
     stop(network, 4).await;
 
     let shell = shell(network);

@@ -5,6 +5,7 @@ use std::fs;
 use precinto_cluster_tests::{Author, Load, Network, audit};
 
 use crate::founding::{BR, PE, UY, adopt, certify, found, shell, verify, voters};
+use crate::governance::{enact, propose, write_next_aeo};
 
 /// Brazil's directory at the time of the loss, which turns up later.
 const SAVED: &str = "saved";
@@ -89,6 +90,27 @@ fn a_lost_admin_key_is_replaced(network: &Network) {
     assert_eq!(shell.json(UY, &format!("{propose} admin.new"))["proposer"], BR);
 }
 
+async fn a_node_joins_the_new_epoch(network: &mut Network) {
+    let (shell, address) = (shell(network), network.address());
+    let node = format!("--node 6 --role learner --address {address}:7706 --api {address}:8706");
+    shell.ok(
+        UY,
+        &format!(
+            "network request --genesis {UY}/genesis.cbor --member {UY} {node} --to second.request"
+        ),
+    );
+    let proposal = propose(network, "--add second.request");
+    shell.ok(UY, &format!("proposal vote {proposal} yes --admin-key admin.new"));
+    enact(network, proposal, &[UY]).await;
+    shell.ok(UY, "network welcome second.request --to second.welcome");
+    shell.ok(UY, "network join second.welcome");
+    adopt(network, UY, 6);
+    network.boot(6);
+    network.ready(&[6]).await;
+    audit::assert_agreement(network, &[1, 6]).await;
+    network.kill(6);
+}
+
 #[tokio::test]
 async fn a_network_is_recovered_from_one_of_three_voters() {
     let mut network = found(&["governance", "aeo"]).await;
@@ -98,6 +120,9 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
         shell(&network)
             .ok(member, &format!("node backup {member}/nodes/{node} --to {member}.backup"));
     }
+    // The backups lack this module, so the successors must fetch it for their snapshots.
+    write_next_aeo(&network);
+    enact(&network, propose(&network, "--install next/aeo.wasm"), &[UY, BR]).await;
     let clients = vec![network.client(1), network.client(2), network.client(3)];
     let mut load = Load::start(Author::enrol(&network, 1).await, clients);
     load.goes_on(20).await;
@@ -135,6 +160,7 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
         "the transaction beyond the cut is not on the ledger"
     );
     a_lost_admin_key_is_replaced(&network);
+    a_node_joins_the_new_epoch(&mut network).await;
 
     // The successors started from a snapshot, so only the survivor has every block.
     audit::assert_nothing_lost(&network, &[1], &acknowledged).await;
