@@ -139,8 +139,6 @@ class ProposedModule:
     code_hash: str
     id: int
     methods: tuple[str, ...]
-    id: int
-    methods: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
