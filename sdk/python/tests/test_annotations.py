@@ -221,8 +221,7 @@ def test_all_that_is_wrong_with_a_coco_file_is_told() -> None:
         "annotations[2].bbox[2]: 'x' is not a valid number",
         "annotations[2].bbox[3]: is missing",
         "annotations[3].bbox: expected [x, y, width, height]",
-        "annotations[4].segmentation: is a mask or several polygons, not one polygon;"
-        " use --boxes to import only boxes",
+        "annotations[4].segmentation: is not a valid RLE mask of 64 x 48 pixels",
         "annotations[5].segmentation[0]: 3 numbers are not a valid polygon:"
         " expected x and y of 3 to 1000 points",
         "annotations[6].bbox: the box has no area",

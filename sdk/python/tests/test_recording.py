@@ -135,9 +135,9 @@ def test_an_adjudicator_decides_what_annotators_contest() -> None:
         "decided": "2026-05-05T00:00:00+00:00",
         "contested": ["1", "3"],
     }
-    # Each object once, and both opinions while nobody has decided.
+    # Each object once, and no contested object while nobody has decided.
     assert [it.id for it in standing(json.dumps(record)).annotations] == ["2", "3"]
-    assert [it.id for it in standing(annotated).annotations] == ["1", "2", "3"]
+    assert [it.id for it in standing(annotated).annotations] == ["2"]
     nothing = json.loads(adjudicate(annotated, JUDGE, [], ["1"]))
     assert nothing["consensus"] == ["2"]
     assert "adjudication" not in json.loads(annotate(json.dumps(record), [ANAS], DIGESTS))

@@ -5,11 +5,13 @@ it. Every other format (COCO, Pascal VOC, YOLO) is converted from and to it, so 
 exactly. What is wrong with a file is one `AnnotationError` with all its problems, each with its place.
 `compare` tells how far annotators agree and proposes what most of them say; where they disagree, somebody
 decides (`adjudicate`). `python -m precinto.annotations
---help` is the same as a command.
+--help` is the same as a command. The logger `precinto.annotations` gets a warning for everything that a
+conversion changes or omits.
 """
 
 from precinto.annotations.adjudication import Adjudicator, adjudicate, standing
 from precinto.annotations.agreement import Comparison, Finding, cohen_kappa, compare, fleiss_kappa
+from precinto.annotations.classes import Classes, find_classes, read_classes
 from precinto.annotations.coco import from_coco, to_coco
 from precinto.annotations.files import measure_images, read_digests
 from precinto.annotations.overlap import iou
@@ -17,7 +19,7 @@ from precinto.annotations.reading import AnnotationError
 from precinto.annotations.recording import annotate
 from precinto.annotations.records import Annotation, AnnotationSet, Review, from_json, to_json
 from precinto.annotations.shapes import Box, Image, Point, Polygon, Shape
-from precinto.annotations.taxonomy import Taxonomy, read_taxonomy, with_labels_of
+from precinto.annotations.taxonomy import Taxonomy, labels_of, read_taxonomy, with_labels_of
 from precinto.annotations.voc import from_voc, to_voc
 from precinto.annotations.yolo import from_yolo, to_yolo
 
@@ -27,6 +29,7 @@ __all__ = [
     "AnnotationError",
     "AnnotationSet",
     "Box",
+    "Classes",
     "Comparison",
     "Finding",
     "Image",
@@ -39,13 +42,16 @@ __all__ = [
     "annotate",
     "cohen_kappa",
     "compare",
+    "find_classes",
     "fleiss_kappa",
     "from_coco",
     "from_json",
     "from_voc",
     "from_yolo",
     "iou",
+    "labels_of",
     "measure_images",
+    "read_classes",
     "read_digests",
     "read_taxonomy",
     "standing",

@@ -6,27 +6,32 @@ question.
 
 from __future__ import annotations
 
+import logging
 import sys
 from argparse import Namespace
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
-from typing import TypeVar
+from typing import Any
 
 from precinto.annotations import (
     Adjudicator,
     AnnotationError,
     AnnotationSet,
+    Image,
     adjudicate,
     annotate,
     compare,
+    find_classes,
     from_coco,
     from_json,
     from_voc,
     from_yolo,
+    labels_of,
     measure_images,
+    read_classes,
     read_digests,
     read_taxonomy,
     standing,
@@ -36,83 +41,170 @@ from precinto.annotations import (
     to_yolo,
     with_labels_of,
 )
+from precinto.annotations.files import measure_image
+from precinto.annotations.names import NameIndex
 from precinto.annotations.options import parse
-from precinto.annotations.report import report
+from precinto.annotations.reading import LOG, read_file
+from precinto.annotations.report import omitted, report
+from precinto.annotations.yolo import CLASSES
 
 MAX_SHOWN = 50
 """Problems of a file that are shown: more are of the same kinds."""
-
-T = TypeVar("T")
 
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
     asked = parse(arguments)
+    handler = logging.StreamHandler(sys.stderr)
+    handler.setFormatter(logging.Formatter("warning: %(message)s"))
+    LOG.addHandler(handler)
     try:
         print(_COMMANDS[asked.command](asked))
     except AnnotationError as error:
         print(*error.problems[:MAX_SHOWN], sep="\n", file=sys.stderr)
         if len(error.problems) > MAX_SHOWN:
             print(f"... and {len(error.problems) - MAX_SHOWN} more", file=sys.stderr)
+        if hint := _hint(asked, error):
+            print(f"hint: {hint}", file=sys.stderr)
         return 1
     except OSError as error:
         print(f"{error.filename}: {error.strerror}", file=sys.stderr)
         return 1
+    finally:
+        LOG.removeHandler(handler)
     return 0
+
+
+def _hint(asked: Namespace, error: AnnotationError) -> str:
+    """Returns the options that let an import continue after these problems."""
+    if not asked.command.startswith("from-"):
+        return ""
+    remedies = (
+        (asked.clip, (" is outside ",), "--clip cuts shapes at the image's edges"),
+        (asked.images, (".width: ", ".height: "), "--images measures the images"),
+        (not hasattr(asked, "columns"), ("the confidence ",), "--columns specifies what the columns mean"),
+        (
+            asked.skip_invalid,
+            ("annotations[", ": object ", ".txt, line "),
+            "--skip-invalid omits invalid items",
+        ),
+    )
+    return "; ".join(
+        text for used, signs, text in remedies if not used and any(it in str(error) for it in signs)
+    )
 
 
 # --- Conversion ---------------------------------------------------------------------------------------
 
 
 def _from_coco(asked: Namespace) -> str:
-    return _imported(asked, _read(asked.source, lambda text: from_coco(text, boxes=asked.boxes)))
+    options = _import_options(asked)
+    return _imported(
+        asked, read_file(asked.source, lambda text: from_coco(text, boxes=asked.boxes, **options))
+    )
 
 
 def _from_voc(asked: Namespace) -> str:
+    files = {it.name: it.read_bytes() for it in _files(asked.source, ".xml")}
     return _imported(
-        asked, _read_folder(asked.source, ".xml", lambda files: from_voc(files, edges=asked.edges))
+        asked, from_voc(files, edges=asked.edges, xml_names=asked.xml_names, **_import_options(asked))
     )
 
 
 def _from_yolo(asked: Namespace) -> str:
-    listed = asked.images.is_file()
-    images = _read(asked.images, from_json).images if listed else measure_images(asked.images)
-    return _imported(asked, _read_folder(asked.source, ".txt", lambda files: from_yolo(files, images)))
+    paths = _files(asked.source, ".txt")
+    classes = read_classes(asked.classes) if asked.classes else find_classes(asked.source)
+    files = {
+        it.name: read_file(it, str)
+        for it in paths
+        if it.name != CLASSES and not (asked.classes and it.samefile(asked.classes))
+    }
+    columns = asked.columns
+    if classes.keypoints and not columns:
+        LOG.warning("the data set has keypoints; only the boxes were imported")
+        columns = "box"
+    return _imported(
+        asked, from_yolo(files, classes=classes.names, columns=columns, **_import_options(asked))
+    )
+
+
+def _import_options(asked: Namespace) -> dict[str, Any]:
+    images: tuple[Image, ...] = ()
+    if asked.images and asked.images.is_file():
+        images = read_file(asked.images, from_json).images
+    elif asked.images:
+        images = measure_images(asked.images, skip_invalid=asked.skip_invalid)
+    return {"images": images, "tool": asked.tool, "clip": asked.clip, "skip_invalid": asked.skip_invalid}
 
 
 def _imported(asked: Namespace, found: AnnotationSet) -> str:
+    if asked.skip_invalid and not found.images:
+        raise AnnotationError([f"{asked.source}: no valid image is left"])
     if asked.boxes:
         found = found.boxes()
     if asked.taxonomy:
-        found = with_labels_of(_read(asked.taxonomy, read_taxonomy), found)
-    told = (
-        replace(it, author=asked.author or it.author, tool=asked.tool or it.tool)
-        for it in found.annotations
-    )
+        found = with_labels_of(read_file(asked.taxonomy, read_taxonomy), found)
+    told = (replace(it, author=asked.author or it.author) for it in found.annotations)
     found = replace(found, annotations=tuple(told))
     asked.target.write_text(to_json(found), encoding="utf-8")
     return _written(found, asked.target)
 
 
 def _to_coco(asked: Namespace) -> str:
-    found = _exported(asked)
-    asked.target.write_text(to_coco(found), encoding="utf-8")
+    found, labels = _exported(asked)
+    asked.target.write_text(to_coco(found, labels=labels), encoding="utf-8")
+    _warn_of_numbers(labels)
     return _written(found, asked.target)
 
 
 def _to_voc(asked: Namespace) -> str:
-    found = _exported(asked)
+    found, _ = _exported(asked)
     return _write_folder(asked.target, to_voc(found, edges=asked.edges), found)
 
 
 def _to_yolo(asked: Namespace) -> str:
-    found = _exported(asked)
-    return _write_folder(asked.target, to_yolo(found), found)
+    found, labels = _exported(asked)
+    written = _write_folder(asked.target, to_yolo(found, labels=labels), found)
+    _warn_of_numbers(labels)
+    return written
 
 
-def _exported(asked: Namespace) -> AnnotationSet:
-    found = _read(asked.source, from_json if asked.rejected else standing)
-    return found.boxes() if asked.boxes else found
+def _warn_of_numbers(labels: list[str] | None) -> None:
+    if labels is None:
+        LOG.warning("the class numbers apply to this export only; --taxonomy makes them the same in all")
+
+
+def _exported(asked: Namespace) -> tuple[AnnotationSet, list[str] | None]:
+    """Returns the annotations to export, and the taxonomy's labels if one is specified."""
+    found = read_file(asked.source, from_json if asked.rejected else standing)
+    if asked.boxes:
+        found = found.boxes()
+    if asked.images:
+        found = replace(found, images=_oriented(found.images, asked.images))
+    if not asked.taxonomy:
+        return found, None
+    taxonomy = read_file(asked.taxonomy, read_taxonomy)
+    return with_labels_of(taxonomy, found), labels_of(taxonomy)
+
+
+def _oriented(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
+    """Returns the images with the orientations of their files, found by name or by digest."""
+    digests = read_digests(folder)
+    names, by_digest = list(digests), {digest: name for name, digest in digests.items()}
+    index = NameIndex(names)
+    oriented = []
+    for it in images:
+        place = index.find(it.name)
+        name = by_digest.get(Path(it.name).stem) if place is None else names[place]
+        file = measure_image(folder / name) if name else None
+        if file and (file.width, file.height) == (it.width, it.height):
+            oriented.append(replace(it, orientation=file.orientation))
+        else:
+            LOG.warning(
+                "%s: %s has no such image of this size; its orientation is unchecked", it.name, folder
+            )
+            oriented.append(it)
+    return tuple(oriented)
 
 
 def _written(found: AnnotationSet, target: Path) -> str:
@@ -126,24 +218,16 @@ def _written(found: AnnotationSet, target: Path) -> str:
 # --- Files --------------------------------------------------------------------------------------------
 
 
-def _read(path: Path, read: Callable[[str], T]) -> T:
-    """What `read` makes of a file's text; what is wrong with it has the file's name before it."""
-    try:
-        # With the mark that some editors put before a text.
-        return read(path.read_text(encoding="utf-8-sig"))
-    except UnicodeDecodeError:
-        raise AnnotationError([f"{path}: is not valid UTF-8 text"]) from None
-    except AnnotationError as error:
-        raise AnnotationError([f"{path}: {it}" for it in error.problems]) from None
-
-
-def _read_folder(
-    folder: Path, ending: str, read: Callable[[Mapping[str, str]], AnnotationSet]
-) -> AnnotationSet:
-    files = {it.name: _read(it, str) for it in folder.iterdir() if it.suffix == ending}
+def _files(folder: Path, suffix: str) -> list[Path]:
+    """Returns the files with this suffix in either case, without the `._` files that macOS adds."""
+    paths = [it for it in sorted(folder.iterdir()) if not it.name.startswith("._")]
+    for it in paths:
+        if it.is_dir() and any(it.glob(f"*{suffix}")):
+            LOG.warning("passed over %s: subdirectories are not read", it)
+    files = [it for it in paths if it.suffix.lower() == suffix and not it.is_dir()]
     if not files:
-        raise AnnotationError([f"{folder}: no {ending} files found"])
-    return read(files)
+        raise AnnotationError([f"{folder}: no {suffix} files found"])
+    return files
 
 
 def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) -> str:
@@ -152,7 +236,9 @@ def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) 
     if any(folder.iterdir()):
         raise AnnotationError([f"{folder}: is not empty"])
     for name, text in files.items():
-        (folder / name).write_text(text, encoding="utf-8")
+        # Exclusive, because some file systems take `a.txt` and `A.txt` for one file.
+        with (folder / name).open("x", encoding="utf-8") as file:
+            file.write(text)
     return _written(found, folder)
 
 
@@ -160,17 +246,32 @@ def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) 
 
 
 def _annotate(asked: Namespace) -> str:
-    sets = [part for it in asked.annotations for part in _read(it, from_json).by_author()]
+    sets = [part for it in asked.annotations for part in read_file(it, from_json).by_author()]
     digests = read_digests(asked.images) if asked.images else {}
-    record = _read(asked.record, lambda text: annotate(text, sets, digests))
+    record = read_file(asked.record, lambda text: annotate(text, sets, digests, partial=asked.partial))
+    _warn_of_orientations(sets, asked.images, list(digests))
     asked.record.write_text(record, encoding="utf-8")
     return _written(from_json(record), asked.record)
+
+
+def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[str]) -> None:
+    """Logs each rotated or mirrored image whose annotations were imported without its file."""
+    index = NameIndex(names)
+    for name in sorted({it.name for drawn in sets for it in drawn.images if it.orientation == 1}):
+        place = index.find(name)
+        file = None if place is None else measure_image(folder / names[place])
+        if file and file.orientation != 1:
+            LOG.warning(
+                "%s: has EXIF orientation %d; if the tool applied it, import the annotations with --images",
+                name,
+                file.orientation,
+            )
 
 
 def _adjudicate(asked: Namespace) -> str:
     decided = datetime.now().astimezone()
     by = Adjudicator(pseudonym=asked.by, role=asked.role, decided=decided, reason=asked.reason)
-    record = _read(asked.record, lambda text: adjudicate(text, by, asked.holds, asked.nothing))
+    record = read_file(asked.record, lambda text: adjudicate(text, by, asked.holds, asked.nothing))
     asked.record.write_text(record, encoding="utf-8")
     return _written(from_json(record), asked.record)
 
@@ -178,16 +279,23 @@ def _adjudicate(asked: Namespace) -> str:
 def _compare(asked: Namespace) -> str:
     sets = {}
     for path in asked.annotations:
-        parts = _read(path, from_json).by_author()
+        parts = read_file(path, from_json).by_author()
         for it in parts:
-            sets[str(path) if len(parts) == 1 else str(it.annotations[0].author)] = it
+            name = str(path) if len(parts) == 1 else str(it.annotations[0].author)
+            sets[f"{name} in {path}" if name in sets and len(parts) > 1 else name] = it
     if len(sets) == 1:
         raise AnnotationError(
             [f"{asked.annotations[0]}: only one annotator found; specify another annotator's file too"]
         )
     comparison = compare(list(sets.values()), asked.overlap)
+    for image, names in omitted(comparison, sets).items():
+        LOG.warning(
+            "omitted %s (%d x %d): only in %s", image.name, image.width, image.height, ", ".join(names)
+        )
+    if not comparison.images:
+        raise AnnotationError(["no image is common to all annotators: sizes and file names must match"])
     if asked.consensus:
-        asked.consensus.write_text(to_json(comparison.consensus()), encoding="utf-8")
+        asked.consensus.write_text(to_json(comparison.consensus(), consensus=True), encoding="utf-8")
     return report(comparison, sets)
 
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from fractions import Fraction
 
 from precinto.annotations.agreement import HALF, Finding, compare
-from precinto.annotations.reading import AnnotationError, read_json
+from precinto.annotations.reading import LOG, AnnotationError, read_json
 from precinto.annotations.records import Annotation, AnnotationSet, Review, from_json
 
 ROLES = ("annotator", "inspector", "officer", "supervisor")
@@ -76,18 +76,35 @@ def adjudicate(
 def standing(text: str | bytes) -> AnnotationSet:
     """What a model should learn of a record (JSON), or of a file of annotations.
 
-    Nothing that a second person rejected; and of an object on which there is a consensus, that shape alone,
-    however many drew it. `AnnotationError` names all that is wrong.
+    Each object is returned once. If the file has a consensus, only the consensus is returned. Otherwise,
+    shapes of several authors on one object count as one if most of them have the same label. Rejected
+    annotations are omitted; so are contested objects, which are logged. `AnnotationError` names all that
+    is wrong.
     """
     drawn, consensus = from_json(text), read_json(text)["consensus"].value
-    repeated: set[str] = set()
-    if isinstance(consensus, list):
-        for finding in compare(_annotators(drawn, 2)).findings:
-            ids = [it.id for it in _drawn(finding)]
-            if any(it in consensus for it in ids):
-                repeated.update(it for it in ids if it not in consensus)
-    kept = (it for it in drawn.annotations if it.review is not Review.REJECTED and it.id not in repeated)
-    return replace(drawn, annotations=tuple(kept))
+    drawn = replace(
+        drawn, annotations=tuple(it for it in drawn.annotations if it.review is not Review.REJECTED)
+    )
+    agreed = {str(it) for it in consensus} if isinstance(consensus, list) else None
+    kept: set[str] = set()
+    contested = 0
+    for finding in compare(_annotators(drawn, 2)).findings:
+        said = _drawn(finding)
+        chosen = _majority(said) if agreed is None else [it for it in said if it.id in agreed]
+        kept.update(it.id for it in chosen)
+        if not chosen:
+            contested += 1
+            listed = ", ".join(f"{it.id} ({it.label})" for it in said)
+            LOG.warning("%s: no consensus on %s", drawn.images[said[0].image].name, listed)
+    if contested:
+        LOG.warning("contested objects left out: %d; run `adjudicate` to decide them", contested)
+    return replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))
+
+
+def _majority(said: list[Annotation]) -> list[Annotation]:
+    """Returns one annotation with the majority's label, or none; accepted annotations take precedence."""
+    said = [it for it in said if it.review is Review.ACCEPTED] or said
+    return [it for it in said if 2 * sum(it.label == other.label for other in said) > len(said)][:1]
 
 
 def _annotators(drawn: AnnotationSet, count: object) -> Sequence[AnnotationSet]:

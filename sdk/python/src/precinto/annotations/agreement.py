@@ -14,6 +14,7 @@ from fractions import Fraction
 from itertools import combinations, product
 from math import comb
 
+from precinto.annotations.names import NameIndex
 from precinto.annotations.overlap import iou
 from precinto.annotations.records import Annotation, AnnotationSet
 from precinto.annotations.shapes import Image
@@ -104,13 +105,34 @@ class Comparison:
         )
 
 
+def aligned(sets: Sequence[AnnotationSet]) -> list[AnnotationSet]:
+    """Gives an image one name in all sets, if only directories, case or Unicode form differ.
+
+    An image is renamed only if the match is unique in both directions.
+    """
+    known: list[str] = []
+    result = []
+    for drawn in sets:
+        theirs, ours = NameIndex(known), NameIndex(it.name for it in drawn.images)
+        images = []
+        for place, it in enumerate(drawn.images):
+            match = theirs.find(it.name)
+            if match is not None and ours.find(known[match]) == place:
+                images.append(replace(it, name=known[match]))
+            else:
+                images.append(it)
+                known.append(it.name)
+        result.append(replace(drawn, images=tuple(images)))
+    return result
+
+
 def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison:
-    """Compares the sets of two or more annotators; images are the same if name and size are.
+    """Compares the sets of two or more annotators; images match by size and by name (see `aligned`).
 
     Shapes that overlap by `least` or more, whatever their labels, are one finding: the best overlaps first,
     at most one shape of each annotator, and any two of them overlapping so.
     """
-    work = [dict(zip(it.images, it.by_image(), strict=True)) for it in sets]
+    work = [dict(zip(it.images, it.by_image(), strict=True)) for it in aligned(sets)]
     images = tuple(it for it in work[0] if all(it in other for other in work))
     findings = []
     for place, image in enumerate(images):

@@ -3,50 +3,63 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
+from dataclasses import replace
 from decimal import Decimal
 from typing import Any
 
-from precinto.annotations.reading import Value, numbers, read_json
-from precinto.annotations.records import (
-    Annotation,
-    AnnotationSet,
-    finish,
-    read_annotation,
-    read_image,
-    told_json,
-)
-from precinto.annotations.shapes import Image, Polygon, Shape, read_box, read_polygon
+from precinto.annotations.importing import Importer
+from precinto.annotations.masks import mask_corners
+from precinto.annotations.orientation import as_displayed
+from precinto.annotations.reading import LOG, AnnotationError, Value, numbers, read_json
+from precinto.annotations.records import Annotation, AnnotationSet, read_annotation, told_json
+from precinto.annotations.shapes import Box, Image, Polygon, Shape, read_box, read_polygon, read_rotated
 
 _BOX_NUMBERS = 4
+_DROPPED = {
+    "iscrowd": "marks a crowd of objects, and is read as one object",
+    "ignore": "marks an object to ignore, and is read as an ordinary object",
+    "keypoints": "is not imported",
+}
+"""Fields that change the meaning of an annotation, and that a record cannot store."""
 
 
-def to_coco(annotations: AnnotationSet) -> str:
-    """What COCO has no field for (own id, author, tool, review, confidence) stands in a field `record`."""
-    labels = sorted({it.label for it in annotations.annotations})
+def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) -> str:
+    """Writes a COCO file; `labels` fixes the categories and their order.
+
+    The field `record` holds what COCO has no field for: id, author, tool, review and confidence.
+    """
+    annotations = as_displayed(annotations)
+    classes = annotations.class_numbers(labels)
+    outlines = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
     document = {
+        "info": {"description": "Exported by Precinto"},
+        "licenses": [],
         "images": [
             {"id": number, "file_name": it.name, "width": it.width, "height": it.height}
             for number, it in enumerate(annotations.images, 1)
         ],
-        "categories": [{"id": number, "name": label} for number, label in enumerate(labels, 1)],
+        "categories": [{"id": number + 1, "name": label} for label, number in classes.items()],
         "annotations": [
-            {"id": number, "category_id": labels.index(it.label) + 1, **_annotation_json(it)}
+            {"id": number, "category_id": classes[it.label] + 1, **_annotation_json(it, outline=outlines)}
             for number, it in enumerate(annotations.annotations, 1)
         ],
     }
-    return json.dumps(document, ensure_ascii=False, indent=1) + "\n"
+    # ASCII, because pycocotools opens the file in the system's encoding.
+    return json.dumps(document, indent=1) + "\n"
 
 
-def _annotation_json(it: Annotation) -> dict[str, Any]:
+def _annotation_json(it: Annotation, *, outline: bool) -> dict[str, Any]:
+    """In a file with outlines a box gets one too, because pycocotools fails on an empty outline."""
     bounds = it.shape.bounds
-    outline = [[_json(number) for point in it.shape.points for number in (point.x, point.y)]]
+    corners = [_json(number) for point in it.shape.points for number in (point.x, point.y)]
     return {
         "image_id": it.image + 1,
         "bbox": [_json(number) for number in (bounds.x, bounds.y, bounds.width, bounds.height)],
-        "segmentation": outline if isinstance(it.shape, Polygon) else [],
+        "segmentation": [corners] if outline else [],
         "area": _json(area(it.shape)),
         "iscrowd": 0,
-        "record": told_json(it),
+        "record": told_json(it) | ({"shape": "box"} if outline and isinstance(it.shape, Box) else {}),
     }
 
 
@@ -62,23 +75,65 @@ def _json(number: Decimal) -> int | float:
     return int(number) if number == number.to_integral_value() else float(number)
 
 
-def from_coco(text: str | bytes, *, boxes: bool = False) -> AnnotationSet:
-    """Reads a COCO file; `boxes` leaves outlines out, also those that are no single polygon."""
+def from_coco(
+    text: str | bytes,
+    *,
+    boxes: bool = False,
+    images: Sequence[Image] = (),
+    tool: str | None = None,
+    clip: bool = False,
+    skip_invalid: bool = False,
+) -> AnnotationSet:
+    """Reads a COCO file. An outline that is not one polygon becomes its box; with `boxes`, all do.
+
+    `images` are the measured files, which supply missing sizes and the orientation. `tool` names the
+    detector. `clip` cuts shapes at the image's edges, and `skip_invalid` omits invalid images and
+    annotations. Every change and omission is logged.
+    """
     root = read_json(text)
+    if isinstance(root.value, list):
+        raise AnnotationError(["is a list, not a COCO data set with images, categories and annotations"])
+    importer = Importer(root.problems, images, tool, skip_invalid=skip_invalid)
     image_sources, categories = root["images"].items(), root["categories"].items()
-    images = [read_image(it, it["file_name"]) for it in image_sources]
+    importer.keep_problems()
+    read: list[Image | None] = []
+    for it in image_sources:
+        image = importer.image(it, it["file_name"])
+        read.append(image if importer.accept(f"{it.place} and its annotations") else None)
     labels = [it["name"].text() for it in categories]
     image_ids, label_ids = _index(image_sources), _index(categories)
+    sources = root["annotations"].items()
+    importer.keep_problems()
     annotations = []
-    for source in root["annotations"].items():
+    for source, own in zip(sources, _annotation_ids(sources), strict=True):
         place, category = _find(source["image_id"], image_ids), _find(source["category_id"], label_ids)
         label = None if category is None else labels[category]
-        image = None if place is None else images[place]
-        shape = None if image is None else _read_shape(source, image, boxes=boxes)
-        told = source["record"]
-        own = (source["id"] if told["id"].value is None else told["id"]).key()
-        annotations.append(read_annotation(told, own, place, label, shape))
-    return finish(root, images, annotations)
+        image = None if place is None else read[place]
+        shape = None if image is None else _read_shape(source, image, boxes=boxes, clip=clip)
+        annotation = read_annotation(source["record"], own, place, label, shape)
+        if annotation:
+            annotation = importer.scored(annotation, _field(source, "score"))
+        if importer.accept(source.place) and annotation:
+            annotations.append(replace(annotation, shape=annotation.shape.bounds) if boxes else annotation)
+            for name, effect in _DROPPED.items():
+                if _field(source, name).value not in (None, 0, "0", []):
+                    LOG.warning("%s.%s: %s", source.place, name, effect)
+    return importer.finish(read, annotations)
+
+
+def _field(source: Value, name: str) -> Value:
+    """Returns a field of an annotation, or of its `attributes`, where CVAT writes it."""
+    return source["attributes"][name] if source[name].value is None else source[name]
+
+
+def _annotation_ids(sources: list[Value]) -> list[str]:
+    """Returns the file's ids, or new ones if some are missing or repeated."""
+    given = (it["id"] if it["record"]["id"].value is None else it["record"]["id"] for it in sources)
+    ids = [key for it in given if (key := Value(it.value, "", []).key())]
+    if len(set(ids)) == len(sources):
+        return ids
+    LOG.warning("annotation ids are missing or repeated; the annotations were numbered from 1")
+    return [str(it + 1) for it in range(len(sources))]
 
 
 def _index(sources: list[Value]) -> dict[str, int]:
@@ -100,24 +155,72 @@ def _find(source: Value, places: dict[str, int]) -> int | None:
     return places.get(key)
 
 
-def _read_shape(source: Value, image: Image, *, boxes: bool) -> Shape | None:
-    outline = source["segmentation"]
-    if outline.value and not boxes:
-        is_mask = isinstance(outline.value, dict)
-        parts = [] if is_mask else outline.items()
-        if is_mask or len(parts) > 1:
-            outline.refuse(
-                "is a mask or several polygons, not one polygon; use --boxes to import only boxes"
-            )
-            return None
-        if parts:
-            corners = numbers(parts[0].items())
-            return None if corners is None else read_polygon(parts[0], image, corners)
+def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shape | None:
+    outline, has_box = source["segmentation"], source["bbox"].value not in (None, [], [0, 0, 0, 0])
+    if outline.value in (None, "None", "", [], [[]], {}):
+        return _read_bbox(source, image, clip=clip)
+    if _is_rotated_rectangle(source):
+        return _read_bbox(source, image, clip=clip)
+    if boxes and has_box:
+        return _read_bbox(source, image, clip=clip, rotate=False)
+    # The problems of the outline count only if there is no box to fall back on.
+    trial = Value(outline.value, outline.place, [] if has_box else source.problems)
+    shape: Shape | None
+    if isinstance(trial.value, dict):
+        reason = f"{outline.place}: is a mask"
+        corners = None if has_box else mask_corners(trial, image)
+    elif len(parts := _parts(trial)) == 1:
+        corners = numbers(parts[0].items())
+        if corners is not None and (shape := read_polygon(parts[0], image, corners, clip=clip)):
+            was_box = source["record"]["shape"].value == "box" and shape.points == shape.bounds.points
+            return shape.bounds if was_box else shape
+        reason, corners = trial.problems[0], None
+    else:
+        reason = f"{outline.place}: has {len(parts)} polygons" if parts else trial.problems[0]
+        every = None if has_box else numbers(it for part in parts for it in part.items())
+        corners = _extent(trial, every) if parts and every is not None else None
+    if has_box:
+        shape = _read_bbox(source, image, clip=clip, rotate=False)
+    else:
+        shape = None if corners is None else read_box(outline, image, corners, clip=clip)
+    if shape and not boxes:
+        LOG.warning("%s; its box was imported instead (--boxes does this for all outlines)", reason)
+    return shape
+
+
+def _parts(outline: Value) -> list[Value]:
+    """Returns the polygons of an outline; some tools write one polygon without the outer list."""
+    parts = outline.items()
+    return [outline] if parts and not isinstance(parts[0].value, list) else parts
+
+
+def _extent(outline: Value, coordinates: list[Decimal]) -> list[Decimal] | None:
+    if not coordinates or len(coordinates) % 2:
+        outline.refuse("expected x and y of each point")
+        return None
+    across, down = coordinates[::2], coordinates[1::2]
+    return [min(across), min(down), max(across), max(down)]
+
+
+def _is_rotated_rectangle(source: Value) -> bool:
+    """Whether the annotation has a rotation, and its outline only repeats the unrotated box."""
+    if not _field(source, "rotation").value:
+        return False
+    parts = _parts(Value(source["segmentation"].value, "", []))
+    corners = numbers(it for part in parts for it in part.items()) or []
+    return len(corners) == 2 * _BOX_NUMBERS and len({*corners[::2]}) == len({*corners[1::2]}) == 2  # noqa: PLR2004
+
+
+def _read_bbox(source: Value, image: Image, *, clip: bool, rotate: bool = True) -> Shape | None:
     box = numbers(source["bbox"].items())
     if box is None:
         return None
     if len(box) != _BOX_NUMBERS:
         source["bbox"].refuse("expected [x, y, width, height]")
         return None
+    rotation = _field(source, "rotation")
+    degrees = rotation.number() if rotate and rotation.value is not None else Decimal(0)
+    if degrees is None:
+        return None
     x, y, width, height = box
-    return read_box(source["bbox"], image, (x, y, x + width, y + height))
+    return read_rotated(source["bbox"], image, (x, y, x + width, y + height), degrees, clip=clip)

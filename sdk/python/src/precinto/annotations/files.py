@@ -3,33 +3,76 @@
 from __future__ import annotations
 
 import hashlib
+import struct
+import warnings
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
+from typing import BinaryIO
 
-from precinto.annotations.reading import AnnotationError
-from precinto.annotations.shapes import Image
+from precinto.annotations.reading import LOG, AnnotationError
+from precinto.annotations.shapes import MAX_SIDE, Image
 
+PNG_AND_JPEG = (".png", ".jpg", ".jpeg")
+"""Suffixes of files that must be readable; other files are passed over if they are not."""
+
+_NOT_IMAGES = (
+    ".txt",
+    ".xml",
+    ".json",
+    ".yaml",
+    ".yml",
+    ".names",
+    ".labels",
+    ".csv",
+    ".cache",
+    ".db",
+    ".ini",
+)
+_FORMATS = "PNG, JPEG, JPEG 2000, TIFF, BMP, PGM or WebP"
 _PNG, _JPEG = b"\x89PNG\r\n\x1a\n", b"\xff\xd8"
 _FRAMES = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
 """JPEG segments that begin a frame and tell its size (ITU T.81, table B.1)."""
 _HEAD_BYTES = 1 << 20
 """Previews and colour profiles can stand before a JPEG's frame."""
+_WIDTH, _HEIGHT, _ORIENTATION = 256, 257, 274
+"""TIFF and EXIF tags."""
+_UNREADABLE = (OSError, SyntaxError, ValueError, EOFError, struct.error)
 
 
-def measure_images(folder: Path) -> tuple[Image, ...]:
-    """All PNG and JPEG files of a folder, by name, with the sizes that their first bytes tell."""
+def measure_images(folder: Path, *, skip_invalid: bool = False) -> tuple[Image, ...]:
+    """Returns the images of a directory, by name, with their stored sizes and EXIF orientations.
+
+    Files that are passed over are logged. A damaged PNG or JPEG file is an error, unless `skip_invalid`.
+    """
     images, problems = [], []
     for path in sorted(folder.iterdir()):
-        if path.suffix.lower() not in (".png", ".jpg", ".jpeg"):
+        suffix = path.suffix.lower()
+        if suffix in _NOT_IMAGES:
             continue
-        with path.open("rb") as file:
-            size = _size(file.read(_HEAD_BYTES))
-        if size is None:
+        image = measure_image(path) if path.is_file() else None
+        if image:
+            images.append(image)
+        elif path.name.startswith("."):
+            continue
+        elif suffix in PNG_AND_JPEG and not skip_invalid:
             problems.append(f"{path.name}: is not a PNG or JPEG image with a readable size")
         else:
-            images.append(Image(path.name, *size))
+            LOG.warning("passed over %s: is not a readable %s image", path, _FORMATS)
     if problems or not images:
-        raise AnnotationError(problems or [f"{folder}: no PNG or JPEG images found"])
+        raise AnnotationError(problems or [f"{folder}: no {_FORMATS} images found"])
     return tuple(images)
+
+
+def measure_image(path: Path) -> Image | None:
+    """Returns an image's stored size and orientation, or `None` if its header cannot be read."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # Pillow warns of damaged metadata that the size does not need.
+        found = _by_pillow(path) or _by_frame(path)
+    if found is None or not all(0 < it <= MAX_SIDE for it in found[:2]):
+        return None
+    width, height, orientation = found
+    return Image(path.name, width, height, int(orientation) if orientation in range(1, 9) else 1)
 
 
 def read_digests(folder: Path) -> dict[str, str]:
@@ -42,16 +85,63 @@ def read_digests(folder: Path) -> dict[str, str]:
     return digests
 
 
-def _size(head: bytes) -> tuple[int, int] | None:
-    """Width and height, if these bytes tell them."""
+def _by_pillow(path: Path) -> tuple[int, int, int] | None:
+    import PIL.Image  # noqa: PLC0415 - few commands need it
+    from PIL import (  # noqa: PLC0415
+        BmpImagePlugin,
+        ImageFile,
+        Jpeg2KImagePlugin,
+        JpegImagePlugin,
+        PngImagePlugin,
+        PpmImagePlugin,
+        TiffImagePlugin,
+        WebPImagePlugin,
+    )
+
+    # `PIL.Image.open` refuses images as large as the scan of a train, although no pixel is decoded here.
+    readers: tuple[Callable[[BinaryIO], ImageFile.ImageFile], ...] = (
+        PngImagePlugin.PngImageFile,
+        JpegImagePlugin.JpegImageFile,
+        TiffImagePlugin.TiffImageFile,
+        BmpImagePlugin.BmpImageFile,
+        Jpeg2KImagePlugin.Jpeg2KImageFile,
+        PpmImagePlugin.PpmImageFile,
+        *([WebPImagePlugin.WebPImageFile] if path.suffix.lower() == ".webp" else []),
+    )
+    for reader in readers:
+        with path.open("rb") as file:
+            try:
+                image = reader(file)
+                # The PNG reader's own `getexif` decodes the whole image.
+                orientation = PIL.Image.Image.getexif(image).get(_ORIENTATION, 1)
+            except _UNREADABLE:
+                continue
+            if isinstance(image, TiffImagePlugin.TiffImageFile):
+                if image.is_animated:
+                    LOG.warning("%s: has several pages; the first one was measured", path)
+                # A TIFF image's `size` is the displayed one.
+                return image.tag_v2[_WIDTH], image.tag_v2[_HEIGHT], orientation
+            return image.width, image.height, orientation
+    return None
+
+
+def _by_frame(path: Path) -> tuple[int, int, int] | None:
+    """Measures the PNG and JPEG files that Pillow refuses, such as a scanner's 12-bit JPEG."""
+    import PIL.Image  # noqa: PLC0415
+
+    with path.open("rb") as file:
+        head = file.read(_HEAD_BYTES)
+    exif = PIL.Image.Exif()
     if head.startswith(_PNG):
         sides = head[16:20], head[20:24]
     elif head.startswith(_JPEG):
         at = len(_JPEG)
         while head[at + 1 : at + 2] and head[at + 1] not in _FRAMES:
-            at += 2 + int.from_bytes(head[at + 2 : at + 4])
+            start, at = at + 4, at + 2 + int.from_bytes(head[at + 2 : at + 4])
+            if head.startswith(b"Exif\0\0", start):
+                with suppress(*_UNREADABLE):
+                    exif.load(head[start:at])
         sides = head[at + 7 : at + 9], head[at + 5 : at + 7]
     else:
         return None
-    width, height = (int.from_bytes(it) for it in sides)
-    return (width, height) if width and height else None
+    return int.from_bytes(sides[0]), int.from_bytes(sides[1]), exif.get(_ORIENTATION, 1)

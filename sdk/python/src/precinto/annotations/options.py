@@ -8,6 +8,7 @@ from fractions import Fraction
 from pathlib import Path
 
 from precinto.annotations.adjudication import ROLES
+from precinto.annotations.yolo import COLUMNS
 
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
@@ -46,11 +47,22 @@ def _add_imports(
 ) -> None:
     _path(coco, "source", "FROM", "the COCO file (.json)")
     _path(voc, "source", "FROM", "the directory with the .xml files")
-    _path(yolo, "source", "FROM", "the directory with the .txt files, including classes.txt")
+    _path(yolo, "source", "FROM", "the directory with the .txt files")
     _add_edges(voc)
-    images = "the directory with the images (PNG, JPEG), or ANNOTATIONS that list them"
-    yolo.add_argument("--images", type=Path, required=True, help=images)
+    names = "name each image after its XML file, not after the <filename> in that file"
+    voc.add_argument("--xml-names", action="store_true", help=names)
+    classes = (
+        "read the class names from this list or YAML file (default: the nearest classes.txt or data.yaml)"
+    )
+    yolo.add_argument("--classes", type=Path, metavar="FILE", help=classes)
+    columns = f"read the columns after the class as one of: {'; '.join(COLUMNS)}. Ignore others after a box"
+    yolo.add_argument("--columns", choices=COLUMNS, metavar="LAYOUT", help=columns)
     for it in (coco, voc, yolo):
+        images = "take sizes and EXIF orientations from this directory of images, or from ANNOTATIONS"
+        it.add_argument("--images", type=Path, required=it is yolo, help=images)
+        it.add_argument("--clip", action="store_true", help="cut shapes at the edges of their image")
+        skip = "omit invalid files, images and annotations, and list them"
+        it.add_argument("--skip-invalid", action="store_true", help=skip)
         _path(it, "target", "ANNOTATIONS", "the file to write")
         author = "the annotator's pseudonym, which overrides the files; required for a record"
         it.add_argument("--author", metavar="PSEUDONYM", help=author)
@@ -69,9 +81,11 @@ def _add_exports(
     for it in (coco, voc, yolo):
         _path(it, "source", "ANNOTATIONS", "the file to read")
         it.add_argument("--boxes", action="store_true", help="write the box around each outline instead")
-        rejected = (
-            "write all annotations, including rejected ones and each annotator's shape of the same object"
-        )
+        labels = "use the labels of this CSV file, and number all of them in its order"
+        it.add_argument("--taxonomy", type=Path, metavar="FILE", help=labels)
+        images = "take the EXIF orientations from this directory of images"
+        it.add_argument("--images", type=Path, metavar="FOLDER", help=images)
+        rejected = "write every annotator's annotations, including rejected and contested ones"
         it.add_argument("--rejected", action="store_true", help=rejected)
     _path(coco, "target", "TO", "the COCO file to write")
     _path(voc, "target", "TO", "the directory to write; must be new or empty")
@@ -88,6 +102,8 @@ def _add_annotators(compare: argparse.ArgumentParser, annotate: argparse.Argumen
     _path(annotate, "record", "RECORD", "the record's JSON file; modified in place")
     images = "the directory with the images; the record identifies them by digest"
     annotate.add_argument("--images", type=Path, metavar="FOLDER", help=images)
+    partial = "continue if annotations are left out while an image of the record is unmatched"
+    annotate.add_argument("--partial", action="store_true", help=partial)
     for it in (compare, annotate):
         files = "one file per annotator, or one file with the work of several annotators"
         it.add_argument("annotations", type=Path, nargs="+", metavar="ANNOTATIONS", help=files)

@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
+import codecs
 import json
+import logging
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from decimal import Decimal
-from typing import Any
+from pathlib import Path
+from typing import Any, TypeVar
+
+LOG = logging.getLogger("precinto.annotations")
+"""Receives a warning for everything that a conversion changes or omits."""
+
+T = TypeVar("T")
 
 MAX_TEXT = 255
 """Characters of a name or label: file systems take no longer names."""
@@ -92,6 +100,31 @@ def numbers(values: Iterable[Value]) -> list[Decimal] | None:
     read = [it.number() for it in values]
     found = [it for it in read if it is not None]
     return found if len(found) == len(read) else None
+
+
+def decode(data: bytes, encoding: str = "UTF-8") -> str:
+    """Decodes a file; a byte order mark overrides `encoding`."""
+    codec = encoding
+    if data.startswith(codecs.BOM_UTF8):
+        codec = "utf-8-sig"
+    elif data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        codec = "utf-32"
+    elif data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        codec = "utf-16"
+    try:
+        return data.decode(codec).replace("\r\n", "\n").replace("\r", "\n")
+    except UnicodeError:
+        raise AnnotationError([f"is not valid {encoding} text"]) from None
+    except LookupError:
+        raise AnnotationError([f"declares the unknown encoding {encoding}"]) from None
+
+
+def read_file(path: Path, read: Callable[[str], T]) -> T:
+    """Returns what `read` makes of a file's text; each problem starts with the file's name."""
+    try:
+        return read(decode(path.read_bytes()))
+    except AnnotationError as error:
+        raise AnnotationError([f"{path}: {it}" for it in error.problems]) from None
 
 
 def read_json(text: str | bytes) -> Value:

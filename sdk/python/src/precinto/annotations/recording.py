@@ -12,7 +12,8 @@ from pathlib import PureWindowsPath
 from typing import Any
 
 from precinto.annotations.agreement import compare
-from precinto.annotations.reading import AnnotationError, read_json
+from precinto.annotations.names import NameIndex
+from precinto.annotations.reading import LOG, AnnotationError, read_json
 from precinto.annotations.records import AnnotationSet, annotation_json, read_images
 from precinto.annotations.shapes import Image, plain
 
@@ -22,18 +23,22 @@ _REPLACED = ("annotations", "agreement", "consensus", "adjudication")
 _AGREEMENT_STEP = Decimal("0.0001")
 
 
-def annotate(record: str | bytes, sets: Sequence[AnnotationSet], digests: Mapping[str, str]) -> str:
+def annotate(
+    record: str | bytes, sets: Sequence[AnnotationSet], digests: Mapping[str, str], *, partial: bool = False
+) -> str:
     """The record (JSON) with these annotations, a set of each annotator, instead of those that it had.
 
     Its images are found by `digests` (SHA-256 by file name); without one, an image's name is its digest.
-    What is drawn on other images is left out. Several annotators' agreement (mean overlap) and consensus
-    are computed anew. `AnnotationError` names all that a record cannot have.
+    Names match regardless of directories, case and Unicode form. Annotations on other images are left out
+    and logged; if an image of the record is unmatched too, that is an error unless `partial` is set.
+    Several annotators' agreement (mean overlap) and consensus are computed again. `AnnotationError` names
+    all that a record cannot have.
     """
     root = read_json(record)
     if root["taxonomy"].value is None:
         root["taxonomy"].refuse("is missing: the record must name the table of its labels")
     images = [it for it in read_images(root) if it]
-    placed = [_place(it, images, digests, root.problems) for it in sets]
+    placed = [_place(it, images, digests, root.problems, partial=partial) for it in sets]
     root.problems.extend(_counted_twice(placed))
     if root.problems:
         raise AnnotationError(root.problems)
@@ -55,15 +60,29 @@ def annotate(record: str | bytes, sets: Sequence[AnnotationSet], digests: Mappin
 
 
 def _place(
-    annotations: AnnotationSet, images: Sequence[Image], digests: Mapping[str, str], problems: list[str]
+    annotations: AnnotationSet,
+    images: Sequence[Image],
+    digests: Mapping[str, str],
+    problems: list[str],
+    *,
+    partial: bool,
 ) -> AnnotationSet:
     """What is drawn on the record's images, on these."""
     by_digest = {PureWindowsPath(it.name).stem: it for it in images}
     found: dict[Image, int] = {}
-    for place, it in enumerate(annotations.images):
-        name = PureWindowsPath(it.name)
-        image = by_digest.get(digests.get(name.name, name.stem))
+    files, file_digests = NameIndex(digests), list(digests.values())
+    left_out = []
+    for place, (it, own) in enumerate(zip(annotations.images, annotations.by_image(), strict=True)):
+        file = files.find(it.name)
+        image = by_digest.get(PureWindowsPath(it.name).stem.lower() if file is None else file_digests[file])
         if image is None:
+            if own:
+                reason = (
+                    "no single image file has this name"
+                    if file is None
+                    else "the file is not in the record"
+                )
+                left_out.append(f"{it.name}: {reason}; annotations not in the record: {len(own)}")
             continue
         if (image.width, image.height) != (it.width, it.height):
             sizes = f"{it.width} x {it.height} pixels, but {image.width} x {image.height} in the record"
@@ -75,6 +94,8 @@ def _place(
         problems.append(
             "none of the annotated images is in the record: are the files the same, byte for byte?"
         )
+    else:
+        _report_unmatched([it for it in images if it not in found], left_out, problems, partial=partial)
     places = {place: number for number, place in enumerate(found.values())}
     drawn = [replace(it, image=places[it.image]) for it in annotations.annotations if it.image in places]
     for label in sorted({it.label for it in drawn if not _LABEL.fullmatch(it.label)}):
@@ -86,6 +107,21 @@ def _place(
             f"author {author or '(none)'}: a record requires a pseudonym of 32 hexadecimal characters"
         )
     return AnnotationSet(tuple(found), tuple(drawn))
+
+
+def _report_unmatched(
+    unmatched: list[Image], left_out: list[str], problems: list[str], *, partial: bool
+) -> None:
+    """Refuses if annotations that are left out may belong to an unmatched image of the record."""
+    lines = [
+        *left_out,
+        *(f"{it.name}: no annotated image matches this image of the record" for it in unmatched),
+    ]
+    if unmatched and left_out and not partial:
+        problems += [*lines, "correct the names or the files, or accept the omission with --partial"]
+    else:
+        for it in lines:
+            LOG.warning("%s", it)
 
 
 def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from enum import StrEnum
@@ -77,6 +77,14 @@ class AnnotationSet:
             self, annotations=tuple(replace(it, shape=it.shape.bounds) for it in self.annotations)
         )
 
+    def class_numbers(self, labels: Sequence[str] | None = None) -> dict[str, int]:
+        """Numbers `labels` from 0, in their order; by default, the labels that occur here, sorted."""
+        used = sorted({it.label for it in self.annotations})
+        classes = {it: n for n, it in enumerate(used if labels is None else dict.fromkeys(labels))}
+        if unknown := [it for it in used if it not in classes]:
+            raise AnnotationError([f"label {it} is not in the list of classes" for it in unknown])
+        return classes
+
     def stems(self) -> list[str]:
         """The images' names without folder and ending, as formats with a file per image name those."""
         stems = [PureWindowsPath(it.name).stem for it in self.images]
@@ -88,13 +96,23 @@ class AnnotationSet:
         return stems
 
 
-def to_json(annotations: AnnotationSet) -> str:
-    """As a file of its own: images by name, and annotations as a record has them."""
-    document = {
-        "images": [{"name": it.name, "width": it.width, "height": it.height} for it in annotations.images],
+def to_json(annotations: AnnotationSet, *, consensus: bool = False) -> str:
+    """As a file of its own: images by name, and annotations as a record has them.
+
+    `consensus` marks all annotations as agreed, so that an export does not compare their authors again.
+    """
+    document: dict[str, Any] = {
+        "images": [_image_json(it) for it in annotations.images],
         "annotations": [annotation_json(it) for it in annotations.annotations],
     }
+    if consensus:
+        document["consensus"] = [it.id for it in annotations.annotations]
     return json.dumps(document, ensure_ascii=False, indent=1) + "\n"
+
+
+def _image_json(it: Image) -> dict[str, Any]:
+    orientation = {} if it.orientation == 1 else {"orientation": it.orientation}
+    return {"name": it.name, "width": it.width, "height": it.height, **orientation}
 
 
 def annotation_json(it: Annotation) -> dict[str, Any]:
@@ -145,9 +163,10 @@ def read_images(root: Value) -> list[Image | None]:
     for it in root["images"].items():
         digest = it["sha256"].value
         called = f"{digest}.{it['format'].value}"
-        images.append(
-            read_image(it, it["name"] if digest is None else Value(called, it.place, it.problems))
-        )
+        image = read_image(it, it["name"] if digest is None else Value(called, it.place, it.problems))
+        if image and digest is None and it["orientation"].value is not None:
+            image = replace(image, orientation=it["orientation"].whole(1, 8) or 1)
+        images.append(image)
     return images
 
 
@@ -194,7 +213,10 @@ def finish(
     source: Value, images: Iterable[Image | None], annotations: Iterable[Annotation | None]
 ) -> AnnotationSet:
     """What was read, if nothing was wrong with it; otherwise `AnnotationError`."""
-    read = AnnotationSet(tuple(it for it in images if it), tuple(it for it in annotations if it))
+    valid = {place: it for place, it in enumerate(images) if it}
+    places = {place: number for number, place in enumerate(valid)}
+    kept = (replace(it, image=places[it.image]) for it in annotations if it and it.image in places)
+    read = AnnotationSet(tuple(valid.values()), tuple(kept))
     for what, names in (
         ("image", [it.name for it in read.images]),
         ("annotation", [it.id for it in read.annotations]),

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from fractions import Fraction
 
-from precinto.annotations.agreement import Comparison, Finding
+from precinto.annotations.agreement import Comparison, Finding, aligned
 from precinto.annotations.records import AnnotationSet
+from precinto.annotations.shapes import Image
 
 
 def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> str:
     """How far they agree, and every contested place with what each says."""
-    left_out = len({it for drawn in annotators.values() for it in drawn.images}) - len(comparison.images)
+    left_out = len(omitted(comparison, annotators))
     contested = [it for it in comparison.findings if it.is_contested]
     proposed = sum(it.proposed is not None for it in comparison.findings)
     lines = [
@@ -25,6 +26,17 @@ def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> s
         *(f"  {_place(it, comparison)}: {_said(it, annotators)}" for it in contested),
     ]
     return "\n".join(lines)
+
+
+def omitted(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> dict[Image, list[str]]:
+    """Returns the images that were not compared, each with the annotators who have it."""
+    compared = set(comparison.images)
+    found: dict[Image, list[str]] = {}
+    for name, drawn in zip(annotators, aligned(list(annotators.values())), strict=True):
+        for it in drawn.images:
+            if it not in compared:
+                found.setdefault(it, []).append(name)
+    return found
 
 
 def _rounded(share: Fraction | None) -> str:

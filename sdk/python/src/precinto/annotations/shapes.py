@@ -6,11 +6,12 @@ floating point. So every conversion to another format and back gives exactly the
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 
-from precinto.annotations.reading import Value
+from precinto.annotations.reading import LOG, Value
 
 MICROPIXEL = Decimal("0.000001")
 """The finest step of a coordinate."""
@@ -22,6 +23,7 @@ SLACK = 1
 """Pixels by which a shape may stick out of its image, for other tools round; they are cut off."""
 
 _CORNERS = 3
+_MAX_DEGREES = 3600
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +84,18 @@ class Image:
     name: str
     width: int
     height: int
+    orientation: int = field(default=1, compare=False)
+    """EXIF orientation, from 1 to 8. The size and all shapes refer to the stored pixels."""
 
 
-def read_box(source: Value, image: Image, corners: Sequence[Decimal]) -> Box | None:
+def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: bool = False) -> Box | None:
     """The box from left, top to right, bottom; noted at `source` if there is none on this image."""
+    if clip and _sticks_out(image, corners):
+        sides = (image.width, image.height) * 2
+        cut = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
+        if cut[0] < cut[2] and cut[1] < cut[3]:
+            LOG.warning("%s: clipped to the image", source.place)
+            corners = cut
     edges = _on_image(source, image, corners)
     if edges is None:
         return None
@@ -96,7 +106,9 @@ def read_box(source: Value, image: Image, corners: Sequence[Decimal]) -> Box | N
     return Box(left, top, right - left, bottom - top)
 
 
-def read_polygon(source: Value, image: Image, coordinates: Sequence[Decimal]) -> Polygon | None:
+def read_polygon(
+    source: Value, image: Image, coordinates: Sequence[Decimal], *, clip: bool = False
+) -> Polygon | None:
     """The polygon through x, y, x, y, ...; noted at `source` if there is none on this image."""
     if len(coordinates) % 2 or not _CORNERS <= len(coordinates) // 2 <= MAX_POINTS:
         source.refuse(
@@ -104,6 +116,11 @@ def read_polygon(source: Value, image: Image, coordinates: Sequence[Decimal]) ->
             f" expected x and y of {_CORNERS} to {MAX_POINTS} points"
         )
         return None
+    if clip and _sticks_out(image, coordinates):
+        inside = _clip(image, coordinates)
+        if _CORNERS <= len(inside) // 2 <= MAX_POINTS:
+            LOG.warning("%s: clipped to the image", source.place)
+            coordinates = inside
     cut = _on_image(source, image, coordinates)
     if cut is None:
         return None
@@ -112,6 +129,51 @@ def read_polygon(source: Value, image: Image, coordinates: Sequence[Decimal]) ->
         source.refuse("the polygon has no area")
         return None
     return polygon
+
+
+def read_rotated(
+    source: Value, image: Image, corners: Sequence[Decimal], degrees: Decimal, *, clip: bool = False
+) -> Shape | None:
+    """Reads a box that is rotated clockwise around its centre, as a polygon.
+
+    Tools let the corners of a rotated box leave the image, so the polygon is always clipped.
+    """
+    left, top, right, bottom = corners
+    if abs(degrees) > _MAX_DEGREES:
+        source.refuse(f"the rotation {degrees:.12g} is not an angle in degrees")
+        return None
+    if not degrees % 180 or left >= right or top >= bottom:
+        return read_box(source, image, corners, clip=clip)
+    angle = math.radians(degrees)
+    cos, sin = (Decimal(f"{it:.15f}") for it in (math.cos(angle), math.sin(angle)))
+    x, y = (left + right) / 2, (top + bottom) / 2
+    coordinates: list[Decimal] = []
+    for it in Box(left - x, top - y, right - left, bottom - top).points:
+        coordinates += (x + it.x * cos - it.y * sin, y + it.x * sin + it.y * cos)
+    return read_polygon(source, image, coordinates, clip=True)
+
+
+def _sticks_out(image: Image, coordinates: Sequence[Decimal]) -> bool:
+    sides = (image.width, image.height)
+    return any(not -SLACK <= it <= sides[index % 2] + SLACK for index, it in enumerate(coordinates))
+
+
+def _clip(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
+    """Returns the part of a polygon that is on the image (Sutherland-Hodgman)."""
+    points = list(zip(coordinates[::2], coordinates[1::2], strict=True))
+    for axis, limit, sign in ((0, 0, 1), (1, 0, 1), (0, image.width, -1), (1, image.height, -1)):
+        kept = []
+        for start, end in zip(points, points[1:] + points[:1], strict=True):
+            before, after = ((it[axis] - limit) * sign for it in (start, end))
+            if before >= 0:
+                kept.append(start)
+            if before * after < 0:
+                share = before / (before - after)
+                kept.append(
+                    (start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share)
+                )
+        points = kept
+    return [number for it in points for number in it]
 
 
 def _on_image(source: Value, image: Image, coordinates: Sequence[Decimal]) -> list[Decimal] | None:

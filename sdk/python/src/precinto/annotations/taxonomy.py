@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from difflib import get_close_matches
 
+from precinto.annotations.names import folded
 from precinto.annotations.reading import AnnotationError
 from precinto.annotations.records import AnnotationSet
 from precinto.delimited import separator_of
@@ -47,9 +48,14 @@ def read_taxonomy(text: str) -> Taxonomy:
     return labels
 
 
+def labels_of(taxonomy: Taxonomy) -> list[str]:
+    """Returns the agreed labels in the order of the taxonomy's file."""
+    return list(dict.fromkeys(taxonomy.values()))
+
+
 def _form(spelling: str) -> str:
     """Without what never tells labels apart: capitals, and whether words are joined by blank, _ or -."""
-    return " ".join(spelling.casefold().replace("_", " ").replace("-", " ").split())
+    return " ".join(folded(spelling).replace("_", " ").replace("-", " ").split())
 
 
 def with_labels_of(taxonomy: Taxonomy, annotations: AnnotationSet) -> AnnotationSet:

@@ -7,15 +7,27 @@ the file tells: `edges` says so.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import math
+import re
+from collections.abc import Mapping, Sequence
 from decimal import Decimal
+from pathlib import PureWindowsPath
 from xml.etree import ElementTree as ET
 
-from precinto.annotations.reading import AnnotationError, Value, numbers
-from precinto.annotations.records import Annotation, AnnotationSet, finish, read_image
-from precinto.annotations.shapes import Box, Image, Polygon, plain, read_box
+from precinto.annotations.importing import Importer
+from precinto.annotations.names import NameIndex, file_name, folded
+from precinto.annotations.orientation import as_displayed
+from precinto.annotations.reading import LOG, AnnotationError, Value, decode, numbers
+from precinto.annotations.records import Annotation, AnnotationSet
+from precinto.annotations.shapes import Image, Polygon, Shape, plain, read_rotated
 
 _SIDES = ("xmin", "ymin", "xmax", "ymax")
+_DECLARED = re.compile(rb"""\s*<\?xml[^>]*?encoding\s*=\s*["']([\w.:-]{1,40})["']""")
+_DROPPED = {
+    "polygon": "only the box was imported",
+    "part": "the parts were not imported",
+}
+"""Elements of an object that are not read."""
 
 
 def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]:
@@ -23,8 +35,9 @@ def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]
     polygons = [it for it in annotations.annotations if isinstance(it.shape, Polygon)]
     if polygons:
         raise AnnotationError(
-            [f"annotation {it.id}: Pascal VOC has no polygons, only boxes" for it in polygons]
+            [f"annotation {it.id}: Pascal VOC has no polygons; --boxes writes its box" for it in polygons]
         )
+    annotations = as_displayed(annotations)
     files = zip(annotations.stems(), annotations.images, annotations.by_image(), strict=True)
     return {f"{stem}.xml": _image_xml(image, drawn, edges=edges) for stem, image, drawn in files}
 
@@ -47,55 +60,140 @@ def _image_xml(image: Image, annotations: list[Annotation], *, edges: bool) -> s
     return ET.tostring(root, encoding="unicode") + "\n"
 
 
-def from_voc(files: Mapping[str, str], *, edges: bool = False) -> AnnotationSet:
-    """Reads the files of a data set, by name."""
+def from_voc(
+    files: Mapping[str, str | bytes],
+    *,
+    edges: bool = False,
+    xml_names: bool = False,
+    images: Sequence[Image] = (),
+    tool: str | None = None,
+    clip: bool = False,
+    skip_invalid: bool = False,
+) -> AnnotationSet:
+    """Reads the files of a data set, by name; bytes are decoded as the file declares.
+
+    `xml_names` names each image after its XML file instead of `<filename>`. The other options are those
+    of `from_coco`.
+    """
     problems: list[str] = []
-    images: list[Image | None] = []
+    importer = Importer(problems, images, tool, skip_invalid=skip_invalid)
+    stems = NameIndex(PureWindowsPath(it.name).stem for it in images)
+    read: list[Image | None] = []
     annotations: list[Annotation] = []
     for name, text in sorted(files.items()):
         root = _parse(Value(text, name, problems))
         if root is None:
+            importer.accept(name)
             continue
-        file = Value(_fields(root), name, problems)
-        image = read_image(Value(_fields(root.find("size")), f"{name}: size", problems), file["filename"])
+        called = Value(_fields(root), name, problems)["filename"]
+        stem, written = PureWindowsPath(name).stem, PureWindowsPath(called.value or "")
+        if folded(stem) not in (folded(written.stem), folded(written.name)):
+            if xml_names:
+                called.value = stem + written.suffix
+            elif called.value:
+                LOG.warning(
+                    "%s: <filename> is %s; --xml-names uses the XML file's name", name, called.value
+                )
+        # Some tools write the name without a suffix, or with the suffix of an earlier format.
+        same_stem = stems.find(stem)
+        if same_stem is not None and (xml_names or folded(file_name(called.value or "")) == folded(stem)):
+            called.value = images[same_stem].name
+        image = importer.image(Value(_fields(root.find("size")), f"{name}: size", problems), called)
+        if not importer.accept(name) and skip_invalid:
+            continue
         for number, element in enumerate(root.findall("object"), 1):
             source = Value(_fields(element), f"{name}: object {number}", problems)
-            corners = Value(_fields(element.find("bndbox")), f"{source.place}.bndbox", problems)
-            shape = None if image is None else _read_box(corners, image, edges=edges)
+            shape = None if image is None else _read_shape(source, element, image, edges=edges, clip=clip)
             label = source["name"].text()
+            found = None
             if label and shape:
-                annotations.append(Annotation(str(len(annotations) + 1), len(images), label, shape))
-        images.append(image)
-    return finish(Value(None, "", problems), images, annotations)
+                score = source["confidence"] if source["score"].value is None else source["score"]
+                found = importer.scored(
+                    Annotation(str(len(annotations) + 1), len(read), label, shape), score
+                )
+            if importer.accept(source.place) and found:
+                annotations.append(found)
+                _log_dropped(source)
+        read.append(image)
+    return importer.finish(read, annotations)
 
 
 def _parse(source: Value) -> ET.Element | None:
+    text = source.value
+    if isinstance(text, bytes):
+        declared = _DECLARED.match(text)
+        encoding = declared[1].decode() if declared else "UTF-8"
+        try:
+            # A declaration that is readable as ASCII is not in UTF-16; .NET writes such files.
+            text = decode(text, "UTF-8" if encoding.upper() == "UTF-16" else encoding)
+        except AnnotationError as error:
+            source.refuse(str(error))
+            return None
     # Entities that a document type declares can grow without bound, and no such file has one.
-    if "<!DOCTYPE" in source.value:
+    if "<!DOCTYPE" in text:
         source.refuse("has a DOCTYPE, which is not allowed in a Pascal VOC file")
         return None
     try:
-        return ET.fromstring(source.value)  # noqa: S314
-    except ET.ParseError as error:
+        root = ET.fromstring(text.lstrip())  # noqa: S314
+    except (ET.ParseError, ValueError) as error:
         source.refuse(f"invalid XML: {error}")
         return None
+    for it in root.iter():
+        it.tag = it.tag.rpartition("}")[2].lower()
+    return root
 
 
 def _fields(element: ET.Element | None) -> dict[str, str]:
-    """The texts within an element."""
-    return {} if element is None else {it.tag: (it.text or "").strip() for it in element}
+    """Returns the texts within an element, including the `attributes` that CVAT writes."""
+    if element is None:
+        return {}
+    attributes = {
+        it.findtext("name", "").strip(): it.findtext("value", "").strip()
+        for it in element.findall("attributes/attribute")
+    }
+    return attributes | {it.tag: (it.text or "").strip() for it in element}
 
 
-def _read_box(source: Value, image: Image, *, edges: bool) -> Box | None:
-    sides = numbers(source[name] for name in _SIDES)
-    if sides is None:
+def _log_dropped(source: Value) -> None:
+    if source["difficult"].value in ("1", "true", "True"):
+        LOG.warning("%s: is marked difficult, and is read as an ordinary object", source.place)
+    for name, effect in _DROPPED.items():
+        if source[name].value is not None:
+            LOG.warning("%s.%s: %s", source.place, name, effect)
+
+
+def _read_shape(
+    source: Value, element: ET.Element, image: Image, *, edges: bool, clip: bool
+) -> Shape | None:
+    if (rotated := element.find("robndbox")) is not None:
+        return _read_robndbox(
+            Value(_fields(rotated), f"{source.place}.robndbox", source.problems), image, clip=clip
+        )
+    if len(element.findall("bndbox")) > 1:
+        source.refuse("has several bndbox elements; each box needs its own object")
+        return None
+    box = Value(_fields(element.find("bndbox")), f"{source.place}.bndbox", source.problems)
+    sides = numbers(box[name] for name in _SIDES)
+    degrees = source["rotation"].number() if source["rotation"].value else Decimal(0)
+    if sides is None or degrees is None:
         return None
     left, top, right, bottom = sides
     if not edges:
-        if min(left, top) < 1:
-            source.refuse(
-                f"{min(left, top)} is below 1, the first pixel; if coordinates start at 0, use --edges"
-            )
-            return None
+        if min(left, top) < 1 and not degrees:
+            reason = f"{min(left, top)} is below 1, the first pixel; if coordinates start at 0, use --edges"
+            if not clip:
+                box.refuse(reason)
+                return None
+            LOG.warning("%s: %s", box.place, reason)
         left, top = left - Decimal(1), top - Decimal(1)
-    return read_box(source, image, (left, top, right, bottom))
+    return read_rotated(box, image, (left, top, right, bottom), degrees, clip=clip)
+
+
+def _read_robndbox(source: Value, image: Image, *, clip: bool) -> Shape | None:
+    """Reads the rotated box of roLabelImg: centre, size, and a clockwise angle in radians."""
+    read = numbers(source[name] for name in ("cx", "cy", "w", "h", "angle"))
+    if read is None:
+        return None
+    x, y, width, height, angle = read
+    corners = (x - width / 2, y - height / 2, x + width / 2, y + height / 2)
+    return read_rotated(source, image, corners, Decimal(math.degrees(angle)), clip=clip)

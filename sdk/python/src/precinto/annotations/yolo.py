@@ -1,34 +1,55 @@
 """YOLO: a text file per image with a line per object, in fractions of the image's width and height.
 
 A line is `class x y width height`, with x and y of the *centre*, or `class x1 y1 x2 y2 x3 y3 ...` for an
-outline. The class is a line number, from 0, of the file `classes.txt`. Sizes of images stand nowhere.
+outline; a detector appends its confidence. The class is a number from 0, which `classes.txt` or
+`data.yaml` names. The files do not contain the sizes of the images.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from decimal import Decimal
+from pathlib import PureWindowsPath
 
-from precinto.annotations.reading import AnnotationError, Value, numbers
-from precinto.annotations.records import Annotation, AnnotationSet, finish
-from precinto.annotations.shapes import Box, Image, Shape, plain, read_box, read_polygon
+from precinto.annotations.classes import read_class_list
+from precinto.annotations.files import PNG_AND_JPEG
+from precinto.annotations.importing import Importer
+from precinto.annotations.names import NameIndex
+from precinto.annotations.orientation import as_displayed, turned
+from precinto.annotations.reading import LOG, AnnotationError, Value, numbers
+from precinto.annotations.records import Annotation, AnnotationSet
+from precinto.annotations.shapes import Box, Image, Polygon, Shape, plain, read_box, read_polygon
 
 CLASSES = "classes.txt"
 """The file with the labels."""
+COLUMNS = ("box", "box,confidence", "confidence,box", "polygon", "polygon,confidence")
+"""Layouts of the columns after the class. Further columns after a box are ignored."""
 
 _STEP = Decimal(1).scaleb(-14)
 """So fine that on the widest image a coordinate comes back to its millionth of a pixel."""
 _BOX_NUMBERS = 4
+_TRIANGLE_NUMBERS = 6
+_NO_FRACTION = 2
+"""A coordinate from here on is a pixel or an id, and is never clipped."""
 
 
-def to_yolo(annotations: AnnotationSet) -> dict[str, str]:
-    """Files by name. Labels and shapes alone are kept."""
-    labels = sorted({it.label for it in annotations.annotations})
-    files = {CLASSES: "".join(f"{label}\n" for label in labels)}
+def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) -> dict[str, str]:
+    """Returns the files by name, with labels and shapes only; `labels` fixes the classes and their order.
+
+    A data set has either boxes or polygons, so if there is any polygon, boxes are written as four corners.
+    """
+    annotations = as_displayed(annotations)
+    classes = annotations.class_numbers(labels)
+    outlines = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
+    files = {CLASSES: "".join(f"{label}\n" for label in classes)}
     for stem, image, drawn in zip(
         annotations.stems(), annotations.images, annotations.by_image(), strict=True
     ):
-        lines = [f"{labels.index(it.label)} {_fractions(it.shape, image)}\n" for it in drawn]
+        lines = [
+            f"{classes[it.label]} {_fractions(Polygon(it.shape.points) if outlines else it.shape, image)}\n"
+            for it in drawn
+        ]
         if f"{stem}.txt" == CLASSES:
             raise AnnotationError([f"{image.name}: its file would be {CLASSES}, which holds the labels"])
         files[f"{stem}.txt"] = "".join(lines)
@@ -45,43 +66,147 @@ def _fractions(shape: Shape, image: Image) -> str:
     return " ".join(plain((it / sides[index % 2]).quantize(_STEP)) for index, it in enumerate(pixels))
 
 
-def from_yolo(files: Mapping[str, str], images: Sequence[Image]) -> AnnotationSet:
-    """Reads a data set's files, by name; an image without a file shows nothing."""
+def from_yolo(
+    files: Mapping[str, str],
+    images: Sequence[Image],
+    *,
+    classes: Mapping[int, str] | None = None,
+    columns: str | None = None,
+    tool: str | None = None,
+    clip: bool = False,
+    skip_invalid: bool = False,
+) -> AnnotationSet:
+    """Reads a data set's files, by name; an image without a file shows nothing.
+
+    `classes` replaces `classes.txt`. `columns` is one of `COLUMNS`; by default, the number of columns
+    decides. The other options are those of `from_coco`.
+    """
+    if columns not in (None, *COLUMNS):
+        raise AnnotationError([f"columns: expected one of {'; '.join(COLUMNS)}"])
     problems: list[str] = []
-    lines = enumerate(files.get(CLASSES, "").splitlines(), 1)
-    labels = [Value(it, f"{CLASSES}, line {number}", problems).text() for number, it in lines]
-    if not labels:
+    importer = Importer(problems, (), tool, skip_invalid=skip_invalid)
+    if classes is None:
+        classes = read_class_list(files.get(CLASSES, ""), f"{CLASSES}, ", problems)
+    if not classes:
         problems.append(f"{CLASSES}: is missing or empty; it must list the classes, one per line")
-    stems = AnnotationSet(tuple(images), ()).stems()
-    places = {f"{stem}.txt": place for place, stem in enumerate(stems)}
+    lines = {
+        name: [
+            Value(line.split(), f"{name}, line {number}", problems)
+            for number, line in enumerate(text.removeprefix("\ufeff").splitlines(), 1)
+            if line.strip()
+        ]
+        for name, text in sorted(files.items())
+        if name != CLASSES
+    }
+    if columns is None:
+        _check_columns([it for file in lines.values() for it in file])
+    importer.keep_problems()
+    displayed = [turned(it) for it in _without_copies(images)]
+    stems = NameIndex(AnnotationSet(tuple(displayed), ()).stems())
+    labelled: dict[int, str] = {}
     annotations: list[Annotation] = []
-    for name, text in sorted(files.items()):
-        if name == CLASSES:
-            continue
-        if name not in places:
+    for name, file in lines.items():
+        place = stems.find(PureWindowsPath(name).stem)
+        if place is None:
             problems.append(f"{name}: no image with this name found")
+        elif labelled.setdefault(place, name) != name:
+            problems.append(f"{name}: {labelled[place]} has the labels of the same image")
+        if not importer.accept(name) or place is None:
             continue
-        for number, line in enumerate(text.splitlines(), 1):
-            if line.strip():
-                source = Value(line.split(), f"{name}, line {number}", problems)
-                label, shape = _read_line(source, labels, images[places[name]])
-                if label and shape:
-                    annotations.append(Annotation(str(len(annotations) + 1), places[name], label, shape))
-    return finish(Value(None, "", problems), images, annotations)
+        for source in file:
+            label = _read_class(source, classes)
+            shape, score = _read_columns(source, displayed[place], columns, clip=clip)
+            found = None
+            if label and shape:
+                found = importer.scored(
+                    Annotation(str(len(annotations) + 1), place, label, shape), score, strict=True
+                )
+            if importer.accept(source.place) and found:
+                annotations.append(found)
+    return importer.finish(displayed, _with_boxes(annotations))
 
 
-def _read_line(
-    source: Value, labels: Sequence[str | None], image: Image
-) -> tuple[str | None, Shape | None]:
-    first, *rest = (Value(it, source.place, source.problems) for it in source.value)
-    number = first.whole(0, len(labels) - 1) if labels else None
-    label = None if number is None else labels[number]
-    fractions = numbers(rest)
+def _without_copies(images: Sequence[Image]) -> list[Image]:
+    """Omits a scanner's original, such as `a.tif`, if the PNG or JPEG copy for the tool is there too."""
+    paths = [PureWindowsPath(it.name) for it in images]
+    copies = {it.stem: it.name for it in paths if it.suffix.lower() in PNG_AND_JPEG}
+    kept = []
+    for image, path in zip(images, paths, strict=True):
+        if path.suffix.lower() not in PNG_AND_JPEG and path.stem in copies:
+            LOG.warning("passed over %s: the labels are applied to %s", image.name, copies[path.stem])
+        else:
+            kept.append(image)
+    return kept
+
+
+def _check_columns(lines: Sequence[Value]) -> None:
+    """Refuses a data set whose every line could be a box with a track id or with keypoints."""
+    rows = [numbers(Value(it, "", []) for it in line.value[1:]) or [] for line in lines]
+    if len({len(it) for it in rows}) != 1 or len(rows[0]) < _TRIANGLE_NUMBERS:
+        return
+    margin = Decimal("0.501")
+    if not all(
+        w > 0 < h and max(abs(2 * x - 1) + w, abs(2 * y - 1) + h) <= 2 * margin for x, y, w, h, *_ in rows
+    ):
+        return
+    count = len(rows[0])
+    tracks = count == _TRIANGLE_NUMBERS and all(it[-1] >= 1 for it in rows)
+    keypoints = (count - _BOX_NUMBERS) % 3 == 0 and all(
+        flag in (0, 1, 2) for it in rows for flag in it[6::3]
+    )
+    if tracks or keypoints:
+        extra = "a confidence and a track id" if tracks else "keypoints"
+        lines[0].refuse(f"could be a polygon, or a box with {extra}; specify --columns")
+    elif count == _TRIANGLE_NUMBERS:
+        LOG.warning("every line was read as a triangle; for boxes with further columns, specify --columns")
+
+
+def _read_class(source: Value, classes: Mapping[int, str]) -> str | None:
+    if not classes:
+        return None
+    first = Value(source.value[0], source.place, source.problems)
+    if first.value.isascii() and first.value.isdigit() and int(first.value[:20]) in classes:
+        return classes[int(first.value[:20])]
+    number = first.whole(0, max(classes))
+    if number is not None and number not in classes:
+        source.refuse(f"class {number} has no name")
+    return None if number is None else classes.get(number)
+
+
+def _read_columns(
+    source: Value, image: Image, columns: str | None, *, clip: bool
+) -> tuple[Shape | None, Value]:
+    """Returns a line's shape, and the column with its confidence."""
+    rest = [Value(it, source.place, source.problems) for it in source.value[1:]]
+    if columns is None:
+        columns = "box" if len(rest) in (_BOX_NUMBERS, _BOX_NUMBERS + 1) else "polygon"
+        columns += ",confidence" if len(rest) % 2 and len(rest) > _BOX_NUMBERS else ""
+    layout = columns.split(",")
+    score = Value(None, source.place, source.problems)
+    if "box" in layout and len(rest) < _BOX_NUMBERS + len(layout) - 1:
+        source.refuse(f"{len(rest)} numbers are too few for the columns {columns}")
+        return None, score
+    if "confidence" in layout and rest:
+        score = rest.pop(0 if layout[0] == "confidence" else _BOX_NUMBERS if "box" in layout else -1)
+    fractions = numbers(rest[:_BOX_NUMBERS] if "box" in layout else rest)
     if fractions is None:
-        return label, None
+        return None, score
+    clip = clip and all(it < _NO_FRACTION for it in fractions)
     sides = (image.width, image.height)
     pixels = [it * sides[index % 2] for index, it in enumerate(fractions)]
-    if len(pixels) != _BOX_NUMBERS:
-        return label, read_polygon(source, image, pixels)
+    if "polygon" in layout:
+        return read_polygon(source, image, pixels, clip=clip), score
     x, y, width, height = pixels
-    return label, read_box(source, image, (x - width / 2, y - height / 2, x + width / 2, y + height / 2))
+    corners = (x - width / 2, y - height / 2, x + width / 2, y + height / 2)
+    return read_box(source, image, corners, clip=clip), score
+
+
+def _with_boxes(annotations: list[Annotation]) -> list[Annotation]:
+    """Restores the boxes that `to_yolo` wrote as four corners because of other polygons."""
+    upright = [it.shape.points == it.shape.bounds.points for it in annotations]
+    if all(upright):
+        return annotations
+    return [
+        replace(it, shape=it.shape.bounds) if box else it
+        for it, box in zip(annotations, upright, strict=True)
+    ]

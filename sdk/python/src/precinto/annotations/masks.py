@@ -1,0 +1,56 @@
+"""Bounding boxes of COCO's run-length encoded (RLE) masks."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+
+from precinto.annotations.reading import Value
+from precinto.annotations.shapes import Image
+
+_MAX_BITS = 45
+"""Bits of a run: the largest image has fewer than 2^40 pixels."""
+
+
+def mask_corners(mask: Value, image: Image) -> list[Decimal] | None:
+    """Returns left, top, right and bottom of a mask. Runs go down the columns, background first."""
+    counts = mask["counts"].value
+    runs = _decompress(counts) if isinstance(counts, str) else counts
+    if (
+        mask["size"].value != [image.height, image.width]
+        or not isinstance(runs, list)
+        or not all(isinstance(it, int) and it >= 0 for it in runs)
+        or sum(runs) != image.width * image.height
+    ):
+        mask.refuse(f"is not a valid RLE mask of {image.width} x {image.height} pixels")
+        return None
+    columns: list[int] = []
+    rows: list[int] = []
+    start = 0
+    for number, run in enumerate(runs):
+        if number % 2 and run:
+            (left, top), (right, bottom) = (divmod(it, image.height) for it in (start, start + run - 1))
+            columns += (left, right)
+            rows += (top, bottom) if left == right else (0, image.height - 1)
+        start += run
+    if not columns:
+        mask.refuse("the mask is empty")
+        return None
+    return [Decimal(it) for it in (min(columns), min(rows), max(columns) + 1, max(rows) + 1)]
+
+
+def _decompress(text: str) -> list[int] | None:
+    """Decodes signed numbers of five bits a character; from the fourth on, each is a difference."""
+    runs: list[int] = []
+    number = bits = 0
+    for character in text:
+        code = ord(character) - ord("0")
+        if code not in range(64) or bits >= _MAX_BITS:
+            return None
+        number |= (code & 0x1F) << bits
+        bits += 5
+        if not code & 0x20:
+            if code & 0x10:
+                number -= 1 << bits
+            runs.append(number + (runs[-2] if runs[2:] else 0))
+            number = bits = 0
+    return None if bits else runs

@@ -1,0 +1,38 @@
+"""Matches the names of images across tools, which differ in directories, case and Unicode form."""
+
+from __future__ import annotations
+
+import unicodedata
+from collections.abc import Callable, Iterable
+from pathlib import PureWindowsPath
+
+
+def folded(name: str) -> str:
+    """Returns the name in one case and one Unicode form, with forward slashes."""
+    return unicodedata.normalize("NFC", unicodedata.normalize("NFD", name).casefold()).replace("\\", "/")
+
+
+def file_name(name: str) -> str:
+    """Returns the name without its directories."""
+    return PureWindowsPath(name).name
+
+
+_FORMS: tuple[Callable[[str], str], ...] = (str, folded, file_name, lambda it: folded(file_name(it)))
+"""Forms in which names are compared, the strictest first."""
+
+
+class NameIndex:
+    """A list of names in which other spellings can be looked up."""
+
+    def __init__(self, names: Iterable[str]) -> None:
+        self._positions: list[dict[str, list[int]]] = [{} for _ in _FORMS]
+        for position, name in enumerate(names):
+            for form, positions in zip(_FORMS, self._positions, strict=True):
+                positions.setdefault(form(name), []).append(position)
+
+    def find(self, name: str) -> int | None:
+        """Returns the position of the closest match, or `None` if there is none or several."""
+        for form, positions in zip(_FORMS, self._positions, strict=True):
+            if found := positions.get(form(name)):
+                return found[0] if len(found) == 1 else None
+        return None

@@ -1,0 +1,51 @@
+"""EXIF orientation: tools draw on the displayed image, and annotations refer to the stored pixels."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from precinto.annotations.records import AnnotationSet
+from precinto.annotations.shapes import Box, Image, Point, Polygon, Shape
+
+_INVERSE = {6: 8, 8: 6}
+"""The quarter turns undo each other; every other orientation undoes itself."""
+_TRANSPOSED = (5, 6, 7, 8)
+
+
+def turned(image: Image) -> Image:
+    """Returns the image with width and height swapped if its orientation swaps them."""
+    if image.orientation in _TRANSPOSED:
+        return replace(image, width=image.height, height=image.width)
+    return image
+
+
+def as_stored(displayed: AnnotationSet) -> AnnotationSet:
+    """Converts sizes and shapes from the displayed images to the stored pixels."""
+    return _convert(displayed, {})
+
+
+def as_displayed(stored: AnnotationSet) -> AnnotationSet:
+    """Converts sizes and shapes from the stored pixels to the displayed images."""
+    return _convert(stored, _INVERSE)
+
+
+def _convert(source: AnnotationSet, inverse: Mapping[int, int]) -> AnnotationSet:
+    annotations = []
+    for it in source.annotations:
+        image = source.images[it.image]
+        orientation = inverse.get(image.orientation, image.orientation)
+        annotations.append(
+            it if orientation == 1 else replace(it, shape=_turn(it.shape, image, orientation))
+        )
+    return AnnotationSet(tuple(map(turned, source.images)), tuple(annotations))
+
+
+def _turn(shape: Shape, image: Image, orientation: int) -> Shape:
+    points = []
+    for it in shape.points:
+        x = image.width - it.x if orientation in (2, 3, 6, 7) else it.x
+        y = image.height - it.y if orientation in (3, 4, 7, 8) else it.y
+        points.append(Point(y, x) if orientation in _TRANSPOSED else Point(x, y))
+    polygon = Polygon(tuple(points))
+    return polygon.bounds if isinstance(shape, Box) else polygon
