@@ -318,6 +318,12 @@ def test_further_yolo_columns_are_not_coordinates(more):
     assert shapes(yolo(f"0 0.5 0.5 0.2 0.1 {more}", columns="box")) == [box(80, 45, 40, 10)]
 
 
+def test_coco_ids_may_be_floats_or_repeated():
+    sides = {"bbox": [1, 1, 5, 5], "image_id": 1.0, "category_id": 1.0, "id": 7.0}
+    assert [it.id for it in from_coco(coco(sides)).annotations] == ["7"]
+    assert [it.id for it in from_coco(coco(sides, sides)).annotations] == ["1", "2"]
+
+
 def test_shapes_can_be_clipped():
     assert shapes(yolo("0 1 0.5 0.2 0.1", clip=True)) == [box(180, 45, 20, 10)]
     text = coco({"segmentation": [[180, 10, 220, 10, 180, 50]]})

@@ -6,6 +6,7 @@ question.
 
 from __future__ import annotations
 
+import io
 import logging
 import sys
 from argparse import Namespace
@@ -312,4 +313,7 @@ _COMMANDS = {
 }
 
 if __name__ == "__main__":
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        # A label may have characters that the terminal's encoding lacks.
+        sys.stdout.reconfigure(errors="backslashreplace")
     sys.exit(main(sys.argv[1:]))

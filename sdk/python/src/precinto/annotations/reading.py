@@ -72,6 +72,9 @@ class Value:
         """An identifier: a text, or a whole number."""
         if isinstance(self.value, int) and not isinstance(self.value, bool):
             return str(self.value)
+        # Data frames write the id 1 as 1.0.
+        if isinstance(self.value, Decimal) and (whole := re.fullmatch(r"(-?\d+)\.0+", str(self.value))):
+            return whole[1]
         return self.text()
 
     def number(self) -> Decimal | None:
