@@ -76,7 +76,7 @@ pub use offender::RepeatOffender;
 pub use pattern::Planted;
 pub use sample::{Options, Sample};
 pub use trade_document::TradeDocument;
-pub use write::{Manifest, write};
+pub use write::{Manifest, write, write_demo};
 pub use xray::Scan;
 
 /// Why no sample is drawn.

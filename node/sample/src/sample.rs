@@ -111,7 +111,14 @@ impl Sample {
 
     /// X-ray images with their entries of reference data.
     pub fn scans(&self) -> impl Iterator<Item = Scan> + '_ {
-        (0..self.options.images).map(|number| xray::scan(self, number))
+        (0..self.options.images).map(|number| xray::scan(self, number, None))
+    }
+
+    /// Returns the scans of the demo network. Any 24 in a row include every review state, a polygon, a scan with two
+    /// views and a 16-bit image. The frequent threat depends on the member.
+    pub fn demo_scans(&self) -> impl Iterator<Item = Scan> + '_ {
+        let scan = |number| xray::scan(self, number, Some(xray::plan(self.country.code, number)));
+        (0..self.options.images).map(scan)
     }
 
     /// What a model could find in the control results.
@@ -144,7 +151,12 @@ impl Sample {
 
     /// Pseudonym of one of the member's officers.
     pub(crate) fn officer(&self, dice: &mut Dice) -> String {
-        let mut name = self.dice("officer", dice.below(OFFICERS));
+        self.pseudonym("officer", dice.below(OFFICERS))
+    }
+
+    /// Pseudonym of the member's person with this number in a group.
+    pub(crate) fn pseudonym(&self, group: &str, number: u64) -> String {
+        let mut name = self.dice(group, number);
         format!("{:016x}{:016x}", name.bits(), name.bits())
     }
 }

@@ -8,7 +8,7 @@ use std::{
 
 use serde::Serialize;
 
-use crate::{Options, Planted, RepeatOffender, Sample, SampleError};
+use crate::{Options, Planted, RepeatOffender, Sample, SampleError, Scan};
 
 /// What a folder with a sample holds; the folder has it, too, as `manifest.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -31,7 +31,7 @@ pub struct Manifest {
     pub control_results: u64,
     /// Documents in `corrections.jsonl`: new versions of some of them, to be filed afterwards.
     pub corrections: u64,
-    /// Documents in `reference-data.jsonl`, and files in `images`, named by their digests.
+    /// Documents in `reference-data.jsonl`. Their files are in `images`, named by their digests.
     pub images: u64,
     /// What a model could find in the control results.
     pub planted: Vec<Planted>,
@@ -46,19 +46,37 @@ pub struct Manifest {
 /// As [`Sample::new`]; if the folder is not empty, or cannot be written to.
 pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
     let sample = Sample::new(options)?;
+    write_with(&sample, sample.scans(), folder)
+}
+
+/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`].
+///
+/// # Errors
+/// If the folder is not empty, or cannot be written to.
+pub fn write_demo(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
+    write_with(sample, sample.demo_scans(), folder)
+}
+
+fn write_with(
+    sample: &Sample,
+    scans: impl Iterator<Item = Scan>,
+    folder: &Path,
+) -> Result<Manifest, SampleError> {
     let failed = |error| SampleError::Files { folder: folder.into(), error };
     fs::create_dir_all(folder).map_err(failed)?;
     if fs::read_dir(folder).map_err(failed)?.next().is_some() {
         return Err(SampleError::NotEmpty(folder.into()));
     }
-    fill(&sample, folder).map_err(failed)
+    fill(sample, scans, folder).map_err(failed)
 }
 
-fn fill(sample: &Sample, folder: &Path) -> io::Result<Manifest> {
+fn fill(sample: &Sample, scans: impl Iterator<Item = Scan>, folder: &Path) -> io::Result<Manifest> {
     let images = folder.join("images");
     fs::create_dir(&images)?;
-    let scans = sample.scans().map(|scan| {
-        fs::write(images.join(scan.sha256).with_extension("png"), scan.image)?;
+    let scans = scans.map(|scan| {
+        for (sha256, file) in [(scan.sha256, scan.image)].into_iter().chain(scan.other_views) {
+            fs::write(images.join(sha256).with_extension("png"), file)?;
+        }
         Ok(scan.record)
     });
     let options = &sample.options;

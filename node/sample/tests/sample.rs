@@ -76,6 +76,34 @@ fn all_records_of_all_members_are_good() {
 }
 
 #[test]
+fn demo_scans_are_valid_and_cover_every_review_state() {
+    let checker = Checker::new(Tables::default());
+    let now_ms = options("", 0, 0).until.start_ms();
+    for (member, narcotics) in [("uy-dna", 1), ("cl-sna", 4), ("pe-sunat", 7)] {
+        let mut records = Vec::new();
+        for scan in sample(member, 0, 24).demo_scans() {
+            let schema = Schema::newest(RecordType::ReferenceData);
+            let checked = checker.check(schema, scan.record.as_bytes(), now_ms);
+            assert_eq!(checked.err(), None, "{}", scan.record);
+            records.push(scan.record);
+        }
+        let count = |parts: &[&str]| {
+            records.iter().filter(|record| parts.iter().all(|it| record.contains(it))).count()
+        };
+        assert_eq!(count(&[r#""nature":"synthetic""#]), 24);
+        assert_eq!(count(&[r#""annotations""#]), 21);
+        assert_eq!(count(&[r#""proposed""#]), 5);
+        assert_eq!(count(&[r#""proposed""#, r#""agreement""#]), 3);
+        assert_eq!(count(&[r#""agreement""#, r#""consensus""#]), 7);
+        assert_eq!(count(&[r#""adjudication""#, r#""rejected""#]), 1);
+        for part in [r#""polygon""#, r#""view":"top""#, r#""bit_depth":16"#] {
+            assert_eq!(count(&[part]), 1, "{part}");
+        }
+        assert_eq!(count(&[r#""irregularities":["drugs"]"#]), narcotics, "{member}");
+    }
+}
+
+#[test]
 fn every_authorization_has_a_company_with_a_unique_accented_name() {
     for member in MEMBERS {
         let sample = sample(member, 0, 0);

@@ -31,7 +31,7 @@ struct Agreement {
 }
 
 /// The tour expects that uy-dna and br-rfb exchange control results under `pool` only, and no images.
-const AGREEMENTS: [Agreement; 6] = [
+const AGREEMENTS: [Agreement; 7] = [
     Agreement {
         id: "pool",
         parties: &[],
@@ -51,6 +51,13 @@ const AGREEMENTS: [Agreement; 6] = [
         parties: &["pe-sunat", "cl-sna"],
         shares: &[(ControlResult, &[]), (ReferenceData, &[])],
         purposes: &[RiskModels, Training, JointOperation],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "xray-pool",
+        parties: &["uy-dna", "pe-sunat", "cl-sna"],
+        shares: &[(ReferenceData, &[])],
+        purposes: &[RiskModels, Training],
         state: State::InForce,
     },
     Agreement {

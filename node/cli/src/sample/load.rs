@@ -9,7 +9,7 @@ use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use precinto_client::{Client, ClientError};
 use precinto_protocol::{aeo::Date, genesis::Genesis, registry::Node};
-use precinto_sample::{Options, Sample, write};
+use precinto_sample::{Options, Sample, write_demo};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -129,7 +129,8 @@ async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     let folder = folder(dir, &id);
     let to = folder.clone();
     let written = tokio::task::spawn_blocking(move || {
-        write(options.clone(), &to).and_then(|_| Sample::new(options))
+        let sample = Sample::new(options)?;
+        write_demo(&sample, &to).map(|_| sample)
     });
     let staff = Staff::create(dir, node).await;
     let staff = staff.with_context(|| format!("failed to create the sample accounts of {id}"))?;

@@ -9,7 +9,7 @@ use precinto_protocol::{hash::sha256, tables::TableKind};
 use super::load::Member;
 use crate::{WAIT, record::upload, tx};
 
-/// The taxonomy that the sample images name. The tour also uses `tool.drill`.
+/// The taxonomy that the sample images name. Only a mistaken annotator uses `tool.drill`.
 const LABELS: &str = "\
 code,title
 cargo.pallet,Pallet

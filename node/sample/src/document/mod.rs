@@ -2,6 +2,7 @@
 //!
 //! The order of fields here is the order in the text, which no library's settings change.
 
+mod annotations;
 mod authorization;
 mod codes;
 mod control_result;

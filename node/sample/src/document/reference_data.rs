@@ -2,24 +2,24 @@
 
 use serde::Serialize;
 
-use super::{HS_EDITION, Identifier, Quantity, text};
+use super::{HS_EDITION, Identifier, Quantity, annotations::Annotations, text};
 use crate::{
     consignment::Consignment,
     dice::Dice,
     irregularity::{Hidden, Irregularity},
     sample::Sample,
-    xray::{HEIGHT, Mark, WIDTH},
+    xray::{HEIGHT, Plan, View, WIDTH},
 };
 
 /// What there is to say of an image.
 pub(crate) struct Picture<'a> {
     /// From 0.
     pub(crate) number: u64,
-    pub(crate) sha256: &'a str,
-    pub(crate) bytes: usize,
+    pub(crate) views: &'a [View],
     pub(crate) consignment: Consignment<'a>,
     pub(crate) hidden: Option<&'static Irregularity>,
-    pub(crate) marks: Vec<Mark>,
+    /// Present for the scans of the demo network.
+    pub(crate) plan: Option<Plan>,
 }
 
 #[derive(Serialize)]
@@ -28,13 +28,14 @@ struct ReferenceData<'a> {
     nature: &'static str,
     captured: String,
     entered: String,
-    images: [Image<'a>; 1],
+    images: Vec<Image<'a>>,
     device: Device,
     identifiers: [Identifier; 1],
     hs_edition: &'static str,
     goods: Contents,
     taxonomy: Taxonomy,
-    annotations: Vec<Annotation<'a>>,
+    #[serde(flatten)]
+    annotations: Annotations,
     anonymization: Anonymization<'a>,
     licence: Licence,
     author: &'a str,
@@ -85,31 +86,6 @@ struct Taxonomy {
 }
 
 #[derive(Serialize)]
-struct Annotation<'a> {
-    id: String,
-    image: u32,
-    label: &'static str,
-    shape: Shape,
-    author: &'a str,
-    method: &'static str,
-    tool: &'static str,
-    review: &'static str,
-}
-
-#[derive(Serialize)]
-struct Shape {
-    r#box: Rectangle,
-}
-
-#[derive(Serialize)]
-struct Rectangle {
-    x: String,
-    y: String,
-    width: String,
-    height: String,
-}
-
-#[derive(Serialize)]
 struct Anonymization<'a> {
     images: &'static str,
     metadata: &'static str,
@@ -124,44 +100,29 @@ struct Licence {
 
 /// The text of an entry.
 pub(crate) fn reference_data(sample: &Sample, picture: &Picture<'_>, dice: &mut Dice) -> String {
-    let Picture { number, sha256, bytes, consignment, hidden, marks } = picture;
+    let Picture { number, views, consignment, hidden, plan } = picture;
     let captured = sample.calendar.event(*number, sample.options.images, dice);
     let entered = sample.calendar.entered(captured, dice);
     let author = sample.officer(dice);
     // A quarter waits for a second person.
     let review = if dice.chance(250) { "proposed" } else { "accepted" };
-    let annotation = |(number, mark): (usize, &Mark)| Annotation {
-        id: format!("a{}", number + 1),
-        image: 0,
-        label: mark.label,
-        shape: rectangle(mark),
-        author: &author,
-        method: "tool",
-        tool: "precinto sample",
-        review,
+    let goods = contents(consignment, *hidden, dice);
+    let annotations = match plan {
+        Some(plan) => Annotations::planned(sample, *plan, views, &author, entered, dice),
+        None => Annotations::of_one(views, &author, review),
     };
     text(&ReferenceData {
         reference: sample.reference("XR", *number),
         nature: "synthetic",
         captured: sample.calendar.text(captured),
         entered: sample.calendar.text(entered),
-        images: [Image {
-            sha256,
-            bytes: *bytes,
-            format: "png",
-            width: WIDTH,
-            height: HEIGHT,
-            bit_depth: 8,
-            view: "side",
-            energies: [6_000],
-            resolution: "20",
-        }],
-        device: Device { maker: "Precinto", model: "sample" },
+        images: views.iter().map(image).collect(),
+        device: Device { maker: "Precinto", model: plan.map_or("sample", |it| it.scanner) },
         identifiers: [Identifier { scheme: "container", value: consignment.container.into() }],
         hs_edition: HS_EDITION,
-        goods: contents(consignment, *hidden, dice),
+        goods,
         taxonomy: Taxonomy { table: "cargo-labels", version: "2026-1" },
-        annotations: marks.iter().enumerate().map(annotation).collect(),
+        annotations,
         anonymization: Anonymization { images: "none-there", metadata: "none-there", by: &author },
         licence: Licence { r#use: "open", text: "CC0-1.0" },
         author: &author,
@@ -190,8 +151,16 @@ fn contents(
     }
 }
 
-fn rectangle(mark: &Mark) -> Shape {
-    let [x, y, width, height] =
-        [mark.area.x, mark.area.y, mark.area.width, mark.area.height].map(|it| it.to_string());
-    Shape { r#box: Rectangle { x, y, width, height } }
+fn image(view: &View) -> Image<'_> {
+    Image {
+        sha256: &view.sha256,
+        bytes: view.file.len(),
+        format: "png",
+        width: WIDTH,
+        height: HEIGHT,
+        bit_depth: view.bit_depth.into(),
+        view: view.name,
+        energies: [6_000],
+        resolution: "20",
+    }
 }

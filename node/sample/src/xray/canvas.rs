@@ -42,4 +42,10 @@ impl Canvas {
         let pixel = |light: &u32| (light * 245 / FULL) as u8 + dice.below(9) as u8;
         self.0.iter().map(pixel).collect()
     }
+
+    /// Returns the pixels with 16 bits each, big-endian, with the noise of a detector.
+    pub(crate) fn pixels_16(&self, dice: &mut Dice) -> Vec<u8> {
+        let pixel = |light: &u32| (light * 62_000 / FULL) as u16 + dice.below(2_300) as u16;
+        self.0.iter().map(pixel).flat_map(u16::to_be_bytes).collect()
+    }
 }

@@ -1,4 +1,4 @@
-//! Draws a container from the side: pallets with cartons, and what is hidden in one of them.
+//! Draws a container from the side or from above: pallets with cartons, and what is hidden in one of them.
 
 use super::canvas::{Area, Canvas, HEIGHT, WIDTH};
 use crate::{
@@ -12,6 +12,10 @@ use crate::{
 pub(crate) struct Object {
     pub(crate) irregularity: &'static Irregularity,
     label: &'static str,
+    /// Label that a mistaken annotator gives the object.
+    pub(crate) mistaken_for: &'static str,
+    /// Corners of the object's outline.
+    pub(crate) outline: &'static [(u32, u32)],
     width: u32,
     height: u32,
     parts: &'static [(Area, u32)],
@@ -21,52 +25,62 @@ pub(crate) struct Object {
 pub(crate) struct Mark {
     pub(crate) label: &'static str,
     pub(crate) area: Area,
+    /// `None` for a pallet.
+    pub(crate) object: Option<&'static Object>,
 }
 
 const fn area(x: u32, y: u32, width: u32, height: u32) -> Area {
     Area { x, y, width, height }
 }
 
-pub(crate) const OBJECTS: &[Object] = &[
-    Object {
-        irregularity: COCAINE_AMONG_CARTONS,
-        label: "narcotics.bricks",
-        width: 35,
-        height: 23,
-        parts: &[
-            (area(0, 0, 11, 7), 50),
-            (area(12, 0, 11, 7), 52),
-            (area(24, 0, 11, 7), 50),
-            (area(0, 8, 11, 7), 51),
-            (area(12, 8, 11, 7), 50),
-            (area(24, 8, 11, 7), 52),
-            (area(0, 16, 11, 7), 50),
-            (area(12, 16, 11, 7), 51),
-            (area(24, 16, 11, 7), 50),
-        ],
-    },
-    Object {
-        irregularity: FIREARMS,
-        label: "weapon.pistol",
-        width: 24,
-        height: 17,
-        parts: &[(area(0, 0, 24, 6), 12), (area(1, 6, 7, 11), 18), (area(9, 6, 5, 4), 45)],
-    },
-    Object {
-        irregularity: CIGARETTES,
-        label: "tobacco.cartons",
-        width: 44,
-        height: 30,
-        parts: &[
-            (area(0, 0, 44, 30), 74),
-            (area(0, 9, 44, 2), 60),
-            (area(0, 19, 44, 2), 60),
-            (area(10, 0, 2, 30), 60),
-            (area(21, 0, 2, 30), 60),
-            (area(32, 0, 2, 30), 60),
-        ],
-    },
-];
+pub(crate) const OBJECTS: &[&Object] = &[BRICKS, PISTOL, CARTONS];
+
+pub(super) const BRICKS: &Object = &Object {
+    irregularity: COCAINE_AMONG_CARTONS,
+    label: "narcotics.bricks",
+    mistaken_for: "tobacco.cartons",
+    outline: &[(0, 0), (35, 0), (35, 23), (0, 23)],
+    width: 35,
+    height: 23,
+    parts: &[
+        (area(0, 0, 11, 7), 50),
+        (area(12, 0, 11, 7), 52),
+        (area(24, 0, 11, 7), 50),
+        (area(0, 8, 11, 7), 51),
+        (area(12, 8, 11, 7), 50),
+        (area(24, 8, 11, 7), 52),
+        (area(0, 16, 11, 7), 50),
+        (area(12, 16, 11, 7), 51),
+        (area(24, 16, 11, 7), 50),
+    ],
+};
+
+pub(super) const PISTOL: &Object = &Object {
+    irregularity: FIREARMS,
+    label: "weapon.pistol",
+    mistaken_for: "tool.drill",
+    outline: &[(0, 0), (24, 0), (24, 6), (14, 6), (14, 10), (8, 10), (8, 17), (0, 17)],
+    width: 24,
+    height: 17,
+    parts: &[(area(0, 0, 24, 6), 12), (area(1, 6, 7, 11), 18), (area(9, 6, 5, 4), 45)],
+};
+
+pub(super) const CARTONS: &Object = &Object {
+    irregularity: CIGARETTES,
+    label: "tobacco.cartons",
+    mistaken_for: "narcotics.bricks",
+    outline: &[(0, 0), (44, 0), (44, 30), (0, 30)],
+    width: 44,
+    height: 30,
+    parts: &[
+        (area(0, 0, 44, 30), 74),
+        (area(0, 9, 44, 2), 60),
+        (area(0, 19, 44, 2), 60),
+        (area(10, 0, 2, 30), 60),
+        (area(21, 0, 2, 30), 60),
+        (area(32, 0, 2, 30), 60),
+    ],
+};
 
 /// The container, and what is in it.
 const BOX: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
@@ -80,7 +94,11 @@ const WOOD: u32 = 8;
 const CARTON: (u32, u32) = (17, 14);
 
 /// Draws a container with goods of a class and, perhaps, an object in one of the loads.
-pub(crate) fn draw(class: Class, object: Option<&Object>, dice: &mut Dice) -> (Canvas, Vec<Mark>) {
+pub(crate) fn draw(
+    class: Class,
+    object: Option<&'static Object>,
+    dice: &mut Dice,
+) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
     draw_box(&mut canvas);
     let hiding = dice.below(u64::from(PALLETS)) as u32;
@@ -90,11 +108,41 @@ pub(crate) fn draw(class: Class, object: Option<&Object>, dice: &mut Dice) -> (C
         let height = layers * CARTON.1;
         let load = area(BOX.x + 6 + number * PALLET_STEP, FLOOR - WOOD - height, PALLET, height);
         draw_load(&mut canvas, load, class, dice);
-        marks.push(Mark { label: "cargo.pallet", area: Area { height: height + WOOD, ..load } });
+        marks.push(Mark {
+            label: "cargo.pallet",
+            area: Area { height: height + WOOD, ..load },
+            object: None,
+        });
         if let Some(object) = object.filter(|_| number == hiding) {
             marks.push(hide(&mut canvas, load, object, dice));
         }
     }
+    (canvas, marks)
+}
+
+/// Draws the cargo of a side view from above: each of its `marks` stays at the same distance from the doors.
+pub(crate) fn draw_from_above(
+    class: Class,
+    marks: &[Mark],
+    dice: &mut Dice,
+) -> (Canvas, Vec<Mark>) {
+    let mut canvas = Canvas::new();
+    let floor = Area { y: 56, height: 144, ..BOX };
+    canvas.put(floor, 80);
+    for y in [floor.y, floor.y + floor.height - 4] {
+        canvas.put(Area { y, height: 4, ..floor }, 50);
+    }
+    let draw_mark = |mark: &Mark| {
+        let load = Area { y: floor.y + 9, height: 9 * CARTON.1, ..mark.area };
+        match mark.object {
+            Some(object) => hide(&mut canvas, load, object, dice),
+            None => {
+                draw_cartons(&mut canvas, load, class, dice);
+                Mark { area: load, ..*mark }
+            }
+        }
+    };
+    let marks = marks.iter().map(draw_mark).collect();
     (canvas, marks)
 }
 
@@ -111,7 +159,7 @@ fn draw_box(canvas: &mut Canvas) {
     canvas.put(area(BOX.x + 40, FLOOR + 7, BOX.width - 80, 6), 25);
 }
 
-fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
+fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
     let light = match class {
         Class::Consumer => 76,
         Class::Fresh => 62,
@@ -126,6 +174,10 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
             canvas.put(area(x, y, 1, height), 85);
         }
     }
+}
+
+fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
+    draw_cartons(canvas, load, class, dice);
     // The pallet: boards on blocks.
     let below = load.y + load.height;
     canvas.put(area(load.x, below, load.width, 2), 70);
@@ -135,12 +187,12 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
 }
 
 /// Puts an object somewhere into a load.
-fn hide(canvas: &mut Canvas, load: Area, object: &Object, dice: &mut Dice) -> Mark {
+fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, dice: &mut Dice) -> Mark {
     let Object { label, width, height, .. } = *object;
     let x = load.x + dice.below(u64::from(load.width - width) + 1) as u32;
     let y = load.y + dice.below(u64::from(load.height - height) + 1) as u32;
     for (part, light) in object.parts {
         canvas.put(Area { x: x + part.x, y: y + part.y, ..*part }, *light);
     }
-    Mark { label, area: area(x, y, width, height) }
+    Mark { label, area: area(x, y, width, height), object: Some(object) }
 }

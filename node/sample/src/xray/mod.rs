@@ -2,16 +2,19 @@
 
 mod canvas;
 mod cargo;
+mod demo;
 mod png;
 
 use precinto_protocol::hash::sha256;
 
 pub(crate) use self::{
-    canvas::{HEIGHT, WIDTH},
+    canvas::{Area, HEIGHT, WIDTH},
     cargo::Mark,
+    demo::{Feature, Plan, Review, plan},
 };
 use crate::{
     consignment::Consignment,
+    dice::Dice,
     document::{self, Picture},
     sample::Sample,
 };
@@ -25,23 +28,51 @@ pub struct Scan {
     pub sha256: String,
     /// The file, a PNG.
     pub image: Vec<u8>,
+    /// Digest and file of each view after the first. Only demo scans have any.
+    pub other_views: Vec<(String, Vec<u8>)>,
+}
+
+/// One image of a scan.
+pub(crate) struct View {
+    /// Direction, as records name it.
+    pub(crate) name: &'static str,
+    pub(crate) bit_depth: u8,
+    pub(crate) sha256: String,
+    pub(crate) file: Vec<u8>,
+    pub(crate) marks: Vec<Mark>,
+}
+
+impl View {
+    fn new(
+        name: &'static str,
+        bit_depth: u8,
+        (canvas, marks): (canvas::Canvas, Vec<Mark>),
+        dice: &mut Dice,
+    ) -> View {
+        let pixels = if bit_depth == 16 { canvas.pixels_16(dice) } else { canvas.pixels(dice) };
+        let file = png::grey(WIDTH, HEIGHT, bit_depth, &pixels);
+        View { name, bit_depth, sha256: sha256(&[&file]).to_hex(), file, marks }
+    }
 }
 
 /// Half of the images show something hidden, far more than at a border: they are there to learn from.
-pub(crate) fn scan(sample: &Sample, number: u64) -> Scan {
+pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let mut dice = sample.dice("scan", number);
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut dice);
-    let object = dice.chance(500).then(|| dice.pick(cargo::OBJECTS));
-    let (canvas, marks) = cargo::draw(consignment.goods.class, object, &mut dice);
-    let image = png::grey(WIDTH, HEIGHT, &canvas.pixels(&mut dice));
-    let sha256 = sha256(&[&image]).to_hex();
-    let picture = Picture {
-        number,
-        sha256: &sha256,
-        bytes: image.len(),
-        consignment,
-        hidden: object.map(|it| it.irregularity),
-        marks,
-    };
-    Scan { record: document::reference_data(sample, &picture, &mut dice), sha256, image }
+    let object = dice.chance(500).then(|| *dice.pick(cargo::OBJECTS));
+    let object = plan.map_or(object, |it| it.object);
+    let (class, feature) = (consignment.goods.class, plan.and_then(|it| it.feature));
+    let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
+    let side = cargo::draw(class, object, &mut dice);
+    let mut views = vec![View::new("side", bit_depth, side, &mut dice)];
+    if feature == Some(Feature::TwoViews) {
+        let top = cargo::draw_from_above(class, &views[0].marks, &mut dice);
+        views.push(View::new("top", bit_depth, top, &mut dice));
+    }
+    let hidden = object.map(|it| it.irregularity);
+    let picture = Picture { number, views: &views, consignment, hidden, plan };
+    let record = document::reference_data(sample, &picture, &mut dice);
+    let View { sha256, file: image, .. } = views.remove(0);
+    let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();
+    Scan { record, sha256, image, other_views }
 }

@@ -4,13 +4,14 @@
 /// Bytes of one uncompressed block of deflate (RFC 1951) at most.
 const MAX_BLOCK: usize = 65_535;
 
-/// A PNG file of 8 bits per pixel; `pixels` are row by row, not empty.
-pub(super) fn grey(width: u32, height: u32, pixels: &[u8]) -> Vec<u8> {
+/// A PNG file of 8 or 16 bits per pixel; `pixels` are row by row, big-endian, not empty.
+pub(super) fn grey(width: u32, height: u32, bit_depth: u8, pixels: &[u8]) -> Vec<u8> {
     let mut header = [width.to_be_bytes(), height.to_be_bytes()].concat();
     // Bits per pixel, greyscale, and the only methods of compression, filters and order.
-    header.extend([8, 0, 0, 0, 0]);
+    header.extend([bit_depth, 0, 0, 0, 0]);
     // Each row begins with its filter: none.
-    let rows = pixels.chunks(width as usize).flat_map(|row| [&[0], row].concat());
+    let row_bytes = width as usize * usize::from(bit_depth / 8);
+    let rows = pixels.chunks(row_bytes).flat_map(|row| [&[0], row].concat());
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
     chunk(&mut file, b"IHDR", &header);
     chunk(&mut file, b"IDAT", &zlib(&rows.collect::<Vec<u8>>()));
