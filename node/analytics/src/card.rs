@@ -1,6 +1,6 @@
-//! The model card: the record under which a model is registered.
+//! The model card: the record under which a risk model is registered.
 //!
-//! `schemas/records/model/1.json` is its schema.
+//! `schemas/records/model/2.json` is its schema; the card is also valid under version 1.
 
 use std::fmt;
 

@@ -12,7 +12,8 @@
 //! a node keeps its counts current, so a new finding changes scores without retraining.
 //!
 //! A [`Model`] is a set of gradient-boosted trees, stored as XGBoost JSON. Its [`card::Card`]
-//! describes the training data and the evaluation.
+//! describes the training data and the evaluation. Of an image classifier, this crate has only the
+//! card: see [`classifier`].
 //!
 //! # Invariants
 //! * A feature of a row depends only on results that were entered before the row's day.
@@ -25,6 +26,7 @@
 #![forbid(unsafe_code)]
 
 pub mod card;
+pub mod classifier;
 mod consignment;
 mod counts;
 mod evaluation;

@@ -26,6 +26,7 @@ pub mod fsck;
 pub mod identity;
 pub mod import;
 pub mod input;
+pub mod library;
 pub mod login;
 pub mod model;
 pub mod named;
@@ -123,7 +124,10 @@ enum Command {
     /// Monitor the exchange of records between your member and its partners
     #[command(subcommand)]
     Exchange(exchange::ExchangeCommand),
-    /// Train, inspect, approve and trace risk models
+    /// List the X-ray scans that your administration may use, and report on them
+    #[command(subcommand)]
+    Library(library::LibraryCommand),
+    /// Train, inspect, approve and trace risk models, and register image classifiers
     #[command(subcommand)]
     Model(model::ModelCommand),
     /// Score declarations with a risk model, and show the reasons for each score
@@ -197,6 +201,7 @@ impl Cli {
             Command::Record(command) => record::run(command, &target, json).await,
             Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
             Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
+            Command::Library(command) => library::run(command, &of(&target)?.client()?, json).await,
             Command::Model(command) => model::run(command, &of(&target)?.client()?, json).await,
             Command::Score(args) => args.run(&of(&target)?.client()?, json).await,
             Command::Document(command) => document::run(command, &target, json).await,

@@ -75,6 +75,12 @@ pub fn json_line<T: serde::Serialize>(value: &T) {
     line(format_args!("{}", serde_json::to_string(value).expect("our own types serialize")));
 }
 
+/// Replaces the characters with which another member's text could control the terminal or reorder a line.
+pub fn plain(text: &str) -> String {
+    let reorders = |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.replace(|it: char| it.is_control() || reorders(it), " ")
+}
+
 /// The beginning of a tag or hash, enough to tell it from others on one page.
 pub fn short(hash: &str) -> &str {
     hash.get(..16).unwrap_or(hash)

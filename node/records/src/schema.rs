@@ -55,6 +55,7 @@ impl Schema {
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
         schema!(Document, "document", 1, "certificate-of-origin"),
         schema!(Model, "model", 1, "pooled"),
+        schema!(Model, "model", 2, "pooled"),
     ];
 
     /// The version that new records of a type are written under.

@@ -25,6 +25,7 @@ mod error;
 mod events;
 mod files;
 mod governance;
+mod library;
 mod proof;
 mod proxy;
 mod records;

@@ -8,6 +8,7 @@ mod analytics;
 mod channels;
 mod documents;
 mod governance;
+mod library;
 mod records;
 mod search;
 mod tables;
@@ -44,6 +45,10 @@ pub use governance::{
     Ballot, FormerMember, GovernanceAnswer, Installs, NewAddresses, NewKey, NodeInstall, Parameter,
     Proposal, ProposalAnswer, ProposalChange, ProposalModule, ProposalPreview, ProposalWarning,
     ProposalsAnswer, Quorum, RootAnswer, RootStatementSummary,
+};
+pub use library::{
+    AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, ScanAnswer,
+    ScanCover, ScanObject, ScanOutline, ScanPage, ScanQuery, ScanReview, UnsharedImages,
 };
 pub use records::{
     Change, Coverage, CoveredRecords, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer,

@@ -1,6 +1,6 @@
 //! A model card in words and tables, for the terminal and for the HTML report.
 
-use precinto_analytics::card::{Card, Data, Estimate, Evaluation, Method};
+use precinto_analytics::card::{Card, Data, Estimate, Evaluation, Method, Warning};
 
 use super::registry::Registered;
 use crate::output::{self, Table};
@@ -9,7 +9,7 @@ use crate::output::{self, Table};
 pub(super) const BUDGET: u8 = 5;
 
 /// Prints a model that was just registered, and the next step.
-pub(super) fn print_registered(model: &Registered, json: bool) {
+pub(super) fn print_registered(model: &Registered<Card>, json: bool) {
     if json {
         return output::json(model);
     }
@@ -28,7 +28,11 @@ pub(super) fn print(card: &Card, status: &str) {
         output::table(&methods(evaluation, BUDGET));
         gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
     }
-    for warning in &card.warnings {
+    print_warnings(&card.warnings);
+}
+
+pub(super) fn print_warnings(warnings: &[Warning]) {
+    for warning in warnings {
         output::line(format_args!("\nWarning: {} [{}]", warning.message, warning.code));
     }
 }

@@ -7,7 +7,7 @@ use precinto_client::{
     Client,
     types::{Coverage, ResultsQuery, TrainingResult},
 };
-use precinto_protocol::{agreements::Purpose, proof::trace::TrainingRecord};
+use precinto_protocol::{agreements::Purpose, hash::Hash, proof::trace::TrainingRecord};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -149,16 +149,22 @@ impl Changes {
             Ok(())
         })
         .await?;
+        Ok(Changes::against(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
+    }
+
+    /// Counts the changes. `usable` returns the commitment of a record's newest version, if training may use it.
+    pub(super) fn against(
+        records: &[TrainingRecord],
+        usable: impl Fn(&TrainingRecord) -> Option<Hash>,
+    ) -> Changes {
         let mut changes = Changes::default();
         for record in records {
-            match usable.get(&(record.owner.clone(), record.id)) {
+            match usable(record) {
                 None => changes.unusable += 1,
-                Some(commitment) => {
-                    changes.corrected += u64::from(*commitment != record.commitment)
-                }
+                Some(commitment) => changes.corrected += u64::from(commitment != record.commitment),
             }
         }
-        Ok(changes)
+        changes
     }
 
     /// Returns the changes as a sentence.

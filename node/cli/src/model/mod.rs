@@ -1,10 +1,12 @@
 //! `precinto model`: training and the registry. Training runs in this process, as a client of a node.
 
 mod card;
+mod classifier;
 pub(super) mod data;
 mod import;
 mod monitor;
 mod plots;
+mod register;
 mod registry;
 mod report;
 mod show;
@@ -21,7 +23,7 @@ use precinto_client::Client;
 
 use super::{exit::Failure, input};
 
-/// Risk models of your administration. docs/ANALYTICS.md describes the whole job.
+/// Risk models (docs/ANALYTICS.md) and image classifiers (docs/XRAY.md) of your administration.
 #[derive(Debug, Subcommand)]
 pub enum ModelCommand {
     /// Train a model on your own and your partners' control results, and register it as a candidate.
@@ -41,7 +43,9 @@ pub enum ModelCommand {
     },
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
-    /// Approve a model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
+    /// Register an image classifier that `python -m precinto.training train` wrote. Needs the role `analyst`
+    Register(register::Register),
+    /// Approve a risk model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
     /// be the model's author
     Activate {
         /// Name of the model, such as risk/1
@@ -52,7 +56,7 @@ pub enum ModelCommand {
         /// Name of the model, such as risk/1
         model: String,
     },
-    /// Write a proof that a control result is, or is not, in a model's training set
+    /// Write a proof that a control result or a scan is, or is not, in a model's training set
     Trace(trace::Trace),
     /// Compare the monthly hit rates of model-selected controls and random controls
     Monitor {
@@ -71,6 +75,7 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
             table::write(client, &directory, incomplete, json).await
         }
         ModelCommand::Import(import) => import.run(client, json).await,
+        ModelCommand::Register(register) => register.run(client, json).await,
         ModelCommand::Activate { model } => registry::activate(client, &model, json).await,
         ModelCommand::Retire { model } => registry::retire(client, &model, json).await,
         ModelCommand::Trace(trace) => trace.run(client, json).await,

@@ -1,13 +1,16 @@
 //! The model registry, as a client sees it.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, ensure};
 use precinto_analytics::{
     FEATURE_VERSION, Model,
     card::{Card, Data, Evaluation, Figure, File, Importance, Method, Shape, Warning},
+    classifier::AnyCard,
 };
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, KeptRecord, RecordFilter, TransactionAnswer},
+    types::{BatchMode, Fault, KeptRecord, RecordFilter, TransactionAnswer},
 };
 use precinto_protocol::{
     cbor,
@@ -33,17 +36,17 @@ const NAME_ATTEMPTS: u64 = 100;
 
 /// A registered model.
 #[derive(Debug, Serialize)]
-pub(super) struct Registered {
+pub(super) struct Registered<C = AnyCard> {
     /// Id of the model's record.
     pub(super) id: String,
     /// `candidate`, `active`, `retired` or `withdrawn`.
     pub(super) status: String,
-    pub(super) card: Card,
+    pub(super) card: C,
     #[serde(skip)]
     pub(super) member: String,
 }
 
-/// A model that is not registered yet.
+/// A risk model that is not registered yet.
 pub(super) struct Unregistered {
     pub(super) file: Vec<u8>,
     pub(super) manifest: Manifest,
@@ -88,11 +91,6 @@ impl Unregistered {
     /// Returns the model's card under a name.
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
-        let file = |content: &[u8], media_type: &str| File {
-            sha256: sha256(&[content]).to_hex(),
-            bytes: content.len() as u64,
-            media_type: media_type.into(),
-        };
         let now = std::time::UNIX_EPOCH.elapsed()?;
         let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
         Ok(Card {
@@ -105,8 +103,8 @@ impl Unregistered {
                 depth: model.depth(),
                 learning_rate: self.learning_rate.map(|it| Figure(it.into())),
             },
-            file: file(&self.file, "application/json"),
-            manifest: file(&cbor::encode(&self.manifest), "application/cbor"),
+            file: listed(&self.file, "application/json"),
+            manifest: listed(&cbor::encode(&self.manifest), "application/cbor"),
             manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
             table: self.table.clone(),
             data: self.data.clone(),
@@ -125,41 +123,63 @@ impl Unregistered {
         client: &Client,
         family: &str,
         json: bool,
-    ) -> anyhow::Result<Registered> {
-        let mut card = self.card(String::new())?;
-        for content in [&self.file, &cbor::encode(&self.manifest)] {
-            upload(&mut std::io::Cursor::new(content), client, json).await?;
-        }
-        let number = |it: &Registered| {
-            it.card.reference.strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
-        };
-        let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
-        for number in last + 1..=last + NAME_ATTEMPTS {
-            card.reference = format!("{family}/{number}");
-            let document = [serde_json::value::to_raw_value(&card)?];
-            let filed =
-                client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
-            let filing = filed.results.into_iter().next().context("the node returned no result")?;
-            match filing.error {
-                Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
-                    continue;
-                }
-                Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
-                None => {}
-            }
-            let faults = filing.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
-            let faults = faults.collect::<Vec<_>>().join("; ");
-            let id =
-                filing.id.with_context(|| format!("the node refused the model card: {faults}"))?;
-            filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
-            let (status, member) =
-                (ModelStatus::Candidate.to_string(), client.status().await?.member);
-            return Ok(Registered { id, status, card, member });
-        }
-        anyhow::bail!(
-            "the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name"
-        )
+    ) -> anyhow::Result<Registered<Card>> {
+        let card = self.card(String::new())?;
+        let named = |reference| Card { reference, ..card.clone() };
+        register(client, family, (&self.file, &self.manifest), named, json).await
     }
+}
+
+/// Describes a file as a card lists it.
+pub(super) fn listed(content: &[u8], media_type: &str) -> File {
+    File {
+        sha256: sha256(&[content]).to_hex(),
+        bytes: content.len() as u64,
+        media_type: media_type.into(),
+    }
+}
+
+/// Stores a model's files at the node, and files the card that `named` returns for `<family>/<next number>`.
+pub(super) async fn register<C: Serialize>(
+    client: &Client,
+    family: &str,
+    (file, manifest): (&[u8], &Manifest),
+    named: impl Fn(String) -> C,
+    json: bool,
+) -> anyhow::Result<Registered<C>> {
+    let manifest = cbor::encode(manifest);
+    for content in [file, manifest.as_slice()] {
+        upload(&mut std::io::Cursor::new(content), client, json).await?;
+    }
+    let number = |it: &Registered| {
+        it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
+    };
+    let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
+    for number in last + 1..=last + NAME_ATTEMPTS {
+        let card = named(format!("{family}/{number}"));
+        let document = [serde_json::value::to_raw_value(&card)?];
+        let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
+        let filing = filed.results.into_iter().next().context("the node returned no result")?;
+        match filing.error {
+            Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
+                continue;
+            }
+            Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
+            None => {}
+        }
+        let faults = describe_faults(&filing.faults);
+        let id = filing.id.with_context(|| format!("the node refused the model card: {faults}"))?;
+        filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
+        let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
+        return Ok(Registered { id, status, card, member });
+    }
+    anyhow::bail!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
+}
+
+/// Returns the validation errors of a card as one line.
+pub(super) fn describe_faults(faults: &[Fault]) -> String {
+    let faults = faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+    faults.collect::<Vec<_>>().join("; ")
 }
 
 /// Returns the status in a version of a model's record.
@@ -169,7 +189,7 @@ pub(super) fn status(record: &KeptRecord) -> String {
 }
 
 /// Returns the member's models, the newest first.
-async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
+pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
     check_contract(client).await?;
     let (mut models, mut cursor) = (Vec::new(), None::<String>);
     loop {
@@ -177,7 +197,7 @@ async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
             client.find_records(MODEL, &RecordFilter::default(), cursor.as_deref(), None).await?;
         for record in page.records {
             let Some(document) = &record.record else { continue };
-            let card = serde_json::from_str(document.get());
+            let card = AnyCard::read(document.get());
             let card =
                 card.with_context(|| format!("cannot read the card of model {}", record.id))?;
             models.push(Registered {
@@ -198,13 +218,13 @@ async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
 pub(super) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
     let mut models = all(client).await?;
     let is_it = |it: &Registered| match name {
-        Some(name) => it.card.reference == name,
+        Some(name) => it.card.reference() == name,
         None => it.status == ModelStatus::Active.name(),
     };
     if let Some(at) = models.iter().position(is_it) {
         return Ok(models.swap_remove(at));
     }
-    let known: Vec<&str> = models.iter().map(|it| it.card.reference.as_str()).collect();
+    let known: Vec<&str> = models.iter().map(|it| it.card.reference()).collect();
     Err(match name {
         _ if known.is_empty() => {
             let hint = "train a model with `precinto model train`";
@@ -245,7 +265,7 @@ impl Registered {
 
     /// Downloads the training manifest.
     pub(super) async fn manifest(&self, client: &Client, json: bool) -> anyhow::Result<Manifest> {
-        let file = self.fetch(client, &self.card.manifest, json).await?;
+        let file = self.fetch(client, self.card.manifest(), json).await?;
         cbor::decode(&file).context("cannot read the model's training manifest")
     }
 }
@@ -257,18 +277,31 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut table =
-        Table::new(["MODEL", "STATUS", "TRAINED (UTC)", "RESULTS", "MEMBERS", "AUC", "WARNINGS"]);
+        Table::new(["MODEL", "KIND", "STATUS", "TRAINED", "DATA", "MEMBERS", "AUC", "WARNINGS"]);
     for Registered { status, card, .. } in models {
-        let sources = &card.data.sources;
-        let auc = card.evaluation.as_ref().and_then(|it| it.of(Method::Pooled));
-        let warnings: Vec<&str> = card.warnings.iter().map(|it| it.code.as_str()).collect();
+        let (kind, data, members, auc) = match &card {
+            AnyCard::Risk(card) => {
+                let sources = &card.data.sources;
+                let results: u64 = sources.iter().map(|it| it.results).sum();
+                let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
+                let pooled = card.evaluation.as_ref().and_then(|it| it.of(Method::Pooled));
+                ("risk", format!("{results} results"), members, pooled.map(|it| it.metrics.auc))
+            }
+            AnyCard::Classifier(card) => {
+                let classifier = &card.classifier;
+                let members: BTreeSet<_> = classifier.sources.iter().map(|it| &it.member).collect();
+                ("classifier", format!("{} images", classifier.images()), members, classifier.auc())
+            }
+        };
+        let warnings: Vec<&str> = card.warnings().iter().map(|it| it.code.as_str()).collect();
         table.row([
-            card.reference.clone(),
+            card.reference().to_owned(),
+            kind.to_owned(),
             status,
-            card.trained.replace('T', " ").replace('Z', ""),
-            sources.iter().map(|it| it.results).sum::<u64>().to_string(),
-            sources.chunk_by(|a, b| a.member == b.member).count().to_string(),
-            auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.metrics.auc.value.0)),
+            card.trained().replace('T', " ").replace('Z', " UTC"),
+            data,
+            members.len().to_string(),
+            auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
             warnings.join(", "),
         ]);
     }
@@ -280,7 +313,7 @@ pub(super) async fn activate(client: &Client, name: &str, json: bool) -> anyhow:
     let model = find(client, Some(name)).await?;
     let done = client.activate_model(&model.id, Some(WAIT)).await?;
     conclude(&done, &format!("Model {name} is active."), json)?;
-    for warning in model.card.warnings.iter().filter(|_| !json) {
+    for warning in model.card.warnings().iter().filter(|_| !json) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }
     Ok(())

@@ -3,26 +3,31 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use precinto_client::Client;
+use precinto_analytics::classifier::AnyCard;
+use precinto_client::{Client, ClientError};
 use serde::Serialize;
 
 use super::{
     card,
+    classifier::{self, UsableScans},
     data::Changes,
     registry::{self, MODEL, Registered},
     report, write_file,
 };
-use crate::output::{self, Table};
+use crate::{
+    exit::Failure,
+    output::{self, Table},
+};
 
 /// Options of `model show`.
 #[derive(Debug, Args)]
 pub struct Show {
     /// Name of the model, such as risk/1; default: the active model
     model: Option<String>,
-    /// Write the model card as a self-contained HTML page with plots
+    /// Write a risk model's card as a self-contained HTML page with plots
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Write the trees in XGBoost's JSON format
+    /// Write the model file: a risk model's trees as XGBoost JSON, or a classifier's weights as safetensors
     #[arg(long, value_name = "FILE")]
     model_file: Option<PathBuf>,
 }
@@ -31,7 +36,8 @@ pub struct Show {
 #[derive(Serialize)]
 pub(super) struct Life {
     history: Vec<StatusChange>,
-    /// `None` for a withdrawn model, whose manifest is no longer served.
+    /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if the account may not
+    /// read reference data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) changes: Option<Changes>,
 }
@@ -49,9 +55,14 @@ struct StatusChange {
 impl Show {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let model = registry::find(client, self.model.as_deref()).await?;
+        if self.report.is_some() && matches!(model.card, AnyCard::Classifier(_)) {
+            let message = "--report is for risk models, and this model is an image classifier";
+            let hint = "leave out --report; --json prints the whole card";
+            return Err(Failure::failed("invalid-model", message, hint).into());
+        }
         let life = Life::of(client, &model, json).await?;
         if let Some(path) = &self.model_file {
-            write_file(path, &model.fetch(client, &model.card.file, json).await?)?;
+            write_file(path, &model.fetch(client, model.card.file(), json).await?)?;
         }
         if json {
             #[derive(Serialize)]
@@ -63,14 +74,25 @@ impl Show {
             }
             output::json(&Shown { model: &model, life: &life });
         } else {
-            card::print(&model.card, &model.status);
+            match &model.card {
+                AnyCard::Risk(card) => card::print(card, &model.status),
+                AnyCard::Classifier(card) => classifier::print(card, &model.status),
+            }
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
             life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
         }
-        self.report
-            .map_or(Ok(()), |path| report::write(&path, &model.card, &model.status, Some(&life)))
+        match (&self.report, &model.card) {
+            (Some(path), AnyCard::Risk(card)) => {
+                report::write(path, card, &model.status, Some(&life))
+            }
+            _ => Ok(()),
+        }
     }
+}
+
+fn is_role_required(error: &anyhow::Error) -> bool {
+    error.downcast_ref::<ClientError>().is_some_and(|it| it.code() == Some("role-required"))
 }
 
 impl Life {
@@ -93,7 +115,20 @@ impl Life {
             return Ok(Life { history, changes: None });
         }
         let records = model.manifest(client, json).await?.records;
-        Ok(Life { history, changes: Some(Changes::of(client, &records, json).await?) })
+        let changes = match model.card {
+            AnyCard::Risk(_) => Some(Changes::of(client, &records, json).await?),
+            AnyCard::Classifier(_) => match UsableScans::read(client, json).await {
+                Ok(usable) => Some(usable.changes(&records)),
+                Err(error) if is_role_required(&error) => {
+                    output::notice(format_args!(
+                        "Changes to the training data are not shown: this account may not read reference data."
+                    ));
+                    None
+                }
+                Err(error) => return Err(error),
+            },
+        };
+        Ok(Life { history, changes })
     }
 
     pub(super) fn table(&self) -> Table {

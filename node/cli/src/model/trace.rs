@@ -1,16 +1,17 @@
-//! `precinto model trace`: a proof of whether a control result is in a model's training set.
+//! `precinto model trace`: a proof of whether a record is in a model's training set.
 
 use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
 use clap::Args;
+use precinto_analytics::classifier::AnyCard;
 use precinto_client::{Client, ProofOf, types::RecordFilter};
 use precinto_protocol::{
     proof::{
         ProofBundle,
         trace::{self, ROOT_POINTER},
     },
-    records::RecordId,
+    records::{RecordId, control, reference},
 };
 
 use super::{
@@ -19,16 +20,41 @@ use super::{
 };
 use crate::{exit::Failure, output, proof};
 
-const RESULT: &str = "control-result";
+/// The kind of record that a kind of model is trained on.
+#[derive(Clone, Copy)]
+pub(crate) struct DataKind {
+    pub(crate) record_type: &'static str,
+    pub(crate) contract: &'static str,
+    /// Name within a sentence.
+    pub(crate) noun: &'static str,
+    /// Name at the start of a sentence.
+    title: &'static str,
+}
+
+/// The training data of a risk model.
+pub(crate) const RESULTS: DataKind = DataKind {
+    record_type: "control-result",
+    contract: control::CONTRACT,
+    noun: "control result",
+    title: "Control result",
+};
+
+/// The training data of an image classifier.
+pub(crate) const SCANS: DataKind = DataKind {
+    record_type: "reference-data",
+    contract: reference::CONTRACT,
+    noun: "scan",
+    title: "Scan",
+};
 
 /// Options of `model trace`.
 #[derive(Debug, Args)]
 pub struct Trace {
     /// Name of the model, such as risk/1
     model: String,
-    /// Id of the control result, or its reference
+    /// Id or reference of the record: a control result for a risk model, a scan for an image classifier
     record: String,
-    /// Owner of the control result; default: your own member
+    /// Owner of the record; default: your own member
     #[arg(long)]
     member: Option<String>,
     /// Output file for the proof, which `precinto verify` checks offline
@@ -40,12 +66,16 @@ impl Trace {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let model = registry::find(client, Some(&self.model)).await?;
         let owner = self.member.as_deref().unwrap_or(&model.member);
-        let id = self.record_id(client, owner).await?;
+        let kind = match model.card {
+            AnyCard::Risk(_) => RESULTS,
+            AnyCard::Classifier(_) => SCANS,
+        };
+        let id = self.record_id(client, kind, owner).await?;
         let bundle = async |record_type, member, id: &str, fields: &str| {
             let of = ProofOf::Record { record_type, member, id, version: None, fields };
             anyhow::Ok(ProofBundle::decode(&proof::fetch(client, of).await?)?)
         };
-        let record = bundle(RESULT, owner, &id.to_string(), "").await?;
+        let record = bundle(kind.record_type, owner, &id.to_string(), "").await?;
         let membership = model.manifest(client, json).await?.prove(owner, &id);
         let trace = trace::Trace {
             model: bundle(MODEL, &model.member, &model.id, &format!("/reference,{ROOT_POINTER}"))
@@ -61,36 +91,50 @@ impl Trace {
         let version = trace.membership.leaf.map(|it| it.version);
         if json {
             output::json(&serde_json::json!({
-                "model": name, "member": owner, "id": id.to_string(),
+                "model": name, "member": owner, "id": id.to_string(), "type": kind.record_type,
                 "included": version.is_some(), "version": version, "proof": self.proof,
             }));
         } else {
-            let verdict = describe(owner, &id, version, name);
+            let verdict = kind.describe(owner, &id, version, name);
             output::line(format_args!("{verdict}\nCheck the proof with: precinto verify {file}"));
         }
         Ok(())
     }
 
-    async fn record_id(&self, client: &Client, owner: &str) -> anyhow::Result<RecordId> {
+    async fn record_id(
+        &self,
+        client: &Client,
+        kind: DataKind,
+        owner: &str,
+    ) -> anyhow::Result<RecordId> {
         if let Ok(id) = self.record.parse() {
             return Ok(id);
         }
         let (member, reference) = (Some(owner.into()), Some(self.record.clone()));
         let filter = RecordFilter { member, reference, ..RecordFilter::default() };
-        let found = client.find_records(RESULT, &filter, None, None).await?.records;
-        let message = format!("this node has no control result {:?} of {owner}", self.record);
-        let hint = "for a partner's result, add --member; for an erased result, specify its id";
+        let found = client.find_records(kind.record_type, &filter, None, None).await?.records;
+        let message = format!("this node has no {} {:?} of {owner}", kind.noun, self.record);
+        let hint = "for a partner's record, add --member; for an erased record, specify its id";
         ensure!(!found.is_empty(), Failure::failed("unknown-record", message, hint));
         Ok(found[0].id.parse()?)
     }
 }
 
-/// States the outcome of a trace. `version` is the one that the model was trained on, if any.
-pub(crate) fn describe(owner: &str, id: &RecordId, version: Option<u32>, model: &str) -> String {
-    match version {
-        Some(version) => format!(
-            "Control result {id} of {owner}, version {version}, IS in the training set of {model}."
-        ),
-        None => format!("Control result {id} of {owner} is NOT in the training set of {model}."),
+impl DataKind {
+    /// States the outcome of a trace. `version` is the one that the model was trained on, if any.
+    pub(crate) fn describe(
+        self,
+        owner: &str,
+        id: &RecordId,
+        version: Option<u32>,
+        model: &str,
+    ) -> String {
+        let record = format!("{} {id} of {owner}", self.title);
+        match version {
+            Some(version) => {
+                format!("{record}, version {version}, IS in the training set of {model}.")
+            }
+            None => format!("{record} is NOT in the training set of {model}."),
+        }
     }
 }

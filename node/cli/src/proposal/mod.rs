@@ -163,7 +163,7 @@ fn refusal(error_code: &str, detail: &str) -> anyhow::Error {
     let problem = Problem {
         title: info.title.into(),
         status: info.status,
-        detail: show::plain(detail),
+        detail: output::plain(detail),
         code: error_code.into(),
         hint: info.hint.into(),
         retryable: error_code == code::RECOVERY_PENDING,

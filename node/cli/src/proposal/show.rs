@@ -4,16 +4,10 @@ use precinto_client::types::{
     Installs, Proposal, ProposalChange, ProposalPreview, ProposalWarning,
 };
 
-use crate::output::{self, Table, line, time};
+use crate::output::{self, Table, line, plain, time};
 
 /// Characters of a reason that a list shows.
 const LISTED_CHARS: usize = 60;
-
-/// Replaces the characters with which another member's text could control the terminal or reorder a line.
-pub(super) fn plain(text: &str) -> String {
-    let reorders = |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.replace(|it: char| it.is_control() || reorders(it), " ")
-}
 
 fn row<const N: usize>(table: &mut Table, cells: [&str; N]) {
     table.row(cells.map(plain));

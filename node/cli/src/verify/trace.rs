@@ -1,8 +1,8 @@
-//! Verifying a proof of whether a control result is in a model's training set.
+//! Verifying a proof of whether a control result or a scan is in a model's training set.
 
 use precinto_protocol::{
     proof::{Claim, ProofBundle, ProofError, Proven, trace::Trace},
-    records::{control, model},
+    records::model,
 };
 use serde::Serialize;
 
@@ -12,7 +12,8 @@ use super::{
     trust::{self, TrustFile},
 };
 use crate::{
-    model::trace::describe,
+    exit::Failure,
+    model::trace::{DataKind, RESULTS, SCANS},
     output::{self, Table},
 };
 
@@ -24,12 +25,16 @@ pub(super) struct Traced {
     model: String,
     /// The model's versions: its status history.
     model_versions: Vec<ShownVersion>,
-    /// Whether the model's manifest lists the control result.
+    /// Type of the traced record.
+    record_type: &'static str,
+    #[serde(skip)]
+    data: DataKind,
+    /// Whether the model's manifest lists the record.
     pub(super) included: bool,
     /// The version that the manifest lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
-    /// The control result's versions.
+    /// The record's versions.
     record_versions: Vec<ShownVersion>,
 }
 
@@ -38,9 +43,8 @@ pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Trac
     let trust = trust::parse(trusted)?;
     trace.record.verify(&trust).map_err(|error| refused(&error))?;
     let proven = trace.model.verify(&trust).map_err(|error| refused(&error))?;
-    for contract in [model::CONTRACT, control::CONTRACT] {
-        trust::contract_id(&trusted.contracts, contract)?;
-    }
+    trust::contract_id(&trusted.contracts, model::CONTRACT)?;
+    let data = data_kind(trace, trusted)?;
     let check = || {
         trace.verify_membership()?;
         let card =
@@ -55,7 +59,7 @@ pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Trac
         }
         let (membership, id) = (&trace.membership, trace.membership.id.to_string());
         let record_versions =
-            versions(&trace.record, trusted, control::CONTRACT, (&membership.owner, &id))?;
+            versions(&trace.record, trusted, data.contract, (&membership.owner, &id))?;
         if let Some(leaf) = &membership.leaf {
             let listed = (leaf.version, leaf.commitment.to_hex());
             if !record_versions.iter().any(|it| (it.number, it.commitment.clone()) == listed) {
@@ -73,6 +77,8 @@ pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Trac
                 kind: "training-set",
                 model,
                 model_versions,
+                record_type: data.record_type,
+                data,
                 included,
                 version,
                 record_versions,
@@ -81,6 +87,22 @@ pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Trac
         ))
     };
     Ok(check().map_err(|error| refused(&error))?)
+}
+
+/// Returns the kind of the traced record, from the contract in which its bundle proves it.
+fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
+    let (kinds, id) = ([RESULTS, SCANS], trace.membership.id.to_string());
+    let record = (trace.membership.owner.as_str(), id.as_str());
+    let is_proven = |it: &DataKind| versions(&trace.record, trusted, it.contract, record).is_ok();
+    kinds.into_iter().find(is_proven).ok_or_else(|| {
+        let contracts = kinds.into_iter().map(|it| it.contract);
+        let unlisted: Vec<&str> =
+            contracts.filter(|it| !trusted.contracts.contains_key(*it)).collect();
+        match trust::unnamed_contract(trusted, &trace.record) {
+            Some(_) if !unlisted.is_empty() => trust::unknown_contract(&unlisted.join(" or ")),
+            _ => refused(&ProofError::Mismatch("a record is not proven to exist")),
+        }
+    })
 }
 
 /// Returns the versions, at least one, that a bundle proves of a record in a contract.
@@ -109,9 +131,10 @@ impl Traced {
     pub(super) fn print(&self, trace: &Trace) {
         let (record, model) = (&trace.membership, &self.model);
         let model = format!("model {model} of {}", self.model_versions[0].member);
-        output::line(format_args!("{}", describe(&record.owner, &record.id, self.version, &model)));
+        let verdict = self.data.describe(&record.owner, &record.id, self.version, &model);
+        output::line(format_args!("{verdict}"));
         let mut table = Table::new(["RECORD", "VERSION", "RECORDED (UTC)", "STATUS"]);
-        let kinds = [("model", &self.model_versions), ("control result", &self.record_versions)];
+        let kinds = [("model", &self.model_versions), (self.data.noun, &self.record_versions)];
         for (kind, it) in
             kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| (kind, it)))
         {

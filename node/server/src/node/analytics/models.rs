@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use precinto_analytics::{FEATURE_VERSION, MAX_MODEL_BYTES, Model, card::Card};
+use precinto_analytics::{FEATURE_VERSION, MAX_MODEL_BYTES, Model, classifier::AnyCard};
 use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
 use precinto_protocol::{
@@ -67,7 +67,19 @@ impl Models {
             let message = format!("the card of model {} has not reached this node", record.id);
             NodeError::new(codes::FILE_NOT_HERE, message).retryable()
         })?;
-        let card: Card = serde_json::from_str(&entry.text).map_err(|error| invalid(&error))?;
+        let card = match AnyCard::read(&entry.text).map_err(|error| invalid(&error))? {
+            AnyCard::Risk(card) => *card,
+            AnyCard::Classifier(card) => {
+                let message = format!(
+                    "model {} is an image classifier: it cannot score declarations or be activated",
+                    card.reference
+                );
+                let hint = "Specify a risk model. A classifier needs no activation: download its \
+                            weights with `precinto model show NAME --model-file FILE`.";
+                let error = NodeError::new(codes::INVALID_MODEL, message);
+                return Err(NodeError { hint: Some(hint.into()), ..error });
+            }
+        };
         if card.feature_version != FEATURE_VERSION {
             let version = card.feature_version;
             return Err(invalid(&format!(

@@ -1,0 +1,191 @@
+//! The card of an image classifier, and reading a card of either kind.
+//!
+//! `schemas/records/model/2.json` is the schema. The Python SDK trains the classifier; a node only registers it.
+
+use serde::{Deserialize, Serialize, de::IgnoredAny};
+
+use crate::card::{Card, Estimate, File, Warning};
+
+/// Description of one image classifier.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct ClassifierCard {
+    /// Name of the model, such as `images/1`.
+    pub reference: String,
+    /// Time of training, RFC 3339.
+    pub trained: String,
+    /// Software that trained the model.
+    pub engine: String,
+    /// The weights, without those of the backbone.
+    pub file: File,
+    /// The training manifest.
+    pub manifest: File,
+    /// Root of the manifest's tree.
+    pub manifest_root: String,
+    /// Training data and evaluation.
+    pub classifier: Classifier,
+    /// Warnings for the model's users.
+    pub warnings: Vec<Warning>,
+}
+
+/// Training data and evaluation of an image classifier.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Classifier {
+    /// The pretrained network whose features the classifier uses.
+    pub backbone: Backbone,
+    /// The published table of labels.
+    pub taxonomy: Taxonomy,
+    /// Images by member and agreement.
+    pub sources: Vec<ImageSource>,
+    /// The labels that the classifier predicts.
+    pub labels: Vec<Label>,
+    /// Results on validation images.
+    pub results: Vec<Validation>,
+}
+
+/// A pretrained network.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Backbone {
+    /// Name of the network.
+    pub name: String,
+    /// SHA-256 of its weights.
+    pub sha256: String,
+}
+
+/// A version of a published table of labels.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Taxonomy {
+    /// Owner and name of the table.
+    pub table: String,
+    /// Version of the table.
+    pub version: String,
+}
+
+/// The images of one member under one agreement.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ImageSource {
+    /// Owner of the images.
+    pub member: String,
+    /// The agreement; `None` for own images.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agreement: Option<String>,
+    /// Real images.
+    pub real: u64,
+    /// Staged images.
+    pub staged: u64,
+    /// Synthetic images.
+    pub synthetic: u64,
+}
+
+/// A label with the number of images that show it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Label {
+    /// The label.
+    pub label: String,
+    /// Training images.
+    pub train: u64,
+    /// Validation images.
+    pub validation: u64,
+}
+
+/// The result of one method on a part of the validation images.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Validation {
+    /// `pooled` (the classifier), `local` (trained on own images only) or `histogram` (a baseline on grey values).
+    pub method: String,
+    /// Owners of the images: `all` or `own`.
+    pub owner: String,
+    /// Nature of the images: `all`, `real`, `staged` or `synthetic`.
+    pub nature: String,
+    /// The label; `None` for the mean over the labels.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
+    /// Validation images.
+    pub cases: u64,
+    /// Validation images that show the label, or any of the labels.
+    pub positives: u64,
+    /// Area under the ROC curve.
+    pub auc: Estimate,
+}
+
+impl Classifier {
+    /// Returns the classifier's mean AUC over the labels on all validation images, if it was evaluated.
+    pub fn auc(&self) -> Option<Estimate> {
+        let mut means = self.results.iter().filter(|it| it.label.is_none());
+        let overall =
+            means.find(|it| it.method == "pooled" && it.owner == "all" && it.nature == "all");
+        overall.map(|it| it.auc)
+    }
+
+    /// Returns the number of training and validation images.
+    pub fn images(&self) -> u64 {
+        let counts = self.sources.iter().flat_map(|it| [it.real, it.staged, it.synthetic]);
+        counts.fold(0, u64::saturating_add)
+    }
+}
+
+/// The card of a model of either kind.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+#[serde(untagged)]
+pub enum AnyCard {
+    /// A risk model, trained on control results.
+    Risk(Box<Card>),
+    /// An image classifier, trained on reference data.
+    Classifier(Box<ClassifierCard>),
+}
+
+impl AnyCard {
+    /// Reads a card. A card with the field `classifier` describes an image classifier.
+    ///
+    /// # Errors
+    /// If the text is not a valid card of its kind.
+    pub fn read(text: &str) -> Result<AnyCard, serde_json::Error> {
+        #[derive(Deserialize)]
+        struct Kind {
+            classifier: Option<IgnoredAny>,
+        }
+        match serde_json::from_str::<Kind>(text)?.classifier {
+            Some(_) => serde_json::from_str(text).map(AnyCard::Classifier),
+            None => serde_json::from_str(text).map(AnyCard::Risk),
+        }
+    }
+
+    /// Returns the model's name.
+    pub fn reference(&self) -> &str {
+        match self {
+            AnyCard::Risk(card) => &card.reference,
+            AnyCard::Classifier(card) => &card.reference,
+        }
+    }
+
+    /// Returns the time of training, RFC 3339.
+    pub fn trained(&self) -> &str {
+        match self {
+            AnyCard::Risk(card) => &card.trained,
+            AnyCard::Classifier(card) => &card.trained,
+        }
+    }
+
+    /// Returns the model file: trees or weights.
+    pub fn file(&self) -> &File {
+        match self {
+            AnyCard::Risk(card) => &card.file,
+            AnyCard::Classifier(card) => &card.file,
+        }
+    }
+
+    /// Returns the training manifest's file.
+    pub fn manifest(&self) -> &File {
+        match self {
+            AnyCard::Risk(card) => &card.manifest,
+            AnyCard::Classifier(card) => &card.manifest,
+        }
+    }
+
+    /// Returns the warnings.
+    pub fn warnings(&self) -> &[Warning] {
+        match self {
+            AnyCard::Risk(card) => &card.warnings,
+            AnyCard::Classifier(card) => &card.warnings,
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! The library report, for people. Names of scanners and labels are partners' text.
+
+use precinto_client::types::{LibraryCount, LibraryReport};
+
+use crate::output::{self, Table, plain};
+
+/// Prints the summary and the gaps, then the tables behind them.
+pub(super) fn print(report: &LibraryReport) {
+    let LibraryReport { member, scans, images, few, .. } = report;
+    if *scans == 0 {
+        output::line(format_args!("The library of {member} has no scans."));
+    } else {
+        let own: u64 = report.natures.iter().map(|it| it.own).sum();
+        let real: u64 = report.natures.iter().map(|it| it.real).sum();
+        output::line(format_args!(
+            "Images that {member} may use: {images} ({own} own, {real} real). Scans: {scans}."
+        ));
+        let gap = format!("fewer than {few} own images and more at partners");
+        section(&format!("Gaps (labels with {gap})"), &gaps(report));
+        for (by, counts) in [
+            ("threat", &report.threats),
+            ("member", &report.members),
+            ("scanner", &report.scanners),
+            ("nature", &report.natures),
+            ("review state", &report.reviews),
+        ] {
+            section(&format!("Images by {by}"), &count_table(by, counts));
+        }
+        section("Annotator agreement (scans with two or more annotators)", &agreement(report));
+    }
+    let mut table = Table::new(["MEMBER", "THREAT", "IMAGES"]);
+    for it in &report.unshared {
+        table.row([plain(&it.member), plain(&it.threat), it.images.to_string()]);
+    }
+    section("Images on the ledger that are not shared with you, or have not arrived", &table);
+}
+
+fn section(title: &str, table: &Table) {
+    if table.is_empty() {
+        return output::line(format_args!("\n{title}: none."));
+    }
+    output::line(format_args!("\n{title}:"));
+    output::table(table);
+}
+
+fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
+    let heading = by.to_uppercase();
+    let mut table =
+        Table::new([heading.as_str(), "SCANS", "IMAGES", "OWN", "REAL", "STAGED", "SYNTHETIC"]);
+    for it in counts {
+        let name = if it.name.is_empty() { "(withheld)".to_owned() } else { plain(&it.name) };
+        let [scans, images, own, real, staged, synthetic] =
+            [it.scans, it.images, it.own, it.real, it.staged, it.synthetic]
+                .map(|it| it.to_string());
+        table.row([name, scans, images, own, real, staged, synthetic]);
+    }
+    table
+}
+
+fn gaps(report: &LibraryReport) -> Table {
+    let mut table = Table::new(["LABEL", "OWN", "OWN REAL", "AT PARTNERS"]);
+    for it in report.labels.iter().filter(|it| it.gap) {
+        let partners =
+            it.partners.iter().map(|it| format!("{} {} ({} real)", it.member, it.images, it.real));
+        let partners = partners.collect::<Vec<_>>().join(", ");
+        table.row([
+            plain(&it.label),
+            it.own.to_string(),
+            it.own_real.to_string(),
+            plain(&partners),
+        ]);
+    }
+    table
+}
+
+fn agreement(report: &LibraryReport) -> Table {
+    let mut table = Table::new(["MEMBER", "SCANS", "OBJECTS", "UNANIMOUS", "MEAN IOU"]);
+    for it in &report.agreement {
+        let [scans, objects, unanimous] =
+            [it.scans, it.objects, it.unanimous].map(|it| it.to_string());
+        table.row([plain(&it.member), scans, objects, unanimous, format!("{:.2}", it.overlap)]);
+    }
+    table
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_scanner_name_cannot_control_the_terminal() {
+        let count = |name: &str| LibraryCount {
+            name: name.into(),
+            scans: 1,
+            images: 1,
+            own: 0,
+            real: 1,
+            staged: 0,
+            synthetic: 0,
+        };
+        let table = count_table("scanner", &[count("A\u{1b}[2J\r\u{202e}B"), count("")]);
+        assert_eq!([&table.rows[0][0], &table.rows[1][0]], ["A [2J  B", "(withheld)"]);
+    }
+}

@@ -1,0 +1,286 @@
+//! `precinto model register`: registering an image classifier that the Python SDK trained.
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use clap::Args;
+use precinto_analytics::classifier::{AnyCard, ClassifierCard};
+use precinto_client::{Client, types::BatchMode};
+use precinto_protocol::{
+    cbor,
+    proof::trace::{Manifest, TrainingRecord},
+};
+use precinto_records::MAX_RECORD_BYTES;
+use precinto_server::keyfile;
+use serde::Deserialize;
+use serde_json::{Value, json, value::to_raw_value};
+
+use super::{
+    classifier::{self, UsableScans},
+    registry::{self, MODEL, Registered},
+    trace::SCANS,
+};
+use crate::{exit::Failure, input, output};
+
+const CARD: &str = "card.json";
+const WEIGHTS: &str = "model.safetensors";
+const RECORDS: &str = "records.jsonl";
+
+/// Size limit of the weights and of the list of records.
+const MAX_FILE_BYTES: usize = 64 * 1024 * 1024;
+
+/// Options of `model register`.
+#[derive(Debug, Args)]
+pub struct Register {
+    /// Directory with card.json, model.safetensors and records.jsonl
+    directory: PathBuf,
+    /// Name of the model; the registry appends a number, as in images/1
+    #[arg(long, default_value = "images", value_parser = registry::family)]
+    name: String,
+}
+
+/// The part of a card that the trainer writes. The node validates the values.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Written {
+    trained: Value,
+    engine: Value,
+    classifier: Value,
+    warnings: Value,
+}
+
+impl Register {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let written: Written =
+            self.read(CARD, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
+        let weights =
+            self.read(WEIGHTS, MAX_FILE_BYTES, |file| check_weights(&file).map(|()| file))?;
+        let records = self.read(RECORDS, MAX_FILE_BYTES, |file| read_records(&file))?;
+        let manifest = Manifest { seed: keyfile::random(), records };
+        let root = manifest.root().ok_or_else(|| {
+            invalid(&self.directory.join(RECORDS), "the name of a member is not valid")
+        })?;
+        let unnamed = json!({
+            "trained": written.trained,
+            "engine": written.engine,
+            "file": registry::listed(&weights, "application/octet-stream"),
+            "manifest": registry::listed(&cbor::encode(&manifest), "application/cbor"),
+            "manifest_root": root.to_hex(),
+            "classifier": written.classifier,
+            "warnings": written.warnings,
+        });
+        let named = |reference: String| {
+            let mut card = unnamed.clone();
+            card["reference"] = reference.into();
+            card
+        };
+
+        registry::check_can_register(client).await?;
+        let card = self.check_card(client, named(format!("{}/0", self.name))).await?;
+        if let Some(model) = find_same(client, &card, &manifest, json).await? {
+            let name = model.card.reference();
+            output::result(
+                json,
+                &model,
+                format_args!("This model is already registered as {name} ({}).", model.status),
+            );
+            return Ok(());
+        }
+        check_records(client, &manifest.records, json).await?;
+        let model =
+            registry::register(client, &self.name, (&weights, &manifest), named, json).await?;
+        if json {
+            output::json(&model);
+        } else {
+            let card: ClassifierCard = serde_json::from_value(model.card)?;
+            classifier::print(&card, &model.status);
+            output::line(format_args!(
+                "\nTrace a scan with: precinto model trace {} RECORD --proof FILE",
+                card.reference
+            ));
+        }
+        Ok(())
+    }
+
+    /// Reads and parses a file of the directory.
+    fn read<T>(
+        &self,
+        name: &str,
+        limit: usize,
+        parse: impl FnOnce(Vec<u8>) -> anyhow::Result<T>,
+    ) -> Result<T, Failure> {
+        let path = self.directory.join(name);
+        let file = input::whole(&path, limit)
+            .map_err(|error| Failure::failed("invalid-model", format!("{error:#}"), HINT))?;
+        parse(file).map_err(|error| invalid(&path, &format!("{error:#}")))
+    }
+
+    /// Has the node validate the card, without filing it.
+    async fn check_card(&self, client: &Client, card: Value) -> anyhow::Result<ClassifierCard> {
+        let document = [to_raw_value(&card)?];
+        let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
+        let faults = &checked.results.first().context("the node returned no result")?.faults;
+        if faults.iter().any(|it| it.pointer == "/classifier" && it.code == "unknown-field") {
+            let message = "this network's model registry does not accept image classifiers yet";
+            let hint = "the members must install a contract `models` that has the schema model/2";
+            return Err(Failure::failed("invalid-model", message, hint).into());
+        }
+        let path = self.directory.join(CARD);
+        ensure!(faults.is_empty(), invalid(&path, &registry::describe_faults(faults)));
+        serde_json::from_value(card).with_context(|| format!("cannot read {}", path.display()))
+    }
+}
+
+const HINT: &str =
+    "specify the directory that `python -m precinto.training train` wrote, unchanged";
+
+fn invalid(path: &Path, cause: &str) -> Failure {
+    Failure::failed("invalid-model", output::plain(&format!("{}: {cause}", path.display())), HINT)
+}
+
+/// Refuses a file that is not in the safetensors format, or that is cut off.
+fn check_weights(file: &[u8]) -> anyhow::Result<()> {
+    let parts = file.split_first_chunk::<8>().and_then(|(length, rest)| {
+        rest.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)
+    });
+    let (header, data) = parts.context("not a safetensors file: the header is incomplete")?;
+    let tensors: BTreeMap<String, Value> =
+        serde_json::from_slice(header).context("not a safetensors file")?;
+    let end = tensors.values().filter_map(|it| it["data_offsets"][1].as_u64()).max();
+    let end = end.context("the file has no tensors")?;
+    let found = data.len() as u64;
+    ensure!(end == found, "the header lists {end} bytes of weights, but the file has {found}");
+    Ok(())
+}
+
+/// Returns the listed records in the order of a manifest.
+fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
+    #[derive(Deserialize)]
+    struct Line {
+        member: String,
+        id: String,
+        version: u32,
+        commitment: String,
+    }
+    let parse = |line: &str| {
+        let Line { member, id, version, commitment } = serde_json::from_str(line)?;
+        ensure!(version > 0, "versions are numbered from 1");
+        let commitment = commitment.parse().context("commitment")?;
+        anyhow::Ok(TrainingRecord { owner: member, id: id.parse()?, version, commitment })
+    };
+    let mut records = Vec::new();
+    for (index, line) in std::str::from_utf8(file)?.lines().enumerate() {
+        if !line.trim().is_empty() {
+            records.push(parse(line).with_context(|| format!("line {}", index + 1))?);
+        }
+    }
+    ensure!(!records.is_empty(), "no records are listed");
+    records.sort_unstable();
+    for (a, b) in records.iter().zip(&records[1..]) {
+        ensure!(a.owner != b.owner || a.id != b.id, "scan {} of {} is listed twice", a.id, a.owner);
+    }
+    Ok(records)
+}
+
+/// Returns the registered model with the same weights, card and records, unless it is withdrawn.
+async fn find_same(
+    client: &Client,
+    card: &ClassifierCard,
+    manifest: &Manifest,
+    json: bool,
+) -> anyhow::Result<Option<Registered>> {
+    for model in registry::all(client).await? {
+        let AnyCard::Classifier(other) = &model.card else { continue };
+        // The manifests' digests differ in any case, because each has a random seed.
+        let is_same = other.file == card.file
+            && other.trained == card.trained
+            && other.classifier == card.classifier;
+        if is_same
+            && model.status != "withdrawn"
+            && model.manifest(client, json).await?.records == manifest.records
+        {
+            return Ok(Some(model));
+        }
+    }
+    Ok(None)
+}
+
+/// Refuses unless each version is on the ledger and its record may still be used for training.
+async fn check_records(
+    client: &Client,
+    records: &[TrainingRecord],
+    json: bool,
+) -> anyhow::Result<()> {
+    let usable = UsableScans::read(client, json).await?;
+    for record in records {
+        let newest = usable.newest(record);
+        if newest == Some((record.version, record.commitment)) {
+            continue;
+        }
+        let (id, owner) = (record.id.to_string(), Some(record.owner.as_str()));
+        let refusal = |code: &'static str, cause: &str| {
+            let message = format!("nothing was registered: scan {id} of {} {cause}", record.owner);
+            let hint = "check `precinto agreement list` and `precinto exchange status`, then build \
+                        the training set and train again";
+            Failure::failed(code, output::plain(&message), hint)
+        };
+        let is_on_ledger =
+            match client.record_version(SCANS.record_type, &id, owner, record.version).await {
+                Err(error) if error.code() == Some("unknown-record") => false,
+                found => found?.public.commitment == record.commitment.to_hex(),
+            };
+        if !is_on_ledger {
+            let cause =
+                format!("has no version {} with this commitment on the ledger", record.version);
+            return Err(refusal("unknown-record", &cause).into());
+        }
+        if newest.is_none() {
+            return Err(match client.record(SCANS.record_type, &id, owner).await?.withdrawn {
+                Some(reason) => refusal("record-withdrawn", &format!("was withdrawn ({reason})")),
+                None => refusal(
+                    "agreement-ended",
+                    "is not shared for risk-model-training, or its newest version has not arrived",
+                ),
+            }
+            .into());
+        }
+    }
+    let corrected = usable.changes(records).corrected;
+    if corrected > 0 {
+        output::notice(format_args!(
+            "Scans corrected since training: {corrected}. The manifest lists the versions that were used."
+        ));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weights_that_are_cut_off_or_of_another_format_are_refused() {
+        let header = br#"{"__metadata__":{},"w":{"dtype":"F32","shape":[1],"data_offsets":[0,4]}}"#;
+        let file = [&(header.len() as u64).to_le_bytes()[..], &header[..], &[0; 4][..]].concat();
+        assert!(check_weights(&file).is_ok());
+        assert!((0..file.len()).all(|end| check_weights(&file[..end]).is_err()));
+        assert!(check_weights(&[0xff; 100]).is_err());
+    }
+
+    #[test]
+    fn records_are_sorted_and_a_bad_list_is_refused_with_its_cause() {
+        let line = |member: &str| {
+            let (id, commitment) = ("1".repeat(32), "2".repeat(64));
+            json!({"member": member, "id": id, "version": 1, "commitment": commitment}).to_string()
+        };
+        let read = |lines: &[String]| read_records(lines.join("\r\n").as_bytes());
+        assert_eq!(read(&[line("uy-dna"), line("br-rfb")]).unwrap()[0].owner, "br-rfb");
+        let cause = |lines: &[String]| format!("{:#}", read(lines).unwrap_err());
+        assert!(cause(&[]).contains("no records"));
+        assert!(cause(&[line("uy-dna"), line("uy-dna")]).contains("twice"));
+        assert!(cause(&[line("uy-dna"), "{}".into()]).starts_with("line 2: missing field"));
+    }
+}

@@ -1,0 +1,95 @@
+//! The X-ray library: scans, their annotations, and the report. A scan is a record of type `reference-data`.
+
+use std::time::Duration;
+
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::{
+    client::{Client, answer, wait_params},
+    error::ClientError,
+    types::{Filing, KeptRecord, LibraryReport, RecordsAnswer, ScanAnswer, ScanPage, ScanQuery},
+};
+
+impl Client {
+    /// Returns a page of the scans that the node's member may use, the newest capture first. No read is reported to
+    /// their owners.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn scans(&self, query: &ScanQuery) -> Result<ScanPage, ClientError> {
+        self.get(&["v1", "library", "scans"], query).await
+    }
+
+    /// Returns a scan of `member`, by default of the node's own, with the comparison of its annotations.
+    ///
+    /// # Errors
+    /// `unknown-record`.
+    pub async fn scan(&self, id: &str, member: Option<&str>) -> Result<ScanAnswer, ClientError> {
+        self.get(&["v1", "library", "scans", id], &[("member", member)]).await
+    }
+
+    /// Replaces the caller's annotations of an own scan. `form` is the API's `AnnotationsForm`: `version`,
+    /// `annotations` and, for the first annotations, `taxonomy`. Needs the role `annotator` or `officer`.
+    ///
+    /// # Errors
+    /// `not-newest` if the scan has changed since `version`; `pending-exists`, `invalid-field`.
+    pub async fn annotate_scan(
+        &self,
+        id: &str,
+        form: &Value,
+        wait: Option<Duration>,
+    ) -> Result<Filing, ClientError> {
+        let request = self.request(Method::PUT, &["v1", "library", "scans", id, "annotations"]);
+        answer(request.query(&wait_params(wait)).json(form)).await
+    }
+
+    /// Settles the disagreements between the annotators of an own scan. `form` is the API's `AdjudicationForm`:
+    /// `version`, `accept`, `reject` and optionally `reason`. The caller must not be one of these annotators.
+    ///
+    /// # Errors
+    /// As [`Client::annotate_scan`].
+    pub async fn adjudicate_scan(
+        &self,
+        id: &str,
+        form: &Value,
+        wait: Option<Duration>,
+    ) -> Result<Filing, ClientError> {
+        self.post(&["v1", "library", "scans", id, "adjudication"], wait, form).await
+    }
+
+    /// Returns the library's counts. A label with fewer than `few` own images (default 20) can be a gap.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn library_report(&self, few: Option<u32>) -> Result<LibraryReport, ClientError> {
+        self.get(&["v1", "library", "report"], &[("few", few)]).await
+    }
+
+    /// Returns a page of the reference data that may be used for training, without the documents. No read is reported
+    /// to the owners. `cursor` is `next` of the previous page.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn training_scan_outlines(
+        &self,
+        cursor: Option<&str>,
+    ) -> Result<RecordsAnswer, ClientError> {
+        #[derive(Deserialize)]
+        struct Page {
+            scans: Vec<Outline>,
+            next: Option<String>,
+            excluded: u64,
+        }
+        #[derive(Deserialize)]
+        struct Outline {
+            record: KeptRecord,
+        }
+        let query = [("outline", Some("true")), ("limit", Some("100")), ("cursor", cursor)];
+        let Page { scans, next, excluded } =
+            self.get(&["v1", "library", "training"], &query).await?;
+        let records = scans.into_iter().map(|it| it.record).collect();
+        Ok(RecordsAnswer { records, next, excluded, resume: None })
+    }
+}
