@@ -129,6 +129,8 @@ pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
 pub const UNKNOWN_FILE: &str = "unknown-file";
 /// A file that its owner's node did not give.
 pub const FILE_NOT_HERE: &str = "file-not-here";
+/// A file of which the node cannot render a preview.
+pub const NO_PREVIEW: &str = "no-preview";
 /// A file was stored completely, and its content is now gone or damaged.
 pub const FILE_MISSING: &str = "file-missing";
 /// Data in the vault is not what was written.
@@ -313,6 +315,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info(FILE_MISSING, 410, "File missing", "Attach the file again (`precinto record attach`), or have the node's operator restore the vault from a backup."),
     info(VAULT_DAMAGED, 500, "Vault damaged", "The node's operator must stop the node and run `precinto fsck`. Use another node of your member meanwhile."),
     info(FILE_NOT_HERE, 503, "File not here", "The file's owner has not stored the file, does not share it, or is unreachable. Try again later."),
+    info(NO_PREVIEW, 422, "No preview", "Download the file, and open it with a viewer for its format."),
     info(WRONG_CHUNK, 409, "Wrong chunk", "Check how much of the file is stored (GET /v1/files/{sha256}), and resume the upload from there."),
     info(KEY_NOT_ROTATED, 409, "Key not rotated", "The vault's key is unchanged. If a command supplies the key, that command must print the new key first. After a rotation, wait until the log reports that all keys are re-wrapped."),
     info(WRONG_DIGEST, 422, "Wrong digest", "The file does not match its announced digest, and was discarded."),

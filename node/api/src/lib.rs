@@ -19,7 +19,7 @@
 //! * `schemas/openapi.json` is what the code serves; a test compares them.
 //!
 //! # What this crate must never depend on
-//! Any crate of ours but `precinto_protocol` and `precinto_records`: storage, execution and consensus
+//! Any crate of ours that performs I/O or executes contracts: storage, execution and consensus
 //! are reached through [`NodePort`] alone.
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
@@ -36,6 +36,7 @@ mod error;
 mod extract;
 mod feed;
 mod governance;
+mod library;
 pub mod limits;
 mod metrics;
 mod middleware;
@@ -70,6 +71,7 @@ pub use channels::{Channels, FurtherChannels};
 pub use governance::{
     AppliedStatement, GovernancePort, GovernanceState, ProposalPage, ProposalQuery,
 };
+pub use library::LibraryPort;
 pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::Outbound;
 pub use pages::{Pages, with_pages};
@@ -80,8 +82,9 @@ pub use port::{
 };
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
-    Holder, KeptRecord, Opened, OutstandingErasures, Partner, Pending, PendingPage, Proposed,
-    ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, Told, UnerasedRecord, Unfiled,
+    Holder, KeptRecord, LabelTable, Opened, OutstandingErasures, Partner, Pending, PendingPage,
+    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, Told, UnerasedRecord,
+    Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use search::{

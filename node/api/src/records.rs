@@ -36,6 +36,19 @@ pub trait RecordsPort: Send + Sync + 'static {
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>>;
 
+    /// Files a document as the version that follows `supersedes`. Fails with `not-newest` if the record
+    /// has a newer version, and with `pending-exists` if another person's change awaits approval.
+    fn correct(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        document: String,
+        supersedes: u32,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
+
+    /// Returns the published tables of labels whose files this node has, the newest version first.
+    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>>;
+
     /// Declares on behalf of an officer that a record no longer counts.
     fn withdraw(
         &self,
@@ -150,6 +163,17 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// Seals the records under another key, while they are used.
     fn rotate_key(&self) -> PortFuture<'_, ()>;
+}
+
+/// A version of a published table of labels.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LabelTable {
+    /// Name of the table, as in a record's `taxonomy`.
+    pub table: String,
+    /// Label of the version.
+    pub version: String,
+    /// The labels, sorted.
+    pub labels: Vec<String>,
 }
 
 /// What is here of a file. It comes in chunks of 262,144 bytes, the last one of what is left.

@@ -12,6 +12,7 @@ use crate::{
     audit::Trail,
     channels::FurtherChannels,
     governance::GovernancePort,
+    library::LibraryPort,
     limits::{MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
     metrics::HttpMetrics,
     port::NodePort,
@@ -34,6 +35,8 @@ pub struct ApiConfig {
     pub analytics: Arc<dyn AnalyticsPort>,
     /// Its indexes.
     pub search: Arc<dyn SearchPort>,
+    /// Its X-ray library.
+    pub library: Arc<dyn LibraryPort>,
     /// Its proposals and root statements.
     pub governance: Arc<dyn GovernancePort>,
     /// Who may use it.
@@ -66,6 +69,7 @@ pub(crate) struct Shared {
     pub(crate) records: Arc<dyn RecordsPort>,
     pub(crate) analytics: Arc<dyn AnalyticsPort>,
     pub(crate) search: Arc<dyn SearchPort>,
+    pub(crate) library: Arc<dyn LibraryPort>,
     pub(crate) governance: Arc<dyn GovernancePort>,
     pub(crate) accounts: Accounts,
     pub(crate) webhooks: Webhooks,
@@ -90,6 +94,7 @@ impl AppState {
             records: config.records,
             analytics: config.analytics,
             search: config.search,
+            library: config.library,
             governance: config.governance,
             accounts: config.accounts,
             webhooks: config.webhooks,

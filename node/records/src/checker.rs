@@ -97,6 +97,11 @@ impl Checker {
         Checker { schemas: Arc::new(Schema::ALL.iter().map(compiled).collect()), tables }
     }
 
+    /// Returns the tables against which codes are checked.
+    pub fn tables(&self) -> &Tables {
+        &self.tables
+    }
+
     /// The same with the codes of other tables.
     #[must_use]
     pub fn with(&self, tables: Tables) -> Self {

@@ -73,6 +73,11 @@ impl Tables {
         self
     }
 
+    /// Returns the labels of a version of a taxonomy, if they are known.
+    pub fn labels(&self, name: &str, version: &str) -> Option<&BTreeSet<String>> {
+        self.taxonomies.get(name)?.get(version)?.as_deref()
+    }
+
     pub(crate) fn on(&self, day: Date) -> InForce<'_> {
         InForce { tables: self, day }
     }

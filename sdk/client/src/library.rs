@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use reqwest::Method;
-use serde::Deserialize;
 use serde_json::Value;
 
 use crate::{
     client::{Client, answer, wait_params},
     error::ClientError,
-    types::{Filing, KeptRecord, LibraryReport, RecordsAnswer, ScanAnswer, ScanPage, ScanQuery},
+    types::{Filing, LibraryReport, RecordsAnswer, ScanAnswer, ScanPage, ScanQuery},
 };
 
 impl Client {
@@ -76,20 +75,12 @@ impl Client {
         &self,
         cursor: Option<&str>,
     ) -> Result<RecordsAnswer, ClientError> {
-        #[derive(Deserialize)]
-        struct Page {
-            scans: Vec<Outline>,
-            next: Option<String>,
-            excluded: u64,
-        }
-        #[derive(Deserialize)]
-        struct Outline {
-            record: KeptRecord,
-        }
-        let query = [("outline", Some("true")), ("limit", Some("100")), ("cursor", cursor)];
-        let Page { scans, next, excluded } =
-            self.get(&["v1", "library", "training"], &query).await?;
-        let records = scans.into_iter().map(|it| it.record).collect();
-        Ok(RecordsAnswer { records, next, excluded, resume: None })
+        let purpose = ("purpose", Some("risk-model-training"));
+        let query =
+            [purpose, ("outline", Some("true")), ("limit", Some("1000")), ("cursor", cursor)];
+        let mut page: RecordsAnswer =
+            self.get(&["v1", "records", "reference-data"], &query).await?;
+        page.records.retain(|it| it.withdrawn.is_none());
+        Ok(page)
     }
 }

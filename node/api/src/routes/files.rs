@@ -47,7 +47,7 @@ impl From<FileState> for FileAnswer {
     }
 }
 
-fn digest(text: &str) -> Result<Hash, ApiError> {
+pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
     hash("sha256", text).map_err(Wrong::parameter)
 }
 
@@ -130,7 +130,7 @@ pub(crate) async fn add(
 #[into_params(parameter_in = Query)]
 pub(crate) struct OwnerParams {
     /// Id of the member that owns the record. Default: the caller's member.
-    member: Option<String>,
+    pub(super) member: Option<String>,
 }
 
 /// Downloads one chunk of a file that a record lists.

@@ -9,6 +9,7 @@ mod channels;
 mod checkpoints;
 mod copy;
 mod documents;
+mod downloads;
 mod events;
 mod evidence;
 mod exchange;
@@ -18,6 +19,7 @@ mod health;
 mod identities;
 mod imports;
 mod ledger;
+mod library;
 mod network;
 mod receipts;
 mod records;
@@ -62,7 +64,7 @@ use crate::{
 #[openapi(
     info(
         title = "Precinto node",
-        description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
+        description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, the X-ray library, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
     ),
     components(schemas(events::ClosedData)),
     servers(
@@ -122,6 +124,11 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::proving::prove))
         .routes(routes!(records::opening::show))
         .routes(routes!(files::read))
+        .routes(routes!(downloads::download))
+        .routes(routes!(library::catalogue::list))
+        .routes(routes!(library::catalogue::report))
+        .routes(routes!(library::scans::show))
+        .routes(routes!(library::scans::training))
         .routes(routes!(analytics::results::list))
         .routes(routes!(analytics::scoring::score))
         .routes(routes!(ledger::query))
@@ -182,6 +189,9 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::approving::approve))
         .routes(routes!(records::agreeing::agree))
         .routes(routes!(records::coverage::coverage))
+        .routes(routes!(library::catalogue::labels))
+        .routes(routes!(library::annotating::annotate))
+        .routes(routes!(library::annotating::adjudicate))
         .routes(routes!(analytics::models::activate))
         .routes(routes!(analytics::models::retire))
         .routes(routes!(ledger::contracts))

@@ -5,11 +5,12 @@ use std::sync::Mutex;
 
 use precinto_api::{
     AnalyticsPort, BoxFuture, Checked, ControlSummary, Coverage, Cursor, EventView, ExchangeStatus,
-    FileState, Filed, Holder, KeptRecord, NameMatches, NodeError, OperatorDetails, Partner,
-    Pending, PendingPage, PortFuture, Proposed, RecordQuestion, RecordsFound, RecordsPort,
-    ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort, Told, TransactionFilter,
-    TransactionPage, Unfiled,
+    FileState, Filed, Holder, KeptRecord, LabelTable, LibraryPort, NameMatches, NodeError,
+    OperatorDetails, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
+    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort, Told,
+    TransactionFilter, TransactionPage, Unfiled,
 };
+use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
@@ -131,6 +132,22 @@ impl RecordsPort for FakeKeeper {
         });
         let filed = filed.collect();
         Box::pin(async { filed })
+    }
+
+    fn correct(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        document: String,
+        _: u32,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(
+            async move { self.file(officer, record_type, vec![document], true).await.remove(0) },
+        )
+    }
+
+    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
+        Box::pin(async { Vec::new() })
     }
 
     fn withdraw(
@@ -360,5 +377,22 @@ impl SearchPort for FakeKeeper {
 
     fn transactions(&self, _: TransactionFilter) -> PortFuture<'_, TransactionPage> {
         Box::pin(async { Ok(TransactionPage::default()) })
+    }
+}
+
+/// An empty library: the cluster test `library` covers the real one.
+impl LibraryPort for FakeKeeper {
+    fn scans(&self, _: ScanFilter, _: Option<ScanKey>, _: usize) -> PortFuture<'_, ScanPage> {
+        Box::pin(async { Ok(ScanPage::default()) })
+    }
+
+    fn report(&self, _: u64) -> PortFuture<'_, LibraryReport> {
+        Box::pin(async { Ok(LibraryReport::default()) })
+    }
+
+    fn preview(&self, _: RecordRef, _: Hash, _: PreviewSize) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async {
+            Err(NodeError::new(precinto_api::codes::NO_PREVIEW, "the library is empty"))
+        })
     }
 }

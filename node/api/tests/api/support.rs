@@ -111,6 +111,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         records: keeper.clone(),
         analytics: keeper.clone(),
         search: keeper.clone(),
+        library: keeper.clone(),
         governance: governance.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
         trail,

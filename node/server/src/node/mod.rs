@@ -26,6 +26,7 @@ mod halt;
 mod host;
 mod housekeeping;
 mod ledger_state;
+mod library;
 mod log_writer;
 mod messages;
 mod metrics;

@@ -31,10 +31,20 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-tabular", Some(&[])),
     ("precinto-import", Some(&[PROTOCOL, "precinto-records", "precinto-tabular"])),
     ("precinto-analytics", Some(&[PROTOCOL, "precinto-records"])),
+    ("precinto-library", Some(&[PROTOCOL, "precinto-records"])),
     ("precinto-sample", Some(&[PROTOCOL])),
     ("precinto-network", Some(&[PROTOCOL])),
     ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
-    ("precinto-api", Some(&[PROTOCOL, "precinto-import", "precinto-records", "precinto-tabular"])),
+    (
+        "precinto-api",
+        Some(&[
+            PROTOCOL,
+            "precinto-import",
+            "precinto-library",
+            "precinto-records",
+            "precinto-tabular",
+        ]),
+    ),
     (
         "precinto-server",
         Some(&[
@@ -45,6 +55,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
             "precinto-exchange",
             "precinto-execution",
             "precinto-import",
+            "precinto-library",
             "precinto-network",
             PROTOCOL,
             "precinto-records",

@@ -12,7 +12,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::FaultAnswer, authors, completion::completed, read_id, read_type};
 use crate::{
     auth::Caller,
-    clock::now_ms,
+    clock::now_rfc3339,
     codes,
     error::{ApiError, Problem},
     extract::{ApiJson, ApiPath, ApiQuery},
@@ -156,8 +156,7 @@ pub(crate) async fn file(
         return Err(ApiError::parameter("complete", "is supported only for control results"));
     }
     check_count(form.records.len())?;
-    let now =
-        jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default().to_string();
+    let now = now_rfc3339();
     let pseudonym = hex::encode(officer.pseudonym);
     let (member, mut documents) = (node.member(), Vec::with_capacity(form.records.len()));
     for document in &form.records {
@@ -263,10 +262,19 @@ pub(crate) async fn withdraw(
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
     let filed = keeper.withdraw(officer, record_type, id, reason).await?;
+    settle_one(&*node, &filed, limit).await.map(Json)
+}
+
+/// Waits for one change as requested. A refusal by the ledger is an error.
+pub(in crate::routes) async fn settle_one(
+    node: &dyn NodePort,
+    filed: &Filed,
+    limit: Option<Wait>,
+) -> Result<FilingAnswer, ApiError> {
     let sent = filed.transaction.map(Ok).into_iter().collect();
-    let sent = settle_each(&*node, sent, limit).await.pop().transpose()?;
+    let sent = settle_each(node, sent, limit).await.pop().transpose()?;
     match sent.as_ref().and_then(ApiError::of_transaction) {
         Some(refused) => Err(refused),
-        None => Ok(Json(FilingAnswer::taken(&filed, sent))),
+        None => Ok(FilingAnswer::taken(filed, sent)),
     }
 }

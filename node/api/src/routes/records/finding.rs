@@ -234,7 +234,7 @@ impl FindParams {
     }
 }
 
-pub(super) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
+pub(in crate::routes) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
     name: &str,
     text: &str,
 ) -> Result<T, ApiError> {

@@ -78,7 +78,7 @@ pub(super) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(
     }
 }
 
-fn unknown_record(id: RecordId) -> ApiError {
+pub(super) fn unknown_record(id: RecordId) -> ApiError {
     let detail = format!("the member has no record {id} of this type and version");
     ApiError::new(codes::UNKNOWN_RECORD, detail)
 }

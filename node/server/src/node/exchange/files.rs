@@ -182,10 +182,23 @@ impl Exchange {
     /// A chunk that is here, or what its owner must be asked for.
     fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
         let version = Notarized::newest(&self.ledger)?.version(&record)?;
-        let version = version.filter(|it| it.withdrawn.is_none());
-        let entry = version.map(|it| self.vault.get(&it.commitment)).transpose();
-        let entry = entry.map_err(vault_error)?.flatten();
-        let entry = entry.filter(|it| it.files.contains(&file) && !it.is_over(wall_clock_ms()));
+        let is_withdrawn = version.as_ref().is_some_and(|it| it.withdrawn.is_some());
+        let version = version.filter(|_| !is_withdrawn);
+        // The approver of an own record must see the files before the record is on the ledger.
+        let proposal = match record.owner == self.member {
+            true => self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?,
+            false => None,
+        };
+        let proposed = proposal.filter(|it| it.withdrawal.is_none() && !is_withdrawn);
+        let commitments = version.map(|it| it.commitment).into_iter();
+        let mut entry = None;
+        for commitment in commitments.chain(proposed.map(|it| it.record.commitment)) {
+            entry = self.vault.get(&commitment).map_err(vault_error)?;
+            entry = entry.filter(|it| it.files.contains(&file) && !it.is_over(wall_clock_ms()));
+            if entry.is_some() {
+                break;
+            }
+        }
         let entry = entry.ok_or_else(|| {
             let message = format!("this node has no record {} with a file {file}", record.id);
             NodeError::new(codes::UNKNOWN_FILE, message)

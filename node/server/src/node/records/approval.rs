@@ -79,6 +79,28 @@ impl Parts {
         Err(NodeError::new("already-approved", message))
     }
 
+    /// Refuses to replace another person's change that still awaits approval.
+    pub(super) fn check_replaceable(
+        &self,
+        ledger: &Notarized,
+        record_type: RecordType,
+        id: &RecordId,
+        officer: OnBehalf,
+    ) -> Result<(), NodeError> {
+        let waiting = self.proposal(record_type, id)?;
+        match waiting.filter(|it| it.by.pseudonym != officer.pseudonym) {
+            Some(it) if !self.is_done(ledger, &it.record, it.withdrawal)? => {
+                let message = format!("another person's change of record {id} awaits approval");
+                let hint = "Ask a supervisor to approve or decline that change, then save again.";
+                Err(NodeError {
+                    hint: Some(hint.into()),
+                    ..NodeError::new("pending-exists", message)
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// What waits about a record.
     pub(super) fn proposal(
         &self,

@@ -63,6 +63,8 @@ pub(super) struct Filer {
     pub(super) officer: OnBehalf,
     /// Whether none is filed if one is bad.
     pub(super) strict: bool,
+    /// The version that the document must follow; `None` for whichever is the newest.
+    pub(super) supersedes: Option<u32>,
 }
 
 /// What goes into the vault before anything is called.
@@ -123,7 +125,7 @@ impl Parts {
         let mut news = News::default();
         let drafts = checked.into_iter().zip(documents).map(|(record, document)| {
             let record = record?;
-            let draft = self.draft_one((&record, document), filer.officer, &ledger, &mut news);
+            let draft = self.draft_one((&record, document), filer, &ledger, &mut news);
             draft.map_err(Unfiled::Refused)
         });
         let drafts = drafts.collect();
@@ -158,7 +160,7 @@ impl Parts {
     fn draft_one(
         &self,
         (record, document): (&Record, &str),
-        officer: OnBehalf,
+        Filer { officer, supersedes, .. }: Filer,
         ledger: &Notarized,
         news: &mut News,
     ) -> Result<Draft, NodeError> {
@@ -174,12 +176,19 @@ impl Parts {
                 return Ok(Draft { id, version: present.number, step: Step::Nothing });
             }
         }
+        if supersedes.is_some_and(|number| number != version - 1) {
+            let message = format!("record {id} has changed: its newest version is {}", version - 1);
+            return Err(NodeError::new("not-newest", message));
+        }
         let needs_approval = self.approval.contains(&record_type);
         if needs_approval && let Some(waiting) = self.waits(record_type, id, document)? {
             return Ok(Draft { id, version, step: Step::Approval(waiting) });
         }
         if needs_approval {
             self.check_undecided(ledger, record_type, &id)?;
+            if supersedes.is_some() {
+                self.check_replaceable(ledger, record_type, &id, officer)?;
+            }
         }
         let entry = self.entry_of(record, id, document)?;
         let filed = Wanted { record_type, id, commitment: entry.commitment };

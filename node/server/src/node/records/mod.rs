@@ -18,8 +18,8 @@ use std::{
 use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
-    KeptRecord, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture, Proposed,
-    RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled, codes,
+    KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
+    Proposed, RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
@@ -173,10 +173,28 @@ impl RecordsPort for Keeper {
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
         Box::pin(async move {
-            let filer = Filer { officer, strict };
+            let filer = Filer { officer, strict, supersedes: None };
             let drafts = self.blocking(move |it| it.draft(filer, record_type, &documents)).await;
             self.send(officer, drafts).await
         })
+    }
+
+    fn correct(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        document: String,
+        supersedes: u32,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async move {
+            let filer = Filer { officer, strict: true, supersedes: Some(supersedes) };
+            let drafts = self.blocking(move |it| it.draft(filer, record_type, &[document])).await;
+            self.send(officer, drafts).await.pop().expect("one answer for each")
+        })
+    }
+
+    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
+        Box::pin(self.blocking(|parts| parts.codes.label_tables(&parts.checker())))
     }
 
     fn withdraw(

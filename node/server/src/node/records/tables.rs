@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use precinto_api::NodeError;
+use precinto_api::{LabelTable, NodeError};
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_import::tables::{self, Loaded};
 use precinto_protocol::{
@@ -107,6 +107,16 @@ impl Published {
             known.sources = sources;
         }
         Ok(())
+    }
+
+    /// Returns the versions of the taxonomies whose labels `checker` knows.
+    pub(super) fn label_tables(&self, checker: &Checker) -> Vec<LabelTable> {
+        let table = |source: &Source| {
+            let List::Labels(table, version) = &source.list else { return None };
+            let labels = checker.tables().labels(table, version)?.iter().cloned().collect();
+            Some(LabelTable { table: table.clone(), version: version.clone(), labels })
+        };
+        self.known().sources.iter().filter_map(table).collect()
     }
 
     /// Whether it was not yet told that a version of a schema is unknown.

@@ -16,6 +16,7 @@ use crate::{
         endorse::{Collector, CollectorParts, Endorser},
         exchange::Exchange,
         governance::Governance,
+        library::Library,
         owner,
         port::{Port, SharedPort},
         records::Keeper,
@@ -76,6 +77,7 @@ impl Shared {
         let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
         let analytics = Analytics::start(exchange.clone());
         let search = Indexes::start(exchange.clone());
+        let library = Library::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
             webhooks: Webhooks::open(&config.webhooks, node.clone(), records.clone())?,
@@ -84,6 +86,7 @@ impl Shared {
             records,
             analytics,
             search,
+            library,
             governance: Arc::new(Governance {
                 node: self.node.id,
                 channel: self.origin.channel,

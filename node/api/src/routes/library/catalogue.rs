@@ -1,0 +1,145 @@
+//! The gallery, the library report and the tables of labels.
+
+use axum::{Json, extract::State};
+use precinto_library::{LibraryReport, ReviewState, ScanFilter, ScanPage};
+use precinto_protocol::records::Category;
+use precinto_records::RecordType::ReferenceData;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::ApiQuery,
+    reading::Reading,
+    records::LabelTable,
+    routes::{
+        aeo::queries::read_limit,
+        records::{check_reader, finding::read},
+    },
+    state::AppState,
+};
+
+/// Length of a text in a filter, in bytes: a scanner's maker and model can have 500 characters each.
+const MAX_FILTER_BYTES: usize = 4096;
+
+/// The conditions that a scan must meet, and the page.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ScanParams {
+    /// Id of the member that owns the scan.
+    member: Option<String>,
+    /// Origin of the images: `real`, `staged` or `synthetic`.
+    nature: Option<String>,
+    /// Category of an irregularity, such as `narcotics`; `none` for scans without one.
+    threat: Option<String>,
+    /// Label of an annotation that was not rejected.
+    label: Option<String>,
+    /// Maker and model of the scanner, as the report names them.
+    scanner: Option<String>,
+    /// Progress of the annotation.
+    #[param(inline)]
+    review: Option<ReviewState>,
+    /// A part of the owner's reference, in any letter case.
+    reference: Option<String>,
+    /// Pagination cursor: `next` from the previous page.
+    cursor: Option<String>,
+    /// Maximum page size: up to 100, default 50.
+    limit: Option<u32>,
+}
+
+/// Lists the X-ray scans that the caller's member may use.
+///
+/// The list has no images or shapes, and reports no read to the owners.
+#[utoipa::path(
+    get, path = "/v1/library/scans", operation_id = "list_scans", tag = "library", params(ScanParams),
+    responses(
+        (status = 200, description = "One page of scans", body = ScanPage),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<ScanParams>,
+) -> Result<Json<ScanPage>, ApiError> {
+    check_reader(&caller, ReferenceData)?;
+    let ScanParams { member, nature, threat, label, scanner, review, reference, cursor, limit } =
+        params;
+    if let Some(threat) = threat.as_deref().filter(|it| *it != "none") {
+        read::<Category>("threat", threat)?;
+    }
+    let texts =
+        [("member", &member), ("label", &label), ("scanner", &scanner), ("reference", &reference)];
+    for (name, text) in texts {
+        if text.as_ref().is_some_and(|it| it.len() > MAX_FILTER_BYTES) {
+            return Err(ApiError::parameter(name, format!("exceeds {MAX_FILTER_BYTES} bytes")));
+        }
+    }
+    let asked = json!({ "member": member, "nature": nature, "threat": threat, "label": label, "review": review });
+    let nature = nature.map(|it| read("nature", &it)).transpose()?;
+    let after = cursor.map(|it| read("cursor", &it)).transpose()?;
+    let filter = ScanFilter { member, nature, threat, label, scanner, review, reference };
+    let page = state.library.scans(filter, after, read_limit(limit)? as usize).await?;
+    reading.record(asked, None, page.scans.len())?;
+    Ok(Json(page))
+}
+
+/// The threshold of a gap.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ReportParams {
+    /// The number of own images below which a label can be a gap: 1 to 1000000, default 20.
+    few: Option<u64>,
+}
+
+/// Counts the X-ray images that the caller's member may use, and finds the labels that it lacks.
+#[utoipa::path(
+    get, path = "/v1/library/report", operation_id = "library_report", tag = "library", params(ReportParams),
+    responses(
+        (status = 200, description = "The report", body = LibraryReport),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn report(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<ReportParams>,
+) -> Result<Json<LibraryReport>, ApiError> {
+    check_reader(&caller, ReferenceData)?;
+    let few = params.few.unwrap_or(20);
+    if !(1..=1_000_000).contains(&few) {
+        return Err(ApiError::parameter("few", "must be between 1 and 1000000"));
+    }
+    let report = state.library.report(few).await?;
+    reading.record(json!({}), None, None)?;
+    Ok(Json(report))
+}
+
+/// The published tables of labels.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct LabelTables {
+    /// The versions of each table, the newest first.
+    tables: Vec<LabelTable>,
+}
+
+/// Lists the labels against which this node validates annotations.
+#[utoipa::path(
+    get, path = "/v1/library/labels", operation_id = "list_label_tables", tag = "library",
+    responses(
+        (status = 200, description = "The tables whose files this node has", body = LabelTables),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn labels(
+    State(state): State<AppState>,
+    caller: Caller,
+) -> Result<Json<LabelTables>, ApiError> {
+    check_reader(&caller, ReferenceData)?;
+    Ok(Json(LabelTables { tables: state.records.label_tables().await }))
+}

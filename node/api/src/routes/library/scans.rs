@@ -1,0 +1,140 @@
+//! Scans with their reviews: one at a time, or all that may be used for training.
+
+use axum::{Json, extract::State};
+use precinto_library::ScanReview;
+use precinto_protocol::agreements::{Purpose, RecordRef};
+use precinto_records::{RecordType::ReferenceData, Terms};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    reading::Reading,
+    records::{KeptRecord, RecordQuestion},
+    routes::{
+        aeo::queries::read_limit,
+        files::OwnerParams,
+        records::{answers::RecordAnswer, check_reader, note_reads, read_id, unknown_record},
+    },
+    state::AppState,
+};
+
+/// A reference-data record, and the comparison of its annotations.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ScanAnswer {
+    record: RecordAnswer,
+    review: ScanReview,
+}
+
+/// Parses the document of a record; `Null` if the node does not hold the document.
+pub(super) fn document(kept: &KeptRecord) -> Result<Value, ApiError> {
+    serde_json::from_str(kept.document.as_deref().unwrap_or("null")).map_err(|error| {
+        ApiError::new(
+            codes::INTERNAL,
+            format!("failed to parse record {}: {error}", kept.version.id),
+        )
+    })
+}
+
+/// Runs a comparison of shapes, which can take a second, outside the threads that serve requests.
+pub(super) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+) -> Result<T, ApiError> {
+    let failed =
+        |error| ApiError::new(codes::INTERNAL, format!("failed to compare shapes: {error}"));
+    tokio::task::spawn_blocking(work).await.map_err(failed)?
+}
+
+fn reviewed(kept: KeptRecord) -> Result<ScanAnswer, ApiError> {
+    Ok(ScanAnswer { review: ScanReview::of(&document(&kept)?), record: kept.try_into()? })
+}
+
+/// Returns the newest version of a scan, with its annotations grouped into objects.
+#[utoipa::path(
+    get, path = "/v1/library/scans/{id}", operation_id = "show_scan", tag = "library",
+    params(("id" = String, Path, description = "Id of the record"), OwnerParams),
+    responses(
+        (status = 200, description = "The scan", body = ScanAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn show(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiPath(id): ApiPath<String>,
+    ApiQuery(params): ApiQuery<OwnerParams>,
+) -> Result<Json<ScanAnswer>, ApiError> {
+    check_reader(&caller, ReferenceData)?;
+    let (id, owner) = (read_id(&id)?, params.member.unwrap_or_else(|| state.node.member()));
+    let asked = json!({ "type": ReferenceData.name(), "id": id.to_string(), "member": owner });
+    let found =
+        state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
+    reading.record(asked, None, usize::from(found.is_some()))?;
+    let found = found.ok_or_else(|| unknown_record(id))?;
+    note_reads(&*state.records, &caller, ReferenceData, std::slice::from_ref(&found)).await?;
+    compute(|| reviewed(found)).await.map(Json)
+}
+
+/// A page of training data.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct TrainingParams {
+    /// Pagination cursor: `next` from the previous page.
+    cursor: Option<String>,
+    /// Maximum page size: up to 100, default 50.
+    limit: Option<u32>,
+}
+
+/// A page of the reference data that is shared for training.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct TrainingScans {
+    /// The records, the newest capture first.
+    scans: Vec<ScanAnswer>,
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
+    /// although more results follow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    /// Number of partners' records that this page omits because they are not shared for training.
+    excluded: u64,
+}
+
+/// Lists the reference data that the caller's member owns, or receives for `risk-model-training`.
+///
+/// Withdrawn records and withheld fields are left out. The client must still select by licence and
+/// review state. The owners see each record as read.
+#[utoipa::path(
+    get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
+    responses(
+        (status = 200, description = "One page of records", body = TrainingScans),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn training(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<TrainingParams>,
+) -> Result<Json<TrainingScans>, ApiError> {
+    check_reader(&caller, ReferenceData)?;
+    let question = RecordQuestion {
+        terms: Terms::default(),
+        from_ms: 0,
+        until_ms: u64::MAX,
+        limit: read_limit(params.limit)? as usize,
+        after: params.cursor,
+        purpose: Some(Purpose::RiskModels),
+        changed_since: None,
+    };
+    let mut found = state.records.find(ReferenceData, question).await?;
+    found.records.retain(|it| it.version.withdrawn.is_none() && it.document.is_some());
+    reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
+    note_reads(&*state.records, &caller, ReferenceData, &found.records).await?;
+    let scans = compute(|| found.records.into_iter().map(reviewed).collect()).await?;
+    Ok(Json(TrainingScans { scans, next: found.next, excluded: found.excluded }))
+}

@@ -1,0 +1,36 @@
+//! The X-ray library: agreement between annotators, the catalogue with its report, and previews.
+//!
+//! # Mental model
+//! ```text
+//! annotate, adjudicate --> document --> ScanReview --> Catalogue --> ScanPage, LibraryReport
+//! image file --> preview
+//! ```
+//! A *scan* is a reference-data record with images. Shapes of different annotators that overlap form
+//! one *object*. A [`ScanReview`] states which annotation holds for each object, so the gallery, the
+//! report and the training set share one definition of consensus.
+//!
+//! # Invariants
+//! * Any JSON value can be reviewed: an agreement may withhold any field of a partner's document.
+//! * The work for one document and the memory for one image are bounded.
+//! * [`annotate`] and [`adjudicate`] group shapes as the Python package `precinto.annotations` does.
+//!
+//! # What this crate must never depend on
+//! Storage, network, clocks and randomness.
+#![forbid(unsafe_code)]
+
+mod catalogue;
+mod edit;
+mod matching;
+mod preview;
+mod report;
+mod review;
+mod shape;
+
+pub use catalogue::{Catalogue, ScanCover, ScanFilter, ScanKey, ScanOutline, ScanPage};
+pub use edit::{Decision, Drawn, EditError, LabelTableName, MAX_ANNOTATIONS, adjudicate, annotate};
+pub use preview::{MAX_FILE_BYTES, MAX_PIXELS, PreviewError, PreviewSize, WIDTHS, preview};
+pub use report::{
+    AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, UnsharedImages,
+    threats,
+};
+pub use review::{ReviewState, ScanObject, ScanReview};

@@ -1,0 +1,171 @@
+//! Grouping of the annotators' shapes into objects.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use crate::shape::{Budget, Shape};
+
+/// The IoU from which two shapes mark the same object: one half, less a margin for rounding.
+const SAME_OBJECT: f64 = 0.5 - 1e-9;
+
+/// Steps for one document, about a second of work: enough for 5,000 boxes, or for several hundred
+/// pairs of polygons with 100 corners.
+const STEPS: usize = 100_000_000;
+
+/// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
+const STEPS_PER_MATCH: usize = 500;
+
+/// An annotation of a document. An agreement may have withheld any of its fields.
+pub(crate) struct Annotation<'a> {
+    pub(crate) id: &'a str,
+    pub(crate) image: Option<u64>,
+    pub(crate) label: Option<&'a str>,
+    pub(crate) author: Option<&'a str>,
+    pub(crate) review: Option<&'a str>,
+    shape: Option<Shape>,
+}
+
+impl Annotation<'_> {
+    /// Whether the annotation has all the fields that training needs.
+    pub(crate) fn is_whole(&self) -> bool {
+        !self.id.is_empty() && self.image.is_some() && self.label.is_some() && self.shape.is_some()
+    }
+}
+
+/// The annotations of one object, at most one by each annotator.
+pub(crate) struct Object {
+    /// Indexes into [`Matching::annotations`], ascending.
+    pub(crate) members: Vec<usize>,
+    /// Mean IoU over all pairs of annotators; a pair counts 0 if one of them drew nothing.
+    pub(crate) overlap: f64,
+    /// Whether all annotators gave the same label.
+    pub(crate) unanimous: bool,
+    /// Of the annotations with the label that most annotators gave, the one that best overlaps the others.
+    pub(crate) majority: Option<usize>,
+}
+
+/// The annotations of a document, grouped into objects.
+pub(crate) struct Matching<'a> {
+    pub(crate) annotations: Vec<Annotation<'a>>,
+    /// Number of annotators, including those who drew nothing.
+    pub(crate) annotators: usize,
+    pub(crate) objects: Vec<Object>,
+    /// Whether the budget ended before all pairs were compared.
+    pub(crate) truncated: bool,
+}
+
+/// The IoU of each matching pair of annotations, the lower index first.
+type Matches = BTreeMap<(usize, usize), f64>;
+
+impl<'a> Matching<'a> {
+    pub(crate) fn of(document: &'a Value) -> Matching<'a> {
+        let annotations: Vec<Annotation<'a>> = entries(&document["annotations"])
+            .map(|it| Annotation {
+                id: it["id"].as_str().unwrap_or_default(),
+                image: it["image"].as_u64(),
+                label: it["label"].as_str(),
+                author: it["author"].as_str(),
+                review: it["review"].as_str(),
+                shape: Shape::read(&it["shape"]),
+            })
+            .collect();
+        let authors: BTreeSet<_> = annotations.iter().map(|it| it.author).collect();
+        let annotators = authors.len().max(stated_annotators(document));
+        let mut matches = Matches::new();
+        let truncated = annotators > 1 && compare(&annotations, &mut matches).is_none();
+        let object = |members| object(members, &annotations, annotators, &matches);
+        let objects = group(annotations.len(), &matches).map(object).collect();
+        Matching { annotations, annotators, objects, truncated }
+    }
+
+    /// Returns the mean overlap of the objects; `None` without objects or a second annotator.
+    pub(crate) fn overlap(&self) -> Option<f64> {
+        let sum: f64 = self.objects.iter().map(|it| it.overlap).sum();
+        (self.annotators > 1 && !self.objects.is_empty()).then(|| sum / self.objects.len() as f64)
+    }
+
+    /// Returns the annotations of an object.
+    pub(crate) fn members(&self, object: &Object) -> Vec<&Annotation<'a>> {
+        object.members.iter().map(|at| &self.annotations[*at]).collect()
+    }
+}
+
+/// Returns the entries of a JSON array, and nothing for other values.
+pub(crate) fn entries(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Returns the number of annotators that a document states, or 0.
+pub(crate) fn stated_annotators(document: &Value) -> usize {
+    document["agreement"]["annotators"].as_u64().map_or(0, |it| it.min(100) as usize)
+}
+
+/// Finds the matching pairs; returns `None` if the budget ends first.
+fn compare(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> {
+    let mut budget = Budget(STEPS);
+    for (second, b) in annotations.iter().enumerate() {
+        budget.spend(second)?;
+        for (first, a) in annotations[..second].iter().enumerate() {
+            if a.image == b.image
+                && (a.author != b.author || a.author.is_none())
+                && let Some((one, other)) = a.shape.as_ref().zip(b.shape.as_ref())
+            {
+                let overlap = one.iou(other, &mut budget)?;
+                if overlap >= SAME_OBJECT {
+                    budget.spend(STEPS_PER_MATCH)?;
+                    matches.insert((first, second), overlap);
+                }
+            }
+        }
+    }
+    Some(())
+}
+
+/// Merges the best matches first, as long as all pairs within a group match.
+fn group(count: usize, matches: &Matches) -> impl Iterator<Item = Vec<usize>> + use<> {
+    let mut groups: Vec<Vec<usize>> = (0..count).map(|it| vec![it]).collect();
+    let mut group_of: Vec<usize> = (0..count).collect();
+    let mut best_first: Vec<_> = matches.iter().collect();
+    best_first.sort_by(|a, b| b.1.total_cmp(a.1));
+    for (&(a, b), _) in best_first {
+        let (into, from) = (group_of[a].min(group_of[b]), group_of[a].max(group_of[b]));
+        let fits = |a: &usize| groups[from].iter().all(|b| overlap(matches, *a, *b).is_some());
+        if into != from && groups[into].iter().all(fits) {
+            let moved = std::mem::take(&mut groups[from]);
+            moved.iter().for_each(|it| group_of[*it] = into);
+            groups[into].extend(moved);
+            groups[into].sort_unstable();
+        }
+    }
+    groups.into_iter().filter(|it| !it.is_empty())
+}
+
+fn overlap(matches: &Matches, a: usize, b: usize) -> Option<f64> {
+    matches.get(&(a.min(b), a.max(b))).copied()
+}
+
+fn object(
+    members: Vec<usize>,
+    annotations: &[Annotation<'_>],
+    annotators: usize,
+    matches: &Matches,
+) -> Object {
+    let closeness =
+        |a: &usize| -> f64 { members.iter().filter_map(|b| overlap(matches, *a, *b)).sum() };
+    let votes = |a: &usize| {
+        members.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
+    };
+    let ordered_pairs = annotators * annotators.saturating_sub(1);
+    let of_majority = members.iter().filter(|it| 2 * votes(it) > annotators);
+    Object {
+        overlap: match ordered_pairs {
+            0 => 1.0,
+            pairs => (members.iter().map(closeness).sum::<f64>() / pairs as f64).min(1.0),
+        },
+        unanimous: votes(&members[0]) >= annotators,
+        // `min_by` returns the first of equal elements.
+        majority: of_majority.min_by(|a, b| closeness(b).total_cmp(&closeness(a))).copied(),
+        members,
+    }
+}

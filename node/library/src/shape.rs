@@ -1,0 +1,113 @@
+//! Boxes and polygons, and their intersection over union (IoU).
+
+use serde_json::Value;
+
+/// A closed outline, in pixels.
+pub(crate) struct Shape {
+    corners: Vec<(f64, f64)>,
+    /// Left, top, right and bottom edge.
+    bounds: [f64; 4],
+}
+
+/// The remaining steps for comparing the shapes of one document.
+pub(crate) struct Budget(pub(crate) usize);
+
+impl Budget {
+    /// Takes steps from the budget; `None` if too few remain.
+    pub(crate) fn spend(&mut self, steps: usize) -> Option<()> {
+        self.0 = self.0.checked_sub(steps)?;
+        Some(())
+    }
+}
+
+/// A side that is not horizontal.
+struct Edge {
+    /// Horizontal position at `top`.
+    x: f64,
+    top: f64,
+    bottom: f64,
+    /// Horizontal distance for each pixel downwards.
+    slope: f64,
+    /// 0 for the first of two shapes, 1 for the second.
+    shape: usize,
+}
+
+impl Edge {
+    fn x_at(&self, y: f64) -> f64 {
+        self.x + (y - self.top) * self.slope
+    }
+
+    /// Returns the vertical position at which two edges cross.
+    fn crossing(&self, other: &Edge) -> Option<f64> {
+        let (top, bottom) = (self.top.max(other.top), self.bottom.min(other.bottom));
+        let y = top + (other.x_at(top) - self.x_at(top)) / (self.slope - other.slope);
+        (top < y && y < bottom).then_some(y)
+    }
+}
+
+impl Shape {
+    /// Reads the `shape` of an annotation; `None` if a coordinate is missing or invalid.
+    pub(crate) fn read(shape: &Value) -> Option<Shape> {
+        let number = |of: &Value, name: &str| {
+            of[name].as_str()?.parse::<f64>().ok().filter(|it| it.is_finite())
+        };
+        let corner = |of: &Value| number(of, "x").zip(number(of, "y"));
+        let corners: Vec<(f64, f64)> = match shape["polygon"].as_array() {
+            Some(points) => points.iter().map(corner).collect::<Option<_>>()?,
+            None => {
+                let a_box = &shape["box"];
+                let (x, y) = corner(a_box)?;
+                let (right, bottom) = (x + number(a_box, "width")?, y + number(a_box, "height")?);
+                vec![(x, y), (right, y), (right, bottom), (x, bottom)]
+            }
+        };
+        let &(x, y) = corners.first()?;
+        let bounds = corners.iter().fold([x, y, x, y], |[left, top, right, bottom], &(x, y)| {
+            [left.min(x), top.min(y), right.max(x), bottom.max(y)]
+        });
+        Some(Shape { corners, bounds })
+    }
+
+    /// Returns the IoU of two shapes under the even-odd rule; `None` if the budget is too small.
+    ///
+    /// Horizontal cuts at every corner and crossing divide the shapes into trapezoids.
+    pub(crate) fn iou(&self, other: &Shape, budget: &mut Budget) -> Option<f64> {
+        let ([left, top, right, bottom], theirs) = (self.bounds, other.bounds);
+        if left >= theirs[2] || theirs[0] >= right || top >= theirs[3] || theirs[1] >= bottom {
+            return Some(0.0);
+        }
+        budget.spend((self.corners.len() + other.corners.len()).pow(2))?;
+        let edges: Vec<Edge> = self.edges(0).chain(other.edges(1)).collect();
+        let mut cuts: Vec<f64> = edges.iter().flat_map(|it| [it.top, it.bottom]).collect();
+        for (at, edge) in edges.iter().enumerate() {
+            cuts.extend(edges[..at].iter().filter_map(|other| edge.crossing(other)));
+        }
+        budget.spend(cuts.len() * edges.len())?;
+        cuts.sort_unstable_by(f64::total_cmp);
+        cuts.dedup();
+        let (mut intersection, mut union, mut sides) = (0.0, 0.0, Vec::new());
+        for strip in cuts.windows(2) {
+            let (top, bottom) = (strip[0], strip[1]);
+            let crossing = edges.iter().filter(|it| it.top <= top && bottom <= it.bottom);
+            sides.clear();
+            sides.extend(crossing.map(|it| (it.x_at(top.midpoint(bottom)), it.shape)));
+            sides.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
+            let mut inside = [false; 2];
+            for pair in sides.windows(2) {
+                inside[pair[0].1] ^= true;
+                let area = (pair[1].0 - pair[0].0) * (bottom - top);
+                intersection += if inside == [true; 2] { area } else { 0.0 };
+                union += if inside == [false; 2] { 0.0 } else { area };
+            }
+        }
+        Some(if union > 0.0 { intersection / union } else { 0.0 })
+    }
+
+    fn edges(&self, shape: usize) -> impl Iterator<Item = Edge> {
+        let sides = self.corners.iter().zip(self.corners.iter().cycle().skip(1));
+        sides.filter(|(a, b)| a.1 != b.1).map(move |(&a, &b)| {
+            let ((x, top), (to, bottom)) = if a.1 < b.1 { (a, b) } else { (b, a) };
+            Edge { x, top, bottom, slope: (to - x) / (bottom - top), shape }
+        })
+    }
+}

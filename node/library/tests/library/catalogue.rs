@@ -1,0 +1,91 @@
+//! The gallery's pages and the report.
+
+use precinto_library::{Catalogue, ReviewState, ScanFilter, ScanKey};
+use precinto_protocol::{
+    hash::Hash,
+    records::{RecordId, Version},
+};
+use precinto_records::{Checker, RecordType, Schema, Tables};
+use serde_json::Value;
+
+use crate::annotating::{ANA, BEN, at, blank, drawn};
+
+fn add(catalogue: &mut Catalogue, member: &str, id: u8, document: &Value) -> ScanKey {
+    let (schema, text) = (Schema::newest(RecordType::ReferenceData), document.to_string());
+    let record = Checker::new(Tables::default()).check(schema, text.as_bytes(), 1_800_000_000_000);
+    let version = Version {
+        member: member.into(),
+        id: RecordId([id; 16]),
+        number: 1,
+        commitment: Hash::ZERO,
+        schema: Hash::ZERO,
+        tags: Vec::new(),
+        facts: record.expect("the record is valid").facts().expect("reference data has facts"),
+        recorded_ms: 0,
+        withdrawn: None,
+        endorsed_by: Vec::new(),
+        approved_by: None,
+    };
+    catalogue.add(&version, document).expect("the record is a scan")
+}
+
+/// Returns a catalogue in which `uy` has one gun and a contested object, and `br` has two guns.
+fn catalogue() -> (Catalogue, ScanKey) {
+    let mut catalogue = Catalogue::default();
+    let guns = [at("gun", 0), at("gun", 100)];
+    let mut agreed = drawn(&[(ANA, &guns), (BEN, &guns)]);
+    add(&mut catalogue, "uy", 1, &agreed);
+    add(&mut catalogue, "uy", 2, &drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("drill", 10)])]));
+    add(&mut catalogue, "uy", 3, &blank());
+    add(&mut catalogue, "br", 1, &agreed);
+    agreed["nature"] = "staged".into();
+    let last = add(&mut catalogue, "br", 2, &agreed);
+    (catalogue, last)
+}
+
+#[test]
+fn pages_list_each_matching_scan_once() {
+    let (catalogue, _) = catalogue();
+    let (mut seen, mut after) = (Vec::new(), None::<ScanKey>);
+    for (count, has_next) in [(2, true), (2, true), (1, false)] {
+        let page = catalogue.page(&ScanFilter::default(), after.as_ref(), 2);
+        assert_eq!((page.scans.len(), page.next.is_some(), page.total), (count, has_next, 5));
+        seen.extend(page.scans.into_iter().map(|it| format!("{}{}", it.member, &it.id[1..2])));
+        after = page.next.map(|it| it.parse().unwrap());
+    }
+    assert_eq!(seen, ["br1", "br2", "uy1", "uy2", "uy3"]);
+
+    let total = |filter| catalogue.page(&filter, None, 5).total;
+    let all = ScanFilter::default;
+    assert_eq!(total(ScanFilter { label: Some("drill".into()), ..all() }), 1);
+    assert_eq!(
+        total(ScanFilter {
+            review: Some(ReviewState::Reviewed),
+            member: Some("br".into()),
+            ..all()
+        }),
+        2
+    );
+    assert_eq!(total(ScanFilter { nature: "staged".parse().ok(), ..all() }), 1);
+    assert_eq!(total(ScanFilter { threat: Some("narcotics".into()), ..all() }), 5);
+    assert_eq!(total(ScanFilter { threat: Some("none".into()), ..all() }), 0);
+    let first = &catalogue.page(&all(), None, 1).scans[0];
+    assert_eq!(first.cover.as_ref().unwrap().format, "png", "the first image is a UFF file");
+}
+
+#[test]
+fn the_report_counts_images_with_a_consensus_and_finds_gaps() {
+    let (mut catalogue, last) = catalogue();
+    let report = catalogue.report("uy", 20);
+    let narcotics = &report.threats[0];
+    assert_eq!((report.images, narcotics.own, narcotics.real, narcotics.staged), (10, 6, 8, 2));
+    let [drill, gun] = &report.labels[..] else { panic!("{:?}", report.labels) };
+    assert_eq!((drill.own, drill.objects, drill.unanimous, drill.gap), (0, 1, 0, false));
+    assert_eq!((gun.own, gun.partners[0].images, gun.partners[0].real, gun.gap), (1, 2, 1, true));
+    let own = &report.agreement[1];
+    assert_eq!((own.scans, own.objects, own.unanimous, own.overlap), (2, 3, 2, 2.5 / 3.0));
+    assert!(!catalogue.report("uy", 1).labels[1].gap && !catalogue.report("br", 20).labels[1].gap);
+
+    catalogue.remove(&last);
+    assert!(!catalogue.has("br", last.id) && !catalogue.report("uy", 20).labels[1].gap);
+}

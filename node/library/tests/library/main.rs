@@ -1,0 +1,5 @@
+//! Tests of the X-ray library's logic.
+
+mod annotating;
+mod catalogue;
+mod previews;
