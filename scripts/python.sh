@@ -2,7 +2,8 @@
 # Checks and tests what is written in Python: sdk/python, and examples that use it. Real networks are
 # started from the built program.
 #
-#   python.sh              everything; arguments go to pytest
+#   python.sh              everything; arguments go to pytest, and leave out the tests of training
+#   python.sh --training   only tests the extra `training`; further arguments go to pytest
 #   python.sh --venv       only makes the environment and prints where it is
 #   python.sh --measure    measures a list of 10,000 authorizations instead
 set -euo pipefail
@@ -10,28 +11,41 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-readonly REQUIREMENTS=sdk/python/requirements-dev.txt
-
 venv="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/python"
 
-# Outside the clone, from exact versions; made anew when these change.
+# make_venv DIRECTORY REQUIREMENTS PYTHON [OPTIONS OF VENV]
+# Outside the clone, from exact versions; made anew when these change. The pip of $venv installs into both.
 make_venv() {
-  local wanted
-  wanted="$(python3 --version) $(sha256sum <"$REQUIREMENTS")"
-  [ "$(cat "$venv/made-of" 2>/dev/null)" != "$wanted" ] || return 0
-  echo "python: installing the packages of $REQUIREMENTS into $venv" >&2
+  local directory="$1" requirements="$2" python="$3" wanted
+  wanted="$("$python" --version) $(sha256sum <"$requirements")"
+  [ "$(cat "$directory/made-of" 2>/dev/null)" != "$wanted" ] || return 0
+  echo "python: installing the packages of $requirements into $directory" >&2
   # Some ask for a newer Python than they need; what is listed is tested with the oldest that we support.
-  python3 -m venv --clear "$venv" &&
-    "$venv/bin/pip" install --quiet --disable-pip-version-check --no-deps --ignore-requires-python \
-      --requirement "$REQUIREMENTS" &&
-    printf '%s\n' "$wanted" >"$venv/made-of"
+  if ! { "$python" -m venv --clear "${@:4}" "$directory" &&
+    "$venv/bin/pip" --python "$directory/bin/python" install --quiet --disable-pip-version-check \
+      --no-deps --ignore-requires-python --requirement "$requirements"; }; then
+    echo "python: failed to install the packages in $directory (see above)" >&2
+    exit 1
+  fi
+  printf '%s\n' "$wanted" >"$directory/made-of"
+}
+
+# Runs in sdk/python, with the distribution's PyTorch, which belongs to the distribution's Python.
+test_training() {
+  ../../scripts/setup.sh training
+  if ! /usr/bin/python3 -c 'import importlib.util as it, sys; sys.exit(not it.find_spec("torchvision"))'; then
+    printf 'python:training\tskipped: the system lacks python3-torch and python3-torchvision\n' |
+      tee -a "${PRECINTO_SKIPS:-/dev/null}" >&2
+    return
+  fi
+  make_venv "$venv-training" requirements-training.txt /usr/bin/python3 --system-site-packages --without-pip
+  # The system's packages bring pytest plugins. The images are too small for several threads.
+  PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 OMP_NUM_THREADS=1 "$venv-training/bin/python" -m pytest -q \
+    -c pyproject.toml -p no:cacheprovider tests/test_training.py "$@"
 }
 
 scripts/setup.sh python
-if ! make_venv; then
-  echo "python: failed to install the packages in $venv (see above)" >&2
-  exit 1
-fi
+make_venv "$venv" sdk/python/requirements-dev.txt python3
 if [ "${1:-}" = --venv ]; then
   echo "$venv"
   exit
@@ -45,6 +59,10 @@ if [ "${1:-}" = --measure ]; then
   tests=../../examples/postgres-mirror/tests
   PYTHONPATH="src:tests:$tests" exec "$venv/bin/python" "$tests/measure.py"
 fi
+if [ "${1:-}" = --training ]; then
+  test_training "${@:2}"
+  exit
+fi
 paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror})
 "$venv/bin/ruff" format --quiet --check "${paths[@]}"
 "$venv/bin/ruff" check --quiet "${paths[@]}"
@@ -56,3 +74,4 @@ trap 'rm -rf "$built"' EXIT
 # Not into `grep -q`: it closes the pipe at the first match, and the list fails for that.
 [[ "$("$venv/bin/python" -m zipfile --list "$built"/*.whl)" == *precinto/py.typed* ]]
 "$venv/bin/python" -m pytest -q -c pyproject.toml -p no:cacheprovider "$@"
+[ $# -gt 0 ] || test_training

@@ -2,7 +2,7 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [postgresql] [chaos] [typescript] [ops] [lint]    the same, and what the named parts need
+#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [lint]    the same, and what the named parts need
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -48,12 +48,20 @@ have_libclang() {
 have_venv() { python3 -c 'import ensurepip, venv, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
 have_node() { node -e 'process.exit(process.versions.node.localeCompare("18.19", "en", { numeric: true }) < 0 ? 1 : 0)' 2>/dev/null; }
 have_browser() { have chromium || have chromium-browser || have google-chrome; }
+have_torch() { /usr/bin/python3 -c 'import importlib.util as it, sys; sys.exit(not it.find_spec("torchvision"))' 2>/dev/null; }
 have_postgresql() { compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || have initdb; }
 
 # Whether the distribution has a RocksDB that the crate builds against: see scripts/env.sh.
 offers_rocksdb() {
   # Not into `grep -q`: it closes the pipe at the first match, and apt-cache fails for that.
   [[ "$(apt-cache policy librocksdb-dev 2>/dev/null)" == *'Candidate: 7.'* ]]
+}
+
+# Whether the distribution has a CPU build of PyTorch; PyPI's build needs gigabytes of CUDA libraries.
+offers_torch() {
+  have apt-get || return 1
+  compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update
+  [[ "$(apt-cache policy python3-torchvision 2>/dev/null)" == *'Candidate: '[0-9]* ]]
 }
 
 have_rustup_target() {
@@ -148,6 +156,8 @@ main() {
       have curl || missing+=(curl)
       have ss || missing+=(iproute2)
       ;;
+    # With the default BLAS, the tests of training take several times as long.
+    training) ! have_torch && offers_torch && missing+=(python3-torch python3-torchvision libopenblas0-openmp) ;;
     postgresql) have_postgresql || missing+=(postgresql) ;;
     # Where they cannot be had, faults of links and disks are left out.
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;
@@ -160,7 +170,7 @@ main() {
       if have apt-get && ! have promtool; then install_promtool; fi
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "unknown part $part; expected one of: python, postgresql, chaos, typescript, ops, lint" ;;
+    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, lint" ;;
     esac
   done
   local wasm=yes

@@ -1,0 +1,10 @@
+"""Trains an image classifier on a set that `precinto.library` built (extra `precinto[training]`).
+
+The interface is the command `python -m precinto.training`. A frozen, pretrained network (`backbone`) turns
+each image into a vector, and a linear head (`fitting`) scores each label. `evaluation` compares the
+classifier with one trained on own images only and with a grey-value histogram.
+"""
+
+
+class TrainingError(Exception):
+    """A set, a backbone, a model or an image cannot be used. The message names the cause."""

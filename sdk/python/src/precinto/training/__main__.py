@@ -1,0 +1,127 @@
+"""Trains an image classifier on a training set, and scores images with the classifier.
+
+The exit status is 0 on success, 1 on failure, 2 for a usage error, and 130 after an interruption.
+"""
+
+from __future__ import annotations
+
+import argparse
+import io
+import json
+import sys
+from contextlib import suppress
+from importlib.util import find_spec
+from pathlib import Path
+
+from precinto.training import TrainingError
+
+BACKBONE = "timm/resnet18.a1_in1k"
+MIN_MEGAPIXELS, MAX_MEGAPIXELS = 0.01, 4
+_MODULES = ("huggingface_hub", "numpy", "safetensors", "sklearn", "timm", "torch", "torchvision")
+_INSTALL = """Install PyTorch's CPU build first, which saves gigabytes of CUDA libraries, then the extra:
+  pip install torch torchvision --index-url https://download.pytorch.org/whl/cpu
+  pip install './sdk/python[training]'"""
+
+
+def main(arguments: list[str]) -> int:
+    """Runs the command."""
+    asked = _parser().parse_args(arguments)
+    if missing := [it for it in _MODULES if find_spec(it) is None]:
+        print(f"The extra precinto[training] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
+        print(_INSTALL, file=sys.stderr)
+        return 1
+    try:
+        return _train(asked) if asked.command == "train" else _predict(asked)
+    except TrainingError as error:
+        print(error, file=sys.stderr)
+    except OSError as error:
+        print(f"{error.filename}: {error.strerror}" if error.filename else error, file=sys.stderr)
+    except KeyboardInterrupt:
+        print("Interrupted.", file=sys.stderr)
+        return 130
+    return 1
+
+
+def _train(asked: argparse.Namespace) -> int:
+    from precinto.training.report import report  # noqa: PLC0415 - needs the extra
+    from precinto.training.train import train  # noqa: PLC0415
+
+    card = train(asked.set, asked.out, asked.backbone, round(asked.megapixels * 1e6))
+    print(json.dumps(card) if asked.json else report(card, asked.out))
+    return 0
+
+
+def _predict(asked: argparse.Namespace) -> int:
+    from precinto.training.images import read_image  # noqa: PLC0415 - needs the extra
+    from precinto.training.model import Model  # noqa: PLC0415
+
+    model = Model.read(asked.model)
+    backbone = model.load_backbone(asked.backbone)
+    status = 0
+    for path in asked.images:
+        try:
+            pixels = read_image(path, model.pixels).pixels
+        except (TrainingError, OSError) as error:
+            print(f"{path}: {getattr(error, 'strerror', None) or error}", file=sys.stderr)
+            status = 1
+            continue
+        scores = model.scores(backbone.features(pixels))
+        text = ", ".join(f"{label} {score:.3f}" for label, score in scores.items())
+        line = json.dumps({"image": str(path), "scores": scores}) if asked.json else f"{path}: {text}"
+        print(line, flush=True)
+    return status
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="python -m precinto.training", description="Train and apply classifiers of X-ray images."
+    )
+    commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
+    add = commands.add_parser(
+        "train",
+        help="train and evaluate a classifier",
+        description="Train a classifier on the CPU, compare it with a classifier of own images only and"
+        " with a grey-value histogram, and write the files for `precinto model register`.",
+    ).add_argument
+    add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
+    add("--out", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
+    add(
+        "--backbone",
+        default=BACKBONE,
+        metavar="NAME|DIR",
+        help="pretrained convolutional network of timm: a name on the Hugging Face Hub, or a directory with"
+        f" config.json and model.safetensors (default: {BACKBONE})",
+    )
+    add(
+        "--megapixels",
+        type=_megapixels,
+        default=0.5,
+        metavar="N",
+        help="shrink larger images to this size; more shows smaller objects and is slower (default: 0.5)",
+    )
+    add("--json", action="store_true", help="print the model card as JSON")
+    add = commands.add_parser(
+        "predict",
+        help="score images",
+        description="Print a score from 0 to 1 for each image and label. Scores rank images;"
+        " they are not calibrated probabilities.",
+    ).add_argument
+    add("model", type=Path, metavar="MODEL", help="the model's directory, or its file model.safetensors")
+    add("images", type=Path, nargs="+", metavar="IMAGE", help="PNG or TIFF file")
+    add("--backbone", metavar="NAME|DIR", help="source of the backbone (default: the name in the model)")
+    add("--json", action="store_true", help="print one JSON document for each image")
+    return parser
+
+
+def _megapixels(text: str) -> float:
+    with suppress(ValueError):
+        if MIN_MEGAPIXELS <= float(text) <= MAX_MEGAPIXELS:
+            return float(text)
+    raise argparse.ArgumentTypeError(f"{text}: expected a number from {MIN_MEGAPIXELS} to {MAX_MEGAPIXELS}")
+
+
+if __name__ == "__main__":
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        # A path may have characters that the terminal's encoding lacks.
+        sys.stdout.reconfigure(errors="backslashreplace")
+    sys.exit(main(sys.argv[1:]))

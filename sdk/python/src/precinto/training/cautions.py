@@ -1,0 +1,109 @@
+"""Derives the warnings of a model card. Each function yields pairs of a code and a message."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from precinto.training.dataset import Case, TrainingSet
+from precinto.training.evaluation import MIN_SCANS, Comparison
+
+FEW = 20
+"""A label needs this many positive and negative images in each split for a reliable result."""
+_MAX_LISTED = 20
+
+Cautions = Iterator[tuple[str, str]]
+
+
+def listed(items: Sequence[str], separator: str = ", ", limit: int = _MAX_LISTED) -> str:
+    """Joins the first items, so that a message stays within the card's limit."""
+    more = [f"and {len(items) - limit} more"] if len(items) > limit else []
+    return separator.join([*items[:limit], *more])
+
+
+def of_baseline(comparisons: Sequence[Comparison]) -> Cautions:
+    """Warns unless the classifier beats the histogram: on each label, on average, and on real images."""
+    overall = [it for it in comparisons if (it.owner, it.nature) == ("all", "all")]
+    weak = [(it.label or "the mean", it) for it in overall]
+    if (real := _mean(comparisons, "all", "real")) and real.cases < overall[0].cases:
+        weak.insert(1, ("the mean on real images", real))
+    named = [
+        f"{name} ({_against(it, 'histogram')})" for name, it in weak if not it.is_better_than("histogram")
+    ]
+    if not overall:
+        yield "baseline-as-good", "No validation shows that the classifier beats a grey-value histogram."
+    elif named:
+        yield (
+            "baseline-as-good",
+            f"The classifier is not clearly better than a grey-value histogram for {listed(named, '; ')}.",
+        )
+
+
+def of_pooling(
+    comparisons: Sequence[Comparison], *, has_partners: bool, labels: Sequence[str], local: Sequence[str]
+) -> Cautions:
+    """Warns unless pooling improves the result on own images. Own images teach the labels `local`."""
+    if not has_partners:
+        yield "no-partner-images", "All training images are your own, so nothing was pooled."
+        return
+    if not local:
+        yield "no-local-model", "Your own training images teach no label, so no local model was compared."
+        return
+    own = _mean(comparisons, "own", "all")
+    if own is None:
+        yield "pooling-no-gain", "Your own validation images are too few to show a gain from pooling."
+    elif not own.is_better_than("local"):
+        yield (
+            "pooling-no-gain",
+            "On your own validation images, the classifier is not clearly better than one trained on your"
+            f" own images only ({_against(own, 'local')}).",
+        )
+    if missing := [it for it in labels if it not in local]:
+        yield (
+            "labels-not-learnt-locally",
+            f"Your own training images cannot teach {listed(missing)}. The local model counts as guessing"
+            " there (AUC 0.5).",
+        )
+
+
+def of_data(
+    found: TrainingSet, labels: Sequence[str], train: Sequence[Case], val: Sequence[Case]
+) -> Cautions:
+    """Warns of what the images cannot teach or show, and of their terms."""
+    counts = [(Counter(label for it in part for label in it.labels), len(part)) for part in (train, val)]
+    if few := [it for it in labels if any(min(n[it], total - n[it]) < FEW for n, total in counts)]:
+        yield (
+            "too-few-cases",
+            f"Training or validation has fewer than {FEW} images with, or without, {listed(few)}."
+            " These results are unreliable, and their intervals are too narrow.",
+        )
+    if not any(it.scan.nature == "real" for it in val):
+        which = "validation image" if any(it.scan.nature == "real" for it in train) else "image"
+        yield "no-real-images", f"No {which} is real, so the results do not predict operational use."
+    if len(labels) < len(found.classes):
+        yield "labels-not-learnt", f"The classifier does not predict every label: {unlearnt(found, train)}."
+    if found.unreviewed:
+        yield "unreviewed-annotations", "The set includes annotations that no second person reviewed."
+    if found.research:
+        yield "research-licence", "The set includes images whose licence allows only research and teaching."
+
+
+def unlearnt(found: TrainingSet, train: Sequence[Case]) -> str:
+    """Names the labels that lack positive or negative training images."""
+    counts = Counter(label for it in train for label in it.labels)
+    causes = {
+        "every training image shows": [it for it in found.classes if counts[it] == len(train)],
+        "no training image shows": [it for it in found.classes if not counts[it]],
+    }
+    return "; ".join(f"{cause} {listed(labels)}" for cause, labels in causes.items() if labels)
+
+
+def _mean(comparisons: Sequence[Comparison], owner: str, nature: str) -> Comparison | None:
+    return next(
+        (it for it in comparisons if (it.owner, it.nature, it.label) == (owner, nature, None)), None
+    )
+
+
+def _against(comparison: Comparison, method: str) -> str:
+    few = "" if comparison.evidence else f", fewer than {MIN_SCANS} scans of a class"
+    return f"AUC {comparison.auc['pooled'][0]:.2f} against {comparison.auc[method][0]:.2f}{few}"

@@ -1,0 +1,145 @@
+"""Reads the manifest of a training set, which is the same for COCO and YOLO sets."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
+from typing import Any, TypeVar
+
+from precinto.training import TrainingError
+
+FORMAT = "precinto/training-set/1"
+NATURES = ("real", "staged", "synthetic")
+MAX_IMAGES = 50_000
+"""The feature vectors of all images are held in memory."""
+REBUILD = "run `python -m precinto.library build` to complete or repair the set"
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Scan:
+    """One version of a reference-data record."""
+
+    member: str
+    id: str
+    version: int
+    commitment: str
+    agreement: str | None
+    nature: str
+    is_validation: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Case:
+    """One image of a scan."""
+
+    scan: Scan
+    path: Path
+    sha256: str
+    labels: frozenset[str]
+
+    def check_digest(self) -> None:
+        """Raises an error if the file is missing or differs from the record's."""
+        if not self.path.is_file():
+            raise TrainingError(f"{self.path}: the file is missing; {REBUILD}")
+        with self.path.open("rb") as file:
+            if hashlib.file_digest(file, "sha256").hexdigest() != self.sha256:
+                raise TrainingError(f"{self.path}: the file does not match its SHA-256 digest; {REBUILD}")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TrainingSet:
+    """The header of a manifest, and the images that the manifest lists."""
+
+    member: str
+    taxonomy: dict[str, str]
+    classes: list[str]
+    unreviewed: bool
+    research: bool
+    cases: list[Case]
+
+
+def read_set(root: Path) -> TrainingSet:
+    """Reads and validates `manifest.jsonl`."""
+    path = root / "manifest.jsonl"
+    if not path.is_file():
+        raise TrainingError(f"{root}: is not a complete training set, manifest.jsonl is missing; {REBUILD}")
+    found: TrainingSet | None = None
+    seen: set[str] = set()
+    with path.open("rb") as file:
+        for number, line in enumerate(file, 1):
+            try:
+                if found is None:
+                    found = _header(json.loads(line))
+                elif line.strip():
+                    found.cases.extend(_cases(json.loads(line), root, found.classes, seen))
+            except (ValueError, RecursionError) as error:
+                cause = f"is not JSON: {error.msg}" if isinstance(error, json.JSONDecodeError) else error
+                raise TrainingError(f"{path}, line {number}: {cause}") from None
+            if len(found.cases) > MAX_IMAGES:
+                raise TrainingError(f"{path}: lists more than {MAX_IMAGES:,} images, which is the limit")
+    if found is None or not found.cases:
+        raise TrainingError(f"{path}: lists no images")
+    return found
+
+
+def _header(line: Any) -> TrainingSet:
+    _choice(line, "format", (FORMAT,))
+    taxonomy = _field(line, "taxonomy", dict)
+    return TrainingSet(
+        member=_field(line, "member", str),
+        taxonomy={it: _field(taxonomy, it, str) for it in ("table", "version")},
+        classes=list(dict.fromkeys(_names(line, "classes"))),
+        unreviewed=_field(line, "unreviewed", bool),
+        research=_field(line, "research", bool),
+        cases=[],
+    )
+
+
+def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Case]:
+    scan = Scan(
+        member=_field(line, "member", str),
+        id=_field(line, "id", str),
+        version=_field(line, "version", int),
+        commitment=_field(line, "commitment", str),
+        agreement=_field(line, "agreement", str) if "agreement" in line else None,
+        nature=_choice(line, "nature", NATURES),
+        is_validation=_choice(line, "split", ("train", "val")) == "val",
+    )
+    cases = []
+    for image in _field(line, "images", list):
+        file, labels = PurePosixPath(_field(image, "file", str)), frozenset(_names(image, "labels"))
+        if file.is_absolute() or ".." in file.parts:
+            raise ValueError(f"{file} is outside the set")
+        if unknown := labels.difference(classes):
+            raise ValueError(f"the label {min(unknown)} is not among the classes")
+        cases.append(Case(scan=scan, path=root / file, sha256=_field(image, "sha256", str), labels=labels))
+    # A repetition could put the same cargo into both splits.
+    for name in (f"scan {scan.id} of {scan.member}", *(f"image {it.sha256}" for it in cases)):
+        if name in seen:
+            raise ValueError(f"{name} is listed twice")
+        seen.add(name)
+    return cases
+
+
+def _field(document: Any, name: str, kind: type[T]) -> T:
+    value = document.get(name) if isinstance(document, dict) else None
+    if not isinstance(value, kind):
+        raise ValueError(f"`{name}` is missing or has the wrong type")
+    return value
+
+
+def _choice(document: Any, name: str, choices: tuple[str, ...]) -> str:
+    if (value := _field(document, name, str)) not in choices:
+        raise ValueError(f"`{name}` is {value!r}; expected {' or '.join(choices)}")
+    return value
+
+
+def _names(document: Any, name: str) -> list[str]:
+    values = _field(document, name, list)
+    if not all(isinstance(it, str) for it in values):
+        raise ValueError(f"`{name}` is not a list of labels")
+    return values

@@ -1,0 +1,135 @@
+"""Measures the area under the ROC curve (AUC) of all methods on the same labels, images and resamples."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from precinto.training.dataset import NATURES, Case
+from precinto.training.fitting import Flags, Numbers, learnable
+from precinto.training.images import Floats
+
+RESAMPLES = 1000
+MIN_SCANS = 5
+"""With fewer positive or negative scans, a bootstrap is too narrow to show that a method is better."""
+
+Draws = NDArray[np.float64]
+"""The observed value, followed by the value in each resample."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Comparison:
+    """The methods on one part of the validation images, for one label or for the mean (`label` is None)."""
+
+    owner: str
+    nature: str
+    label: str | None
+    cases: int
+    positives: int
+    auc: dict[str, Draws]
+    evidence: list[dict[str, Draws]]
+    """The AUCs of those labels of this comparison that have `MIN_SCANS` positive and negative scans."""
+
+    def is_better_than(self, method: str) -> bool:
+        """Whether the 95 % interval of the classifier's paired advantage lies above zero."""
+        if not self.evidence:
+            return False
+        advantage = np.mean([it["pooled"] - it[method] for it in self.evidence], axis=0)
+        return bool(np.percentile(advantage[1:], 2.5).round(4) > 0)
+
+    def results(self) -> Iterator[dict[str, Any]]:
+        """Yields the card's entry of each method."""
+        for method, draws in self.auc.items():
+            low, high = np.percentile(draws[1:], [2.5, 97.5])
+            estimate = {"value": draws[0], "low": min(low, draws[0]), "high": max(high, draws[0])}
+            yield {
+                "method": method,
+                "owner": self.owner,
+                "nature": self.nature,
+                **({"label": self.label} if self.label else {}),
+                "cases": self.cases,
+                "positives": self.positives,
+                "auc": {name: f"{it:.4f}" for name, it in estimate.items()},
+            }
+
+
+def truth_of(cases: Sequence[Case], labels: Sequence[str]) -> Flags:
+    """Returns whether each image shows each label."""
+    shown = [[label in it.labels for label in labels] for it in cases]
+    return np.array(shown, dtype=np.bool_).reshape(len(cases), len(labels))
+
+
+def scans_of(cases: Sequence[Case]) -> Numbers:
+    """Returns the number of each image's scan, from 0."""
+    numbers = {scan: n for n, scan in enumerate(dict.fromkeys(it.scan for it in cases))}
+    return np.array([numbers[it.scan] for it in cases], dtype=np.int64)
+
+
+def compare(
+    cases: Sequence[Case], member: str, labels: Sequence[str], scores: Mapping[str, Floats]
+) -> list[Comparison]:
+    """Compares the methods on each part of the images in which a label has both classes."""
+    comparisons: list[Comparison] = []
+    for owner in ("all", "own"):
+        for nature in ("all", *NATURES):
+            rows = [
+                n
+                for n, it in enumerate(cases)
+                if nature in ("all", it.scan.nature) and (owner == "all" or it.scan.member == member)
+            ]
+            part = {method: it[rows] for method, it in scores.items()}
+            comparisons += _compare_part(owner, nature, [cases[n] for n in rows], labels, part)
+    return comparisons
+
+
+def _compare_part(
+    owner: str, nature: str, cases: Sequence[Case], labels: Sequence[str], scores: Mapping[str, Floats]
+) -> list[Comparison]:
+    truth, scans = truth_of(cases, labels), scans_of(cases)
+    measurable = np.flatnonzero(learnable(truth))
+    if not measurable.size:
+        return []
+    # A Bayesian bootstrap weights the scans instead of drawing them, so no resample loses a rare label.
+    weights = np.random.default_rng(0).exponential(size=(RESAMPLES + 1, scans.max() + 1))[:, scans]
+    weights[0] = 1
+    each = []
+    for column in measurable.tolist():
+        shows = truth[:, column]
+        auc = {method: weighted_auc(it[:, column], shows, weights) for method, it in scores.items()}
+        is_enough = min(len(set(scans[shows])), len(set(scans[~shows]))) >= MIN_SCANS
+        each.append(
+            Comparison(
+                owner=owner,
+                nature=nature,
+                label=labels[column],
+                cases=len(cases),
+                positives=int(shows.sum()),
+                auc=auc,
+                evidence=[auc] if is_enough else [],
+            )
+        )
+    mean = Comparison(
+        owner=owner,
+        nature=nature,
+        label=None,
+        cases=len(cases),
+        positives=int(truth[:, measurable].any(axis=1).sum()),
+        auc={method: np.mean([it.auc[method] for it in each], axis=0) for method in scores},
+        evidence=[auc for it in each for auc in it.evidence],
+    )
+    return [mean, *each]
+
+
+def weighted_auc(scores: Floats, truth: Flags, weights: NDArray[np.float64]) -> Draws:
+    """Returns the AUC under each row of image weights. A tie counts half."""
+    negatives = np.flatnonzero(~truth)
+    negatives = negatives[np.argsort(scores[negatives])]
+    below = np.pad(weights[:, negatives].cumsum(axis=1), ((0, 0), (1, 0)))
+    lower = np.searchsorted(scores[negatives], scores[truth], side="left")
+    upper = np.searchsorted(scores[negatives], scores[truth], side="right")
+    won = (weights[:, truth] * (below[:, lower] + below[:, upper]) / 2).sum(axis=1)
+    return np.asarray(won / (weights[:, truth].sum(axis=1) * below[:, -1]))

@@ -1,0 +1,93 @@
+"""Fits the linear head and the histogram baseline. Both see training images only."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import numpy as np
+from numpy.typing import NDArray
+from sklearn.ensemble import RandomForestClassifier
+from sklearn.linear_model import LogisticRegression
+from sklearn.metrics import roc_auc_score
+
+from precinto.records.progress import shown
+from precinto.training.images import Floats
+
+Flags = NDArray[np.bool_]
+Numbers = NDArray[np.int64]
+_FOLDS = 3
+_INVERSE_PENALTY = 0.1
+
+
+@dataclass(frozen=True, slots=True)
+class Head:
+    """One logistic regression for each label."""
+
+    weight: Floats
+    """Weights by label and feature."""
+    bias: Floats
+
+    def logits(self, features: Floats) -> Floats:
+        """Returns the log-odds by image and label."""
+        return np.asarray(features @ self.weight.T + self.bias, dtype=np.float32)
+
+
+def learnable(truth: Flags) -> Flags:
+    """Returns for each label whether both positive and negative images exist."""
+    return np.asarray(truth.any(axis=0) & ~truth.all(axis=0))
+
+
+def fit_head(features: Floats, truth: Flags) -> Head:
+    """Fits each label. A label that cannot be learnt gets the same score on every image."""
+    mean, spread = features.mean(axis=0), features.std(axis=0)
+    # The floor keeps a feature that hardly varies in training from dominating on other images.
+    spread += 0.1 * spread.mean() + 1e-3
+    scaled = features - mean
+    scaled /= spread
+    weight = np.zeros((truth.shape[1], features.shape[1]), np.float32)
+    bias = np.zeros(truth.shape[1], np.float32)
+    for label in np.flatnonzero(learnable(truth)):
+        regression = LogisticRegression(C=_INVERSE_PENALTY, class_weight="balanced", max_iter=2000)
+        regression.fit(scaled, truth[:, label])
+        weight[label] = regression.coef_[0] / spread
+        bias[label] = regression.intercept_[0] - weight[label] @ mean
+    return Head(weight, bias)
+
+
+def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Floats) -> Floats:
+    """Learns from `histograms`, and returns the scores of the histograms `unseen` by image and label."""
+    known, unseen = _spread_out(histograms), _spread_out(unseen)
+    columns = shown("baselines", truth.T, truth.shape[1])
+    return np.column_stack([_best_learner(known, it, scans)(known, it, unseen) for it in columns])
+
+
+def _spread_out(histograms: Floats) -> Floats:
+    """Adds the shares below and above each grey value. On a logarithmic scale, a few pixels count."""
+    shares = np.hstack([histograms, histograms.cumsum(axis=1), histograms[:, ::-1].cumsum(axis=1)])
+    return np.log1p(shares * 1e6).astype(np.float32)
+
+
+def _linear(known: Floats, truth: Flags, unseen: Floats) -> Floats:
+    return fit_head(known, truth[:, np.newaxis]).logits(unseen)[:, 0]
+
+
+def _forest(known: Floats, truth: Flags, unseen: Floats) -> Floats:
+    forest = RandomForestClassifier(n_estimators=100, max_depth=16, random_state=0).fit(known, truth)
+    return np.asarray(forest.predict_proba(unseen)[:, 1], dtype=np.float32)
+
+
+def _best_learner(known: Floats, truth: Flags, scans: Numbers) -> Callable[[Floats, Flags, Floats], Floats]:
+    """Selects by cross-validation over scans; with too few scans for that, returns the forest."""
+    positive = np.unique(scans[truth])
+    negative = np.setdiff1d(scans, positive)
+    if min(len(positive), len(negative)) < _FOLDS:
+        return _forest
+    folds = [np.isin(scans, [*positive[n::_FOLDS], *negative[n::_FOLDS]]) for n in range(_FOLDS)]
+
+    def quality(learner: Callable[[Floats, Flags, Floats], Floats]) -> float:
+        return float(
+            sum(roc_auc_score(truth[it], learner(known[~it], truth[~it], known[it])) for it in folds)
+        )
+
+    return max((_forest, _linear), key=quality)
