@@ -27,6 +27,7 @@ from precinto import (
 )
 from precinto.analytics import types as analytics
 from precinto.decode import _fields, read
+from precinto.library import types as library
 
 API = json.loads((ROOT / "schemas/openapi.json").read_text())
 NONE = type(None)
@@ -64,6 +65,10 @@ RESPONSES = {
     records.Holder: "get /v1/records/{type}/{id}/holders holders",
     records.Version: "get /v1/records/{type}/{id}/versions versions",
     records.AccessReport: "get /v1/exchange/reading/{id}",
+    library.ScanOutline: "get /v1/library/scans scans",
+    library.ScanReview: "get /v1/library/scans/{id} review",
+    library.LibraryReport: "get /v1/library/report",
+    library.AgreedTerms: "get /v1/agreements/{id} terms",
     governance.Overview: "get /v1/governance",
     governance.Configuration: "get /v1/governance/configuration",
     governance.ProposalPage: "get /v1/proposals",
@@ -92,6 +97,7 @@ QUERIES = {
     aeo_forms.ListQuestion: "get /v1/aeo/authorizations",
     documents.DocumentQuestion: "get /v1/documents",
     records.RecordQuestion: "get /v1/records/{type}",
+    library.ScanQuestion: "get /v1/library/scans",
     analytics.ScoreOptions: "post /v1/analytics/score",
 }
 

@@ -18,6 +18,7 @@ from precinto.decode import read, to_ms
 from precinto.documents import Documents
 from precinto.governance import Governance
 from precinto.items import item_result
+from precinto.library import Library
 from precinto.records.client import ControlResults, Records
 from precinto.records.types import ReferenceData
 from precinto.signer import Call, Signer, Statement
@@ -62,6 +63,8 @@ class Client:
         """What the own administration's controls found."""
         self.reference_data = Records(self._transport, "reference-data", ReferenceData)
         """Its images and spectra to learn from."""
+        self.library = Library(self._transport)
+        """The X-ray images of the member and its partners, with their review."""
         self.documents = Documents(self._transport)
         """Documents that are shown at a border."""
         self.tables = Tables(self._transport)

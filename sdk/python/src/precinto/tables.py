@@ -119,7 +119,11 @@ class Tables:
 
     def read(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
         """The file of that version, as it was published; `file-not-here` if it is out of reach."""
-        digest = self.in_force(owner, name, day=day, known=known).digest
+        return self.read_version(owner, name, self.in_force(owner, name, day=day, known=known))
+
+    def read_version(self, owner: str, name: str, version: TableVersion) -> bytes:
+        """Returns the file of one of the table's `versions`, whether or not that version is in force."""
+        digest = version.digest
         content = b""
         for index in count():
             chunk = self._transport.get_bytes(*_TABLES, owner, name, "files", digest, str(index))

@@ -84,9 +84,9 @@ class Transport:
         """A read, repeated where that can help."""
         return self.request("GET", path, query=query, repeatable=True)
 
-    def get_bytes(self, *path: str, query: Query | None = None) -> bytes:
-        """A read whose answer is a file, repeated where that can help."""
-        return self._send("GET", path, query=query, repeatable=True).content
+    def get_bytes(self, *path: str, query: Query | None = None, repeatable: bool = True) -> bytes:
+        """Reads a file. Without `repeatable`, only a request that the node did not process is repeated."""
+        return self._send("GET", path, query=query, repeatable=repeatable).content
 
     def ask_bytes(self, *path: str, form: object) -> bytes:
         """A question whose answer is a file, repeated where that can help."""

@@ -89,7 +89,10 @@ class Model(Record):
 
     @property
     def card(self) -> dict[str, Any]:
-        """The model card (schemas/records/model/1.json); figures are decimal strings."""
+        """The model card (schemas/records/model); figures are decimal strings.
+
+        The card of an image classifier has `classifier` instead of `parameters`, `data` and `evaluation`.
+        """
         if self.document is None:
             detail = f"the card of model {self.id} has not reached this node"
             hint = "Try again later, or use the node at which the model was registered."

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from typing import Any
@@ -33,15 +33,9 @@ def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     classes = annotations.class_numbers(labels)
     outlines = any(isinstance(it.shape, Polygon) for it in annotations.annotations)
     document = {
-        "info": {"description": "Exported by Precinto"},
-        "licenses": [],
-        "images": [
-            {"id": number, "file_name": it.name, "width": it.width, "height": it.height}
-            for number, it in enumerate(annotations.images, 1)
-        ],
-        "categories": [{"id": number + 1, "name": label} for label, number in classes.items()],
+        **coco_head(annotations.images, classes),
         "annotations": [
-            {"id": number, "category_id": classes[it.label] + 1, **_annotation_json(it, outline=outlines)}
+            coco_annotation(number, it, classes, outline=outlines)
             for number, it in enumerate(annotations.annotations, 1)
         ],
     }
@@ -49,11 +43,28 @@ def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     return json.dumps(document, indent=1) + "\n"
 
 
-def _annotation_json(it: Annotation, *, outline: bool) -> dict[str, Any]:
+def coco_head(images: Sequence[Image], classes: Mapping[str, int]) -> dict[str, Any]:
+    """Returns the fields of a COCO file that precede `annotations`."""
+    return {
+        "info": {"description": "Exported by Precinto"},
+        "licenses": [],
+        "images": [
+            {"id": number, "file_name": it.name, "width": it.width, "height": it.height}
+            for number, it in enumerate(images, 1)
+        ],
+        "categories": [{"id": number + 1, "name": label} for label, number in classes.items()],
+    }
+
+
+def coco_annotation(
+    id: int, it: Annotation, classes: Mapping[str, int], *, outline: bool
+) -> dict[str, Any]:
     """In a file with outlines a box gets one too, because pycocotools fails on an empty outline."""
     bounds = it.shape.bounds
     corners = [_json(number) for point in it.shape.points for number in (point.x, point.y)]
     return {
+        "id": id,
+        "category_id": classes[it.label] + 1,
         "image_id": it.image + 1,
         "bbox": [_json(number) for number in (bounds.x, bounds.y, bounds.width, bounds.height)],
         "segmentation": [corners] if outline else [],

@@ -46,14 +46,15 @@ def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
     for stem, image, drawn in zip(
         annotations.stems(), annotations.images, annotations.by_image(), strict=True
     ):
-        lines = [
-            f"{classes[it.label]} {_fractions(Polygon(it.shape.points) if outlines else it.shape, image)}\n"
-            for it in drawn
-        ]
         if f"{stem}.txt" == CLASSES:
             raise AnnotationError([f"{image.name}: its file would be {CLASSES}, which holds the labels"])
-        files[f"{stem}.txt"] = "".join(lines)
+        files[f"{stem}.txt"] = "".join(yolo_line(it, image, classes, outline=outlines) for it in drawn)
     return files
+
+
+def yolo_line(it: Annotation, image: Image, classes: Mapping[str, int], *, outline: bool) -> str:
+    """Returns the line of an annotation; with `outline`, a box is written as four corners."""
+    return f"{classes[it.label]} {_fractions(Polygon(it.shape.points) if outline else it.shape, image)}\n"
 
 
 def _fractions(shape: Shape, image: Image) -> str:

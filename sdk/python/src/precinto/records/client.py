@@ -259,12 +259,17 @@ class Records(Generic[R]):
             query["cursor"] = page["next"]
 
     def _read(self, answer: Any) -> R:
-        try:
-            public = answer["public"]
-            flat = {**answer, **public, **public["facts"]}
-        except (KeyError, TypeError) as error:
-            raise unexpected(f"not a valid record: {error!r}") from error
-        return read(self._shape, flat)
+        return read_record(self._shape, answer)
+
+
+def read_record(shape: type[R], answer: Any) -> R:
+    """Reads a record of the API, with its public part and its facts, as one data class."""
+    try:
+        public = answer["public"]
+        flat = {**answer, **public, **public["facts"]}
+    except (KeyError, TypeError) as error:
+        raise unexpected(f"not a valid record: {error!r}") from error
+    return read(shape, flat)
 
 
 class ControlResults(Records[ControlResult]):

@@ -91,7 +91,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     reading.add_argument(
         "--ignore-column", action="append", metavar="HEADING", help="do not read this column; repeatable"
     )
-    _add_node(parser)
+    add_node(parser)
 
 
 def _add_export(parser: argparse.ArgumentParser) -> None:
@@ -160,7 +160,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "--wait",
-        type=_seconds,
+        type=seconds,
         metavar="SECONDS",
         help=f"wait this long for missing records (default {ARRIVAL_WAIT:g}; 0 with --allow-incomplete)",
     )
@@ -169,7 +169,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="write the table even if records are missing, and report how many",
     )
-    _add_node(parser)
+    add_node(parser)
 
 
 def _add_verify(parser: argparse.ArgumentParser) -> None:
@@ -184,7 +184,8 @@ def _add_verify(parser: argparse.ArgumentParser) -> None:
     trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
 
 
-def _add_node(parser: argparse.ArgumentParser) -> None:
+def add_node(parser: argparse.ArgumentParser) -> None:
+    """Adds the options that select the node and the account."""
     parser.add_argument("--node", required=True, metavar="URL", help="address of the administration's node")
     parser.add_argument("--token-file", required=True, type=Path, help="file with the account's token")
 
@@ -205,7 +206,8 @@ def _moment(text: str) -> date:
     raise argparse.ArgumentTypeError(f"{text}: expected 2026-03-14 or 2026-03-14T09:30:00-03:00")
 
 
-def _seconds(text: str) -> float:
+def seconds(text: str) -> float:
+    """Parses the value of an option that is a duration."""
     with suppress(ValueError):
         if 0 <= float(text) < math.inf:
             return float(text)

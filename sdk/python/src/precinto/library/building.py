@@ -1,0 +1,118 @@
+"""Builds a training set: list, remove what no longer qualifies, fetch, check, write the manifest last."""
+
+from __future__ import annotations
+
+import tempfile
+from argparse import Namespace
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+from functools import cache
+from typing import Any
+
+from precinto import Client
+from precinto.annotations.shapes import plain
+from precinto.library import directory
+from precinto.library.fetching import Fetched, Fetcher
+from precinto.library.labels import LabelTable, find_labels
+from precinto.library.placing import place
+from precinto.library.plan import Entry, View
+from precinto.library.selection import Selection
+from precinto.library.spool import Spool
+from precinto.library.summary import Summary
+from precinto.library.types import Scan
+from precinto.library.writing import LabelWriter, write_left_out, write_manifest
+from precinto.records import Licence, Purpose
+from precinto.records.arrival import ARRIVAL_WAIT, wait_for_arrival
+from precinto.records.progress import shown
+
+FORMAT = "precinto/training-set/1"
+
+
+def build(client: Client, asked: Namespace) -> Summary:
+    """Builds or updates a set. An earlier set stays intact until all records are listed."""
+    root = asked.directory
+    directory.check_target(root)
+    member = client.status().member
+    table = find_labels(client, member, asked.table, asked.table_version)
+    summary = Summary(directory=str(root), output=asked.format, table=table)
+    with directory.claim(root), tempfile.TemporaryFile(dir=root) as file:
+        spool = Spool(file)
+        selection = Selection(
+            table=table,
+            validation=asked.validation,
+            research=asked.research,
+            unreviewed=asked.unreviewed,
+            terms=cache(client.library.terms),
+            spool=spool,
+        )
+        default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
+        wait_for_arrival(lambda: _missing(client), default_wait if asked.wait is None else asked.wait)
+        listed = datetime.now(UTC)
+        entries = _list(client, selection, summary)
+        directory.remove_labels(root)
+        _update_images(client, asked, entries, summary)
+        write_left_out(root, entries)
+        summary.count(entries, directory.foreign_files(root))
+        if summary.images and (asked.allow_incomplete or not summary.is_incomplete):
+            writer = LabelWriter(
+                root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
+            )
+            (writer.coco if asked.format == "coco" else writer.yolo)()
+            write_manifest(root, _header(asked, member, listed, table, entries), entries)
+            summary.written = True
+    return summary
+
+
+def _missing(client: Client) -> dict[str, int]:
+    return client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING).missing()
+
+
+def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]:
+    """Returns the newest version of each record, sorted by member and id."""
+
+    def scans() -> Iterator[Scan]:
+        for page in client.library.training_pages():
+            summary.not_shared += page.excluded
+            yield from page.scans
+
+    before = client.reference_data.coverage(purpose=Purpose.RISK_MODEL_TRAINING)
+    entries: dict[tuple[str, str], Entry] = {}
+    for scan in shown("records", scans(), sum(it.held for it in before.sources)):
+        key = scan.record.member, scan.record.id
+        if key not in entries or entries[key].version < scan.record.version:
+            entries[key] = selection.entry(scan)
+    # A record that arrived during the listing can have been passed over.
+    summary.not_arrived = before.missing() | _missing(client)
+    return [entries[it] for it in sorted(entries)]
+
+
+def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], summary: Summary) -> None:
+    """Leaves exactly the images of the set in the directory, and in the entries' views."""
+    wanted: dict[str, list[tuple[Entry, View]]] = defaultdict(list)
+    for entry in entries:
+        for view in entry.views:
+            wanted[view.sha256].append((entry, view))
+    present, summary.removed = directory.keep_images(asked.directory, wanted)
+    files = Fetcher(client.library, asked.directory, present).fetch_all(wanted)
+    place(asked.directory, entries, files)
+    used = {view.sha256 for entry in entries for view in entry.views}
+    directory.keep_images(asked.directory, used)
+    summary.removed += len(present.keys() - used)
+    summary.downloaded = sum(isinstance(it := files[digest], Fetched) and it.downloaded for digest in used)
+
+
+def _header(
+    asked: Namespace, member: str, listed: datetime, table: LabelTable, entries: Sequence[Entry]
+) -> dict[str, Any]:
+    return {
+        "format": FORMAT,
+        "member": member,
+        "built": f"{listed:%Y-%m-%dT%H:%M:%SZ}",
+        "output": asked.format,
+        "taxonomy": table.citation(),
+        "classes": list(table.classes),
+        "validation": plain(asked.validation),
+        "unreviewed": any(it.unreviewed for it in entries if it.views),
+        "research": any(it.licence == Licence.RESEARCH for it in entries if it.views),
+    }

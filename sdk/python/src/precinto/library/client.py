@@ -1,0 +1,139 @@
+"""The library's operations at a node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from itertools import count
+from typing import Any, Unpack
+
+from precinto.aeo_forms import to_form
+from precinto.annotations.records import Annotation, annotation_json
+from precinto.decode import read
+from precinto.errors import PrecintoError, Retry
+from precinto.library.types import (
+    AgreedTerms,
+    LibraryReport,
+    Scan,
+    ScanOutline,
+    ScanQuestion,
+    ScanReview,
+    TrainingPage,
+)
+from precinto.records.client import MAX_PAGE, WAIT, read_record
+from precinto.records.types import Filing, ReferenceData
+from precinto.tables import CHUNK_BYTES
+from precinto.transport import Query, Transport
+from precinto.waiting import wait_query
+
+_LIBRARY = ("v1", "library")
+_SCANS = (*_LIBRARY, "scans")
+
+
+class Library:
+    """The X-ray scans that the node's member may use (`Client.library`)."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+
+    def scans(self, **question: Unpack[ScanQuestion]) -> Iterator[ScanOutline]:
+        """Lists the matching scans, the newest capture first. The owners see no read.
+
+        Raises `indexing` while the node builds its index, because the list would be incomplete.
+        """
+        for page in self._pages(_SCANS, {**to_form(question), "limit": MAX_PAGE}):
+            if page["indexing"]:
+                detail = "the node is still indexing its library"
+                raise PrecintoError("indexing", detail, "Try again in a moment.", retry=Retry.LATER)
+            yield from (read(ScanOutline, it) for it in page["scans"])
+
+    def scan(self, id: str, *, member: str | None = None) -> Scan:
+        """Returns a scan of `member` (default: the node's own) with its review."""
+        return _read_scan(self._transport.get(*_SCANS, id, query={"member": member}))
+
+    def report(self, *, few: int | None = None) -> LibraryReport:
+        """Counts the library. A label can be a gap if the member has fewer than `few` images (20)."""
+        return read(LibraryReport, self._transport.get(*_LIBRARY, "report", query={"few": few}))
+
+    def training_pages(self) -> Iterator[TrainingPage]:
+        """Lists the own records, and those that partners share for training. The owners see each read."""
+        for page in self._pages((*_LIBRARY, "training"), {}):
+            yield TrainingPage(scans=tuple(map(_read_scan, page["scans"])), excluded=page["excluded"])
+
+    def terms(self, agreement: str) -> AgreedTerms:
+        """Returns the purposes and withheld fields of an agreement that `Record.sharing` names."""
+        return read(AgreedTerms, self._transport.get("v1", "agreements", agreement)["terms"])
+
+    def file_chunks(self, id: str, sha256: str, *, member: str | None = None) -> Iterator[bytes]:
+        """Downloads a file of a scan. Verify the content against `sha256`.
+
+        Raises `file-not-here` without a retry if the owner does not deliver the file.
+        """
+        path = ("v1", "records", "reference-data", id, "files", sha256)
+        for index in count():
+            chunk = self._transport.get_bytes(*path, str(index), query={"member": member}, repeatable=False)
+            yield chunk
+            if len(chunk) < CHUNK_BYTES:
+                return
+
+    def annotate(
+        self,
+        id: str,
+        version: int,
+        annotations: Iterable[Annotation],
+        *,
+        taxonomy: tuple[str, str] | None = None,
+        wait: float | None = WAIT,
+    ) -> Filing:
+        """Replaces the caller's annotations of an own scan; raises `not-newest` if `version` is outdated.
+
+        Only image, label and shape of each annotation are used. An empty list beside another person's
+        annotations means that the caller sees nothing. `taxonomy` is the label table's name and version,
+        required if the record names none.
+        """
+        drawn = map(annotation_json, annotations)
+        form = {
+            "version": version,
+            "taxonomy": taxonomy and {"table": taxonomy[0], "version": taxonomy[1]},
+            "annotations": [{name: it[name] for name in ("image", "label", "shape")} for it in drawn],
+        }
+        return self._file("PUT", (id, "annotations"), form, wait)
+
+    def adjudicate(
+        self,
+        id: str,
+        version: int,
+        *,
+        accept: Iterable[str] = (),
+        reject: Iterable[str] = (),
+        reason: str | None = None,
+        wait: float | None = WAIT,
+    ) -> Filing:
+        """Decides every object of an own scan that is not unanimous; the caller must not be an author.
+
+        For each such object, name one annotation in `accept`, or one in `reject` if nothing is there.
+        """
+        if isinstance(accept, str) or isinstance(reject, str):
+            message = "accept and reject are lists of annotation ids, not single ids"
+            raise TypeError(message)
+        form = {"version": version, "accept": list(accept), "reject": list(reject), "reason": reason}
+        return self._file("POST", (id, "adjudication"), form, wait)
+
+    def _file(self, method: str, path: tuple[str, str], form: object, wait: float | None) -> Filing:
+        answer = self._transport.request(
+            method, (*_SCANS, *path), query=wait_query(wait), form=to_form(form), repeatable=False
+        )
+        return read(Filing, answer)
+
+    def _pages(self, path: tuple[str, ...], query: Query) -> Iterator[Any]:
+        while True:
+            page = self._transport.get(*path, query=query)
+            yield page
+            if page.get("next") is None:
+                return
+            query = {**query, "cursor": page["next"]}
+
+
+def _read_scan(answer: Any) -> Scan:
+    return Scan(
+        record=read_record(ReferenceData, answer["record"]), review=read(ScanReview, answer["review"])
+    )

@@ -1,0 +1,93 @@
+"""The directory of a training set: which files belong to a build, and their removal."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Container, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from precinto.library.plan import SPLITS, BuildError
+
+MARKER = ".precinto-training-set"
+"""The first file of a build. Only a directory with this file is ever changed."""
+MANIFEST = "manifest.jsonl"
+LEFT_OUT = "left-out.jsonl"
+
+_IMAGE = re.compile(r"([0-9a-f]{64})\.(png|tiff)")
+_DERIVED = re.compile(r"[0-9a-f]{64}\.(txt|npy)|\.precinto-[0-9a-f]{16}\.\w+")
+"""Label files, the image caches of Ultralytics, and the temporary files of a build that was killed."""
+
+
+def check_target(root: Path) -> None:
+    """Refuses a path that is neither absent, nor an empty directory, nor a training set."""
+    if root.exists() and not (root / MARKER).is_file() and (not root.is_dir() or any(root.iterdir())):
+        raise BuildError(f"{root}: exists and is not a training set; specify a new or empty directory")
+
+
+@contextmanager
+def claim(root: Path) -> Iterator[None]:
+    """Marks a directory as a training set, and locks out other builds while the block runs."""
+    check_target(root)
+    root.mkdir(parents=True, exist_ok=True)
+    with (root / MARKER).open("ab") as marker:
+        try:
+            if sys.platform == "win32":
+                import msvcrt  # noqa: PLC0415
+
+                msvcrt.locking(marker.fileno(), msvcrt.LK_NBLCK, 1)
+            else:
+                import fcntl  # noqa: PLC0415
+
+                fcntl.flock(marker, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except (BlockingIOError, PermissionError):
+            raise BuildError(f"{root}: another build is running in this directory") from None
+        yield
+
+
+def remove_labels(root: Path) -> None:
+    """Removes everything that a build derives from the records. The manifest goes first."""
+    names = [MANIFEST, LEFT_OUT, "data.yaml"]
+    names += (name for it in SPLITS for name in (f"annotations/{it}.json", f"labels/{it}.cache"))
+    for name in names:
+        (root / name).unlink(missing_ok=True)
+    labels = [root / "labels" / it for it in SPLITS]
+    for folder in (root, root / "annotations", *labels, *_image_folders(root)):
+        for path in _files(folder):
+            if _DERIVED.fullmatch(path.name):
+                path.unlink()
+    for folder in (root / "annotations", *labels, root / "labels"):
+        if folder.is_dir() and not folder.is_symlink() and not any(folder.iterdir()):
+            folder.rmdir()
+
+
+def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], int]:
+    """Removes all images but one for each of these digests; returns the others, and the number removed."""
+    kept: dict[str, Path] = {}
+    removed = 0
+    for folder in _image_folders(root):
+        folder.mkdir(parents=True, exist_ok=True)
+        for path in _files(folder):
+            if not (image := _IMAGE.fullmatch(path.name)):
+                continue
+            if image[1] in digests and image[1] not in kept:
+                kept[image[1]] = path
+            else:
+                path.unlink()
+                removed += 1
+    return kept, removed
+
+
+def foreign_files(root: Path) -> list[Path]:
+    """Returns the files among the images that no build wrote."""
+    paths = (it for folder in _image_folders(root) for it in _files(folder))
+    return [it for it in paths if not _IMAGE.fullmatch(it.name) and not it.name.startswith(".")]
+
+
+def _image_folders(root: Path) -> list[Path]:
+    return [root / "images" / it for it in SPLITS]
+
+
+def _files(folder: Path) -> list[Path]:
+    return sorted(folder.iterdir()) if folder.is_dir() else []

@@ -1,0 +1,133 @@
+"""Downloads the images of a training set, and verifies those that are already there."""
+
+from __future__ import annotations
+
+import hashlib
+import threading
+import time
+from collections import Counter, deque
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+from precinto.errors import PrecintoError
+from precinto.library.client import Library
+from precinto.library.plan import Entry, LeftOutError, Reason, View
+from precinto.records.progress import shown
+from precinto.records.staging import staged
+
+DOWNLOADS = 4
+"""Number of parallel downloads."""
+SLOW = 10.0
+"""Seconds from which a failed download counts as a timeout."""
+MAX_TIMEOUTS = 8
+"""Number of timeouts without a delivery, after which an owner's other files are not requested."""
+PAUSE = 1.0
+"""Seconds before the second and last attempt at the files that were not delivered."""
+
+_QUEUED = 8 * DOWNLOADS
+_FATAL = ("unreachable", "unexpected-answer", "disk-full", "audit-unavailable")
+"""Errors of the own node, with which every other download would fail too."""
+_FATAL_STATUSES = (401, 403)
+"""HTTP statuses with which the own node refuses the account."""
+
+Sources = Sequence[tuple[Entry, View]]
+"""The records that list one file."""
+
+
+@dataclass(frozen=True, slots=True)
+class Fetched:
+    """A file in the set's directory that matches its digest."""
+
+    path: Path
+    downloaded: bool
+
+
+class Fetcher:
+    """Brings files into the directory of a set."""
+
+    def __init__(self, library: Library, root: Path, present: Mapping[str, Path]) -> None:
+        self._library = library
+        self._root = root
+        self._present = present
+        self._stop = threading.Event()
+        self._timeouts: Counter[str] = Counter()
+
+    def fetch_all(self, wanted: Mapping[str, Sources]) -> dict[str, Fetched | LeftOutError]:
+        """Returns the file of each digest, or the reason for its absence."""
+        results = dict(shown("images", self._fetch_each(wanted), len(wanted)))
+        again = {
+            digest: wanted[digest]
+            for digest, it in results.items()
+            if isinstance(it, LeftOutError) and it.reason is Reason.NOT_DELIVERED
+        }
+        if again:
+            time.sleep(PAUSE)
+            results.update(shown("images, second attempt", self._fetch_each(again), len(again)))
+        return results
+
+    def _fetch_each(self, wanted: Mapping[str, Sources]) -> Iterator[tuple[str, Fetched | LeftOutError]]:
+        queue: deque[tuple[str, Future[Fetched | LeftOutError]]] = deque()
+        pool = ThreadPoolExecutor(DOWNLOADS)
+        try:
+            for digest, sources in wanted.items():
+                queue.append((digest, pool.submit(self._fetch, digest, sources)))
+                if len(queue) == _QUEUED:
+                    oldest, result = queue.popleft()
+                    yield oldest, result.result()
+            for digest, result in queue:
+                yield digest, result.result()
+        except BaseException:
+            self._stop.set()
+            raise
+        finally:
+            pool.shutdown(cancel_futures=True)
+
+    def _fetch(self, digest: str, sources: Sources) -> Fetched | LeftOutError:
+        if (path := self._present.get(digest)) and path.is_file():
+            with path.open("rb") as file:
+                if hashlib.file_digest(file, "sha256").hexdigest() == digest:
+                    return Fetched(path, downloaded=False)
+        if path:
+            path.unlink(missing_ok=True)
+        errors = []
+        for entry, view in sources:
+            try:
+                return Fetched(self._download(entry, view), downloaded=True)
+            except LeftOutError as error:
+                # A new exception has no traceback, which would keep the last chunk in memory.
+                errors.append(LeftOutError(error.reason, error.detail))
+        return next((it for it in errors if it.reason is Reason.NOT_DELIVERED), errors[0])
+
+    def _download(self, entry: Entry, view: View) -> Path:
+        if self._timeouts[entry.member] >= MAX_TIMEOUTS:
+            raise LeftOutError(Reason.NOT_DELIVERED, f"{MAX_TIMEOUTS} requests to {entry.member} timed out")
+        began = time.monotonic()
+        path = self._root / "images" / entry.split / view.name
+        try:
+            with staged(path) as temporary:
+                self._copy(entry, view, temporary)
+        except PrecintoError as error:
+            if error.code in _FATAL or error.status in _FATAL_STATUSES:
+                raise
+            if error.code == "wrong-digest":
+                raise LeftOutError(Reason.FILE_MISMATCH, error.detail) from None
+            self._timeouts[entry.member] += time.monotonic() - began >= SLOW
+            raise LeftOutError(Reason.NOT_DELIVERED, f"{error.detail} [{error.code}]") from None
+        self._timeouts[entry.member] = 0
+        return path
+
+    def _copy(self, entry: Entry, view: View, target: Path) -> None:
+        digest = hashlib.sha256()
+        with target.open("wb") as file:
+            for chunk in self._library.file_chunks(entry.id, view.sha256, member=entry.member):
+                if self._stop.is_set():
+                    raise LeftOutError(Reason.NOT_DELIVERED, "the build was interrupted")
+                file.write(chunk)
+                digest.update(chunk)
+                if digest.hexdigest() == view.sha256:
+                    return
+                if file.tell() > view.size:
+                    raise LeftOutError(Reason.FILE_MISMATCH, f"the file has more than {view.size} bytes")
+        raise LeftOutError(Reason.FILE_MISMATCH, "the file does not match its SHA-256 digest")

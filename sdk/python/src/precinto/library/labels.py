@@ -1,0 +1,81 @@
+"""The published label table that fixes the class numbers of a training set."""
+
+from __future__ import annotations
+
+import csv
+from dataclasses import dataclass
+
+from precinto import Client, TableKind, TableVersion
+from precinto.annotations import AnnotationError, labels_of, read_taxonomy
+from precinto.annotations.reading import decode
+from precinto.delimited import separator_of
+from precinto.library.plan import BuildError
+from precinto.tables import COMMON
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LabelTable:
+    """One version of a table of labels."""
+
+    owner: str
+    name: str
+    version: TableVersion
+    classes: dict[str, int]
+    """Class number of each label, from 0 in the order of the table's rows."""
+
+    @property
+    def path(self) -> str:
+        """`OWNER/NAME`."""
+        return f"{self.owner}/{self.name}"
+
+    def citation(self) -> dict[str, str]:
+        """Returns the fields that identify this version in a manifest."""
+        return {"table": self.path, "version": self.version.label, "sha256": self.version.digest}
+
+    def __str__(self) -> str:
+        return f"{self.path} {self.version.label}"
+
+
+def find_labels(client: Client, member: str, table: str | None, version: str | None) -> LabelTable:
+    """Reads the table `OWNER/NAME` in a version; by default, the only label table as in force today."""
+    owner, name = _choose_table(client, member, table).split("/", 1)
+    if version is None:
+        found = client.tables.in_force(owner, name)
+    else:
+        versions = [it for it in client.tables.versions(owner, name) if not it.withdrawn]
+        matching = [it for it in versions if it.label == version]
+        if not matching:
+            known = ", ".join(it.label for it in versions) or "none"
+            raise BuildError(f"{owner}/{name} has no version {version}; its versions: {known}")
+        found = matching[0]
+    try:
+        text = decode(client.tables.read_version(owner, name, found))
+        # Without this heading, `read_taxonomy` would take the headings for a label.
+        if "code" not in next(csv.reader(text.splitlines()[:1], delimiter=separator_of(text)), []):
+            raise AnnotationError(["the first line has no heading `code`"])
+        labels = labels_of(read_taxonomy(text))
+    except (AnnotationError, csv.Error) as error:
+        raise BuildError(
+            f"failed to read the labels of {owner}/{name} {found.label}: {error}."
+            " Publish the table as UTF-8 CSV with the labels in the column `code`."
+        ) from None
+    return LabelTable(owner=owner, name=name, version=found, classes={it: n for n, it in enumerate(labels)})
+
+
+def _choose_table(client: Client, member: str, table: str | None) -> str:
+    """Returns `OWNER/NAME`. Partners' tables are a default only if no own or common table exists."""
+    published = [f"{it.owner}/{it.name}" for it in client.tables.find() if it.kind is TableKind.LABELS]
+    if not published:
+        raise BuildError(
+            "no table of labels is published; publish one with `precinto table publish --kind labels`"
+        )
+    if table is not None:
+        if table not in published:
+            raise BuildError(
+                f"--table {table} is not a table of labels; choose from: {', '.join(published)}"
+            )
+        return table
+    usual = [it for it in published if it.partition("/")[0] in (member, COMMON)] or published
+    if len(usual) > 1:
+        raise BuildError(f"several tables of labels are published; choose with --table: {', '.join(usual)}")
+    return usual[0]

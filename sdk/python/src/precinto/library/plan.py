@@ -1,0 +1,107 @@
+"""The records and images of a training set while it is built, and the reasons for omissions."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import dataclass, field
+from datetime import datetime
+from decimal import Decimal
+from enum import StrEnum
+
+SPLITS = ("train", "val")
+
+
+class BuildError(Exception):
+    """The cause for which a training set cannot be built, with the remedy."""
+
+
+class Reason(StrEnum):
+    """The stable code of an omission."""
+
+    SPECTRUM = "spectrum"
+    RESEARCH_LICENCE = "research-licence"
+    ANNOTATIONS_WITHHELD = "annotations-withheld"
+    OTHER_TAXONOMY = "other-taxonomy"
+    UNREVIEWED = "unreviewed"
+    UNSETTLED = "unsettled"
+    NOT_ANNOTATED = "not-annotated"
+    IMAGE_WITHHELD = "image-withheld"
+    UNSUPPORTED_FORMAT = "unsupported-format"
+    UNKNOWN_LABEL = "unknown-label"
+    INVALID_ANNOTATION = "invalid-annotation"
+    NOT_DELIVERED = "not-delivered"
+    FILE_MISMATCH = "file-mismatch"
+    AMBIGUOUS_ORIENTATION = "ambiguous-orientation"
+    DUPLICATE = "duplicate"
+
+
+class LeftOutError(Exception):
+    """The reason for which a record or an image is not in the set."""
+
+    def __init__(self, reason: Reason, detail: str) -> None:
+        super().__init__(detail)
+        self.reason = reason
+        self.detail = detail
+
+
+@dataclass(slots=True, kw_only=True)
+class View:
+    """An image that its record qualifies for the set."""
+
+    position: int
+    """Position in the record's `images`."""
+    sha256: str
+    format: str
+    size: int
+    """Size of the file in bytes."""
+    width: int
+    height: int
+    labels: tuple[str, ...]
+    has_polygon: bool
+    offset: int
+    """Position of the image's annotations in the spool file."""
+    orientation: int = 1
+
+    @property
+    def name(self) -> str:
+        """Name of the file in the set."""
+        return f"{self.sha256}.{self.format}"
+
+
+@dataclass(slots=True, kw_only=True)
+class Entry:
+    """A record with its qualified images. Shapes are not held in memory."""
+
+    member: str
+    id: str
+    version: int
+    commitment: str
+    recorded: datetime
+    reference: str | None
+    agreement: str | None
+    nature: str
+    licence: str
+    unreviewed: bool
+    split: str
+    views: list[View] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
+
+    def leave_out(self, error: LeftOutError, position: int | None = None, images: int = 1) -> None:
+        """Records the omission of the image at `position`, or of the whole record with its `images`."""
+        self.omissions.append(Omission(error.reason, error.detail, position, images))
+
+
+@dataclass(frozen=True, slots=True)
+class Omission:
+    """An image that is left out, or a whole record if `position` is `None`."""
+
+    reason: Reason
+    detail: str
+    position: int | None
+    images: int
+
+
+def split_of(member: str, id: str, validation: Decimal) -> str:
+    """Returns the split of a record, which depends on neither its version nor the other records."""
+    digest = hashlib.sha256(f"{member}/{id}".encode()).digest()
+    return "val" if int.from_bytes(digest[:8]) < validation * 2**64 else "train"

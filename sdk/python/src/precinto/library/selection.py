@@ -1,0 +1,186 @@
+"""Decides from a record alone which of its images qualify for a training set."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any
+
+from precinto.annotations import AnnotationError, Polygon, from_json
+from precinto.library.labels import LabelTable
+from precinto.library.plan import Entry, LeftOutError, Reason, View, split_of
+from precinto.library.spool import Spool
+from precinto.library.types import AgreedShare, AgreedTerms, ReviewState, Scan
+from precinto.records import AnnotationState, Licence, Modality, Purpose, ReferenceData
+
+_IMAGE_FIELDS = ("sha256", "bytes", "format", "width", "height")
+_DISPENSABLE = ("author", "method", "tool", "confidence")
+"""Fields of an annotation that an agreement can withhold without changing what is where."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Selection:
+    """The rules of one build."""
+
+    table: LabelTable
+    validation: Decimal
+    research: bool
+    unreviewed: bool
+    terms: Callable[[str], AgreedTerms]
+    """Returns the terms of an agreement."""
+    spool: Spool
+
+    def entry(self, scan: Scan) -> Entry:
+        """Returns a record with each of its images either as a view or as an omission."""
+        record, document = scan.record, scan.record.document or {}
+        entry = Entry(
+            member=record.member,
+            id=record.id,
+            version=record.version,
+            commitment=record.commitment,
+            recorded=record.recorded,
+            reference=document.get("reference"),
+            agreement=self._agreement(record),
+            nature=record.nature,
+            licence=record.licence,
+            unreviewed=scan.review.state is ReviewState.PROPOSED,
+            split=split_of(record.member, record.id, self.validation),
+        )
+        try:
+            self._check_record(scan, document)
+        except LeftOutError as error:
+            entry.leave_out(error, images=record.images)
+            return entry
+        consensus, unsettled = set(scan.review.consensus), set()
+        for found in (it for it in scan.review.objects if not it.settled):
+            # The only annotator's objects are open because they lack a review, which --unreviewed waives.
+            if entry.unreviewed:
+                consensus.update(found.annotations)
+            else:
+                unsettled.add(found.image)
+        by_image = defaultdict(list)
+        for it in document.get("annotations") or ():
+            if it["id"] in consensus:
+                by_image[it["image"]].append(it)
+        images = dict(enumerate(document.get("images") or ()))
+        for position in range(record.images):
+            try:
+                _check_image(images.get(position) or {})
+                if position in unsettled:
+                    raise LeftOutError(Reason.UNSETTLED, "the annotators disagree; adjudicate the scan")
+                if not by_image[position]:
+                    _check_negative(record, document)
+                entry.views.append(self._view(position, images[position], by_image[position]))
+            except LeftOutError as error:
+                entry.leave_out(error, position)
+        return entry
+
+    def _shares(self, record: ReferenceData) -> list[tuple[str, AgreedShare]]:
+        """Returns each agreement that covers a partner's record, with its terms for reference data."""
+        agreements = record.sharing.agreements if record.sharing else ()
+        return [
+            (name, it)
+            for name in agreements
+            for it in self.terms(name).shares
+            if it.type == "reference-data"
+        ]
+
+    def _agreement(self, record: ReferenceData) -> str | None:
+        """Returns the agreement that allows training. Of several, the node applies the widest."""
+        allowing = (
+            (bool(share.categories), len(share.withheld), name)
+            for name, share in self._shares(record)
+            if Purpose.RISK_MODEL_TRAINING in self.terms(name).purposes
+        )
+        return min(allowing, default=(None,))[-1]
+
+    def _check_record(self, scan: Scan, document: dict[str, Any]) -> None:
+        record = scan.record
+        if record.modality is not Modality.X_RAY:
+            raise LeftOutError(Reason.SPECTRUM, "the record has spectra, not images")
+        if record.licence is Licence.RESEARCH and not self.research:
+            raise LeftOutError(Reason.RESEARCH_LICENCE, "the licence allows only research; see --research")
+        withheld = (it for _, share in self._shares(record) for it in share.withheld)
+        if _hides_annotations(withheld) or not _has_annotations_of(record, document):
+            raise LeftOutError(Reason.ANNOTATIONS_WITHHELD, "the agreement withholds annotations")
+        if not document.get("annotations"):
+            return
+        named = (document.get("taxonomy") or {}).get("table")
+        if named not in (self.table.name, self.table.path):
+            detail = f"the labels are from {named or 'a withheld table'}, not from {self.table.path}"
+            raise LeftOutError(Reason.OTHER_TAXONOMY, detail)
+        if scan.review.truncated:
+            raise LeftOutError(Reason.UNSETTLED, "the scan has too many overlapping shapes to compare")
+        if scan.review.state is ReviewState.PROPOSED and not self.unreviewed:
+            raise LeftOutError(Reason.UNREVIEWED, "nobody reviewed the annotations; see --unreviewed")
+
+    def _view(self, position: int, image: dict[str, Any], annotations: list[dict[str, Any]]) -> View:
+        # Pseudonyms stay at the node. Without `method`, a withheld tool name is not an error.
+        drawn = [
+            {**it, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
+            for it in annotations
+        ]
+        line = json.dumps({"images": [{it: image[it] for it in _IMAGE_FIELDS}], "annotations": drawn})
+        try:
+            parsed = from_json(line).annotations
+        except AnnotationError as error:
+            raise LeftOutError(Reason.INVALID_ANNOTATION, error.problems[0]) from None
+        labels = tuple(sorted({it.label for it in parsed}))
+        if unknown := [it for it in labels if it not in self.table.classes]:
+            raise LeftOutError(Reason.UNKNOWN_LABEL, f"{self.table} lacks {', '.join(unknown)}")
+        return View(
+            position=position,
+            sha256=image["sha256"],
+            format=image["format"],
+            size=image["bytes"],
+            width=image["width"],
+            height=image["height"],
+            labels=labels,
+            has_polygon=any(isinstance(it.shape, Polygon) for it in parsed),
+            offset=self.spool.add(line),
+        )
+
+
+def _hides_annotations(withheld: Iterable[str]) -> bool:
+    for pointer in withheld:
+        first, *rest = pointer.removeprefix("/").split("/")
+        if first == "consensus" or (first in ("annotations", "*") and not {*rest[1:2]} & {*_DISPENSABLE}):
+            return True
+    return False
+
+
+def _has_annotations_of(record: ReferenceData, document: dict[str, Any]) -> bool:
+    """Whether the document has the annotations that the ledger announces.
+
+    A copy that came under an earlier, narrower agreement can lack more than the present one withholds.
+    """
+    annotations = document.get("annotations") or ()
+    if not annotations:
+        return record.annotation is AnnotationState.NONE
+    return all(it and {"id", "image", "label", "shape"} <= it.keys() for it in annotations)
+
+
+def _check_image(image: dict[str, Any]) -> None:
+    if missing := [it for it in _IMAGE_FIELDS if image.get(it) is None]:
+        raise LeftOutError(Reason.IMAGE_WITHHELD, f"the agreement withholds {', '.join(missing)}")
+    if image["format"] not in ("png", "tiff"):
+        raise LeftOutError(Reason.UNSUPPORTED_FORMAT, f"the format is {image['format']}, not png or tiff")
+    # The digest becomes a file name, and a partner's node wrote the record.
+    if not re.fullmatch("[0-9a-f]{64}", str(image["sha256"])):
+        raise LeftOutError(Reason.FILE_MISMATCH, "the record has no valid SHA-256 digest")
+
+
+def _check_negative(record: ReferenceData, document: dict[str, Any]) -> None:
+    """An image without objects teaches background, so the record must state that nothing is irregular."""
+    irregularities = (document.get("goods") or {}).get("irregularities")
+    if irregularities or record.categories:
+        raise LeftOutError(
+            Reason.NOT_ANNOTATED, "the scan has an irregularity that this image does not mark"
+        )
+    if irregularities is None:
+        detail = "the image has no annotation, and goods.irregularities is absent or withheld"
+        raise LeftOutError(Reason.NOT_ANNOTATED, detail)

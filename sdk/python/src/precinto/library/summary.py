@@ -1,0 +1,146 @@
+"""The result of a build, as text and as JSON."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from precinto.library.directory import LEFT_OUT
+from precinto.library.labels import LabelTable
+from precinto.library.plan import SPLITS, Entry, Reason
+from precinto.records.arrival import still_to_come
+
+ERASURE = (
+    "These copies are outside the node's erasure. Run this command again to remove withdrawn and unshared"
+    " records, and delete the set when you no longer need it."
+)
+_EXPLANATIONS = {
+    Reason.SPECTRUM: "spectra, not images",
+    Reason.RESEARCH_LICENCE: "licensed for research only; --research includes them",
+    Reason.ANNOTATIONS_WITHHELD: "the agreement withholds the annotations",
+    Reason.OTHER_TAXONOMY: "labelled with another table; see --table",
+    Reason.UNREVIEWED: "one annotator and no review; --unreviewed includes them",
+    Reason.UNSETTLED: "an object awaits adjudication",
+    Reason.NOT_ANNOTATED: "no annotation, and not known to be free of irregularities",
+    Reason.IMAGE_WITHHELD: "the agreement withholds the image",
+    Reason.UNSUPPORTED_FORMAT: "neither PNG nor TIFF",
+    Reason.UNKNOWN_LABEL: "a label is not in this version of the table; see --table-version",
+    Reason.INVALID_ANNOTATION: "a shape cannot be converted",
+    Reason.NOT_DELIVERED: "the owner did not deliver the file",
+    Reason.FILE_MISMATCH: "the file differs from its record",
+    Reason.AMBIGUOUS_ORIENTATION: "an orientation tag that image loaders treat differently",
+    Reason.DUPLICATE: "the scan is in the set under an earlier record",
+}
+_MAX_NAMED = 20
+
+
+@dataclass(slots=True, kw_only=True)
+class Summary:
+    """Counts of one build. All counters count images."""
+
+    directory: str
+    output: str
+    table: LabelTable
+    written: bool = False
+    """Whether the labels and the manifest were written."""
+    records: int = 0
+    splits: Counter[str] = field(default_factory=Counter)
+    members: Counter[str] = field(default_factory=Counter)
+    classes: Counter[tuple[str, str]] = field(default_factory=Counter)
+    """By label and split."""
+    negatives: int = 0
+    downloaded: int = 0
+    removed: int = 0
+    left_out: Counter[Reason] = field(default_factory=Counter)
+    not_shared: int = 0
+    """Number of records at the node that no agreement shares for training."""
+    not_arrived: dict[str, int] = field(default_factory=dict)
+    """Number of records still to come, by owner."""
+    warnings: list[str] = field(default_factory=list)
+
+    @property
+    def images(self) -> int:
+        """Number of images in the set."""
+        return self.splits.total()
+
+    @property
+    def is_incomplete(self) -> bool:
+        """Whether a later build can add something that this one should have had."""
+        return bool(self.not_arrived or self.left_out[Reason.NOT_DELIVERED])
+
+    def count(self, entries: Sequence[Entry], foreign: Sequence[Path]) -> None:
+        """Counts the final entries, and derives the warnings."""
+        for entry in entries:
+            self.records += bool(entry.views)
+            for view in entry.views:
+                self.splits[entry.split] += 1
+                self.members[entry.member] += 1
+                self.classes.update((label, entry.split) for label in view.labels)
+                self.negatives += not view.labels
+            for it in entry.omissions:
+                self.left_out[it.reason] += it.images
+        for split in SPLITS if self.images else ():
+            if absent := [it for it in self.table.classes if not self.classes[it, split]]:
+                more = f" and {len(absent) - _MAX_NAMED} more" if len(absent) > _MAX_NAMED else ""
+                self.warnings.append(f"{split} has no image of {', '.join(absent[:_MAX_NAMED])}{more}")
+        if foreign:
+            self.warnings.append(f"{len(foreign)} files are not part of the set, such as {foreign[0]}")
+
+    def failure(self) -> str | None:
+        """Returns the reason for which the manifest was not written."""
+        if self.written:
+            return None
+        if self.is_incomplete:
+            return (
+                "The set is incomplete, so labels and manifest were not written. Run the command again"
+                " later, or accept the omissions with --allow-incomplete."
+            )
+        return "No image qualifies for the set, so labels and manifest were not written."
+
+    def to_json(self) -> dict[str, Any]:
+        """Returns the output of `--json`."""
+        return {
+            "directory": self.directory,
+            "output": self.output,
+            "written": self.written,
+            "incomplete": self.is_incomplete,
+            "taxonomy": self.table.citation(),
+            "records": self.records,
+            "images": self.images,
+            "negatives": self.negatives,
+            "splits": {it: self.splits[it] for it in SPLITS},
+            "members": dict(self.members),
+            "classes": {
+                label: {it: self.classes[label, it] for it in SPLITS} for label in self.table.classes
+            },
+            "downloaded": self.downloaded,
+            "kept": self.images - self.downloaded,
+            "removed": self.removed,
+            "left_out": dict(sorted(self.left_out.items())),
+            "not_shared": self.not_shared,
+            "not_arrived": self.not_arrived,
+            "warnings": self.warnings,
+            "notice": ERASURE,
+        }
+
+    def lines(self) -> Iterator[str]:
+        """Returns the output for people."""
+        splits = ", ".join(f"{it} {self.splits[it]}" for it in SPLITS)
+        yield f"{self.directory}: {self.images} images of {self.records} records ({splits})"
+        if self.images:
+            yield "Members: " + ", ".join(f"{member} {n}" for member, n in self.members.items())
+        classes, kept = len(self.table.classes), self.images - self.downloaded
+        yield f"Classes: {classes} from {self.table}; images without objects: {self.negatives}"
+        yield f"Files: {self.downloaded} downloaded, {kept} kept, {self.removed} removed"
+        if self.left_out:
+            yield f"Left out: {self.left_out.total()} images (see {LEFT_OUT})"
+            for reason, images in self.left_out.most_common():
+                yield f"  {images:>6}  {reason}: {_EXPLANATIONS[reason]}"
+        if self.not_shared:
+            yield f"Not shared for training: {self.not_shared} records"
+        if self.not_arrived:
+            yield f"Left out, because {still_to_come(self.not_arrived)}"
+        yield ERASURE
