@@ -15,6 +15,7 @@ pub mod analytics;
 pub mod document;
 pub mod explorer;
 pub mod import;
+pub mod library;
 pub mod results;
 pub mod steps;
 pub mod tables;

@@ -36,6 +36,8 @@ pub struct Results {
     pub analytics: Option<Analytics>,
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
+    /// Builds of X-ray training sets.
+    pub training_sets: Option<crate::library::TrainingSets>,
     /// Growing networks, by their records.
     pub growth: Vec<GrowthRun>,
 }
@@ -66,6 +68,9 @@ impl Results {
             }
             "explorer" => {
                 self.explorer.as_ref().map_or_else(|| MISSING.to_owned(), Explorer::table)
+            }
+            "training-set" => {
+                self.training_sets.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table())
             }
             "news" => network(news),
             "growth" => growth(&self.growth),
@@ -397,7 +402,7 @@ mod tests {
             tables += 1;
             assert!(name.contains(MISSING), "{name}");
         }
-        assert_eq!(tables, 19, "a table is missing from the document");
+        assert_eq!(tables, 20, "a table is missing from the document");
     }
 
     #[test]
