@@ -1,0 +1,35 @@
+/** An annotator's public agreement with the annotations of a partner's scan. */
+import { type ReactElement, useState } from "react";
+import { api, committed, ok, WAIT } from "../../../api/client";
+import { useText } from "../../../text";
+import { announce } from "../../../ui/feedback";
+import { Button } from "../../../ui/fields";
+import { FormDialog } from "../../../ui/forms";
+import { messages } from "./messages";
+import { readScan, reload, type Stored } from "./record";
+
+export function Agree({ record }: { record: Stored }): ReactElement {
+  const t = useText(messages);
+  const [open, setOpen] = useState(false);
+  async function submit(): Promise<void> {
+    // The node agrees with the newest version that it holds, which the page may not show yet.
+    if ((await readScan(record)).record.public.commitment !== record.public.commitment) {
+      await reload();
+      throw new Error(t("changedMeanwhile"));
+    }
+    const [params, body] = [{ ...WAIT, path: { id: record.id } }, { member: record.member }];
+    committed(await ok(api.POST("/v1/records/reference-data/{id}/agree", { params, body })));
+    announce(t("agreed"));
+    await reload();
+  }
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>{t("agree")}</Button>
+      {open && (
+        <FormDialog title={t("agree")} submit={t("confirmAgree")} onSubmit={submit} onClose={() => setOpen(false)}>
+          <p>{t("agreeHint")}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}

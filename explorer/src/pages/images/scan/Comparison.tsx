@@ -1,0 +1,63 @@
+/** Two annotators side by side. */
+import { type ReactElement, useState } from "react";
+import { useText } from "../../../text";
+import { LightTable } from "./LightTable";
+import { messages } from "./messages";
+import { isOverruled, type Numbered, objectsOf } from "./Objects";
+import { type Kind, Shapes } from "./Outline";
+import { type Annotation, type ScanData, useAuthor } from "./record";
+import type { Viewer } from "./viewer";
+
+function kindOf(object: Numbered, mark: Annotation): Kind {
+  if (isOverruled(object, mark)) return "rejected";
+  return object.settled || object.unanimous ? "plain" : "disputed";
+}
+
+export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
+  const [t, author] = [useText(messages), useAuthor(scan)];
+  // The record counts an annotator who saw nothing, but does not name that person.
+  const authors = (scan.review?.annotators ?? 0) > scan.authors.length ? [...scan.authors, ""] : scan.authors;
+  const [chosen, setChosen] = useState([0, 1]);
+  const name = (it = ""): string => (it ? author(it) : t("sawNothing"));
+  const objects = objectsOf(scan).filter((it) => it.image === viewer.index);
+  const panes = chosen.map((at, side) => ({
+    title:
+      authors.length > 2 ? (
+        <select
+          aria-label={t(side === 0 ? "firstAnnotator" : "secondAnnotator")}
+          value={at}
+          onChange={(it) => setChosen(chosen.with(side, Number(it.target.value)))}
+        >
+          {authors.map((it, value) => (
+            <option key={it} value={value}>
+              {name(it)}
+            </option>
+          ))}
+        </select>
+      ) : (
+        name(authors[at])
+      ),
+    shapes: (
+      <Shapes
+        viewer={viewer}
+        items={objects.flatMap((object) =>
+          object.marks
+            .filter((it) => it.author === authors[at])
+            // Only differences have a label, so that they stand out.
+            .map((it) => ({
+              shape: it.shape,
+              label: object.unanimous ? "" : it.label,
+              kind: kindOf(object, it),
+              number: object.number,
+            })),
+        )}
+      />
+    ),
+  }));
+  return (
+    <>
+      <LightTable viewer={viewer} panes={panes} />
+      <small>{t("legend")}</small>
+    </>
+  );
+}

@@ -1,0 +1,158 @@
+/** Draws, moves and resizes shapes with the pointer. A press that this layer does not take pans the image. */
+import { type PointerEvent, type ReactElement, useState } from "react";
+import type { Marks } from "./draft";
+import {
+  boundsOf,
+  boxAround,
+  cornersOf,
+  distance,
+  MAX_CORNERS,
+  moved,
+  type Point,
+  polygonThrough,
+  problemOf,
+  reshaped,
+  type Shape,
+  snap,
+} from "./geometry";
+import { type Kind, Labels, Outline, pointsText } from "./Outline";
+import { positionIn } from "./Pane";
+import css from "./scan.module.css";
+import type { Viewer } from "./viewer";
+
+export type Tool = "select" | "box" | "polygon";
+
+/** Distances in screen pixels: a shorter movement is a click, and a click this near to a corner hits the corner. */
+const [CLICK, NEAR] = [3, 7];
+
+interface Gesture {
+  /** The edited shape; absent for a new box. */
+  at?: number;
+  from: Point;
+  to?: Point;
+  shapeAt: (to: Point, from: Point) => Shape;
+}
+
+interface Props {
+  viewer: Viewer;
+  marks: Marks;
+  tool: Tool;
+  /** The corners of the polygon that is being drawn. */
+  corners: Point[];
+  setCorners: (corners: Point[]) => void;
+  onClose: () => void;
+  onAdd: (shape: Shape) => void;
+}
+
+export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onAdd }: Props): ReactElement {
+  const { view, scale, toPane } = viewer;
+  const [gesture, setGesture] = useState<Gesture>();
+  const [cursor, setCursor] = useState<Point>();
+  const locate = (event: PointerEvent): Point => viewer.toImage(positionIn(event.currentTarget, event));
+  const live = gesture?.to && gesture.shapeAt(gesture.to, gesture.from);
+
+  /** Takes a press of the main button. Shift and the middle button pan. */
+  const taking = (action: (event: PointerEvent) => void) => (event: PointerEvent) => {
+    if (event.button !== 0 || event.shiftKey) return;
+    event.stopPropagation();
+    action(event);
+  };
+  function begin(event: PointerEvent, at: number | undefined, shapeAt: Gesture["shapeAt"]): void {
+    event.currentTarget.closest("[data-drawing]")?.setPointerCapture(event.pointerId);
+    marks.select(at);
+    setGesture({ at, from: locate(event), shapeAt });
+  }
+  function follow(event: PointerEvent): void {
+    const to = locate(event);
+    if (corners.length > 0) setCursor(to);
+    if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK)) setGesture({ ...gesture, to });
+  }
+  function end(event: PointerEvent): void {
+    setGesture(undefined);
+    if (!gesture || (!gesture.to && distance(locate(event), gesture.from) * scale <= CLICK)) return;
+    const shape = gesture.shapeAt(locate(event), gesture.from);
+    if (problemOf(shape, view)) return;
+    if (gesture.at === undefined) onAdd(shape);
+    else marks.update(gesture.at, { shape });
+  }
+  function draw(event: PointerEvent): void {
+    if (tool === "box") return begin(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
+    const point = snap(locate(event), view);
+    // The second click of a double click is near the last corner.
+    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= NEAR)) return onClose();
+    marks.select(undefined);
+    setCursor(point);
+    if (corners.length < MAX_CORNERS) setCorners([...corners, point]);
+  }
+
+  function handles(at: number, shape: Shape): ReactElement[] {
+    const points = cornersOf(shape);
+    const handle = (key: string, point: Point, radius: number, press: (event: PointerEvent) => void): ReactElement => {
+      const { x, y } = toPane(point);
+      return <circle key={key} className={css.handle} cx={x} cy={y} r={radius} onPointerDown={taking(press)} />;
+    };
+    return points.flatMap((point, corner) => {
+      const next = points[(corner + 1) % points.length] ?? point;
+      const own = handle(`corner ${corner}`, point, 5, (event) => {
+        if (event.altKey && shape.polygon && points.length > 3)
+          marks.update(at, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
+        else begin(event, at, (to) => reshaped(shape, corner, snap(to, view), view));
+      });
+      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * NEAR) return [own];
+      const middle = { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 };
+      const insert = (to: Point): Shape =>
+        polygonThrough(points.toSpliced(corner + 1, 0, to).map((it) => snap(it, view)));
+      return [own, handle(`edge ${corner}`, middle, 3.5, (event) => begin(event, at, insert))];
+    });
+  }
+
+  const area = (shape: Shape): number => {
+    const { width, height } = boundsOf(cornersOf(shape));
+    return width * height;
+  };
+  const kindOf = (at: number): Kind => (at === marks.selected ? "selected" : "plain");
+  // Smaller shapes lie on top, so that a shape inside another can be picked.
+  const shown = marks.all
+    .map((it, at) => ({ ...it, at, number: at + 1, kind: kindOf(at), shape: (gesture?.at === at && live) || it.shape }))
+    .filter((it) => it.image === viewer.index)
+    .toSorted((a, b) => area(b.shape) - area(a.shape));
+  const selected = shown.find((it) => it.at === marks.selected);
+  const first = corners[0] && toPane(corners[0]);
+  return (
+    <g
+      className={css.drawing}
+      data-drawing={tool}
+      onPointerMove={follow}
+      onPointerUp={end}
+      onPointerCancel={() => setGesture(undefined)}
+    >
+      <rect
+        width="100%"
+        height="100%"
+        onPointerDown={tool === "select" ? () => marks.select(undefined) : taking(draw)}
+      />
+      {shown.map(({ at, shape, kind }) => (
+        <g
+          key={at}
+          className={css.movable}
+          onPointerDown={taking((event) =>
+            begin(event, at, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
+          )}
+        >
+          <Outline {...{ viewer, shape, kind }} />
+        </g>
+      ))}
+      <Labels viewer={viewer} items={shown} />
+      {live && gesture.at === undefined && <Outline viewer={viewer} shape={live} kind="selected" />}
+      {selected && handles(selected.at, selected.shape)}
+      {first && (
+        <g className={css.outline} data-kind="selected">
+          {[0, 1].map((layer) => (
+            <polyline key={layer} points={pointsText([...corners, ...(cursor ? [cursor] : [])].map(toPane))} />
+          ))}
+          <circle className={css.handle} cx={first.x} cy={first.y} r={5} />
+        </g>
+      )}
+    </g>
+  );
+}

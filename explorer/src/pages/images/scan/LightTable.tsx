@@ -1,0 +1,175 @@
+/** The light table: one or two panes with the same view, and the controls that they share. */
+import { type ReactElement, type ReactNode, useState } from "react";
+import { ApiError, baseUrl } from "../../../api/client";
+import { useFormat, useText } from "../../../text";
+import { ErrorNote, Loading, Note } from "../../../ui/feedback";
+import { Button, Check } from "../../../ui/fields";
+import { Stack } from "../../../ui/layout";
+import { type } from "../library";
+import type { Point } from "./geometry";
+import { messages } from "./messages";
+import { Pane, ZOOM_STEP } from "./Pane";
+import { MAX_CONTRAST, type Pixels, valuesAt, windowOf } from "./pixels";
+import css from "./scan.module.css";
+import type { Viewer } from "./viewer";
+
+export const TABLE_ID = "light-table";
+
+interface Props {
+  viewer: Viewer;
+  /** `shapes` are SVG elements in the pane's coordinates. */
+  panes: { title?: ReactNode; shapes: ReactNode }[];
+  /** The editor's controls. With them, the first pane takes the keyboard focus. */
+  tools?: ReactNode;
+}
+
+export function LightTable({ viewer, panes, tools }: Props): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const { id, view, views, index, pixels: query } = viewer;
+  const [pointer, setPointer] = useState<Point>();
+  const pixels = query?.data;
+  const name = (at: number): string =>
+    [t("viewNo", { number: at + 1 }), t.code("view", views[at]?.view ?? "")].filter(Boolean).join(": ");
+  const facts = [
+    `${view.format.toUpperCase()}, ${view.width} × ${view.height}`,
+    view.bit_depth && t("bits", { bits: view.bit_depth }),
+    view.energies && `${view.energies.map((it) => format.number(it)).join(" / ")} keV`,
+    view.resolution && `${format.number(Number(view.resolution))} mm/px`,
+  ];
+  return (
+    <Stack>
+      {pixels?.contradicts && (
+        <Note tone="ended">
+          {t("contradicts", {
+            recorded: `${view.width} × ${view.height}`,
+            found: `${pixels.width} × ${pixels.height}`,
+          })}
+        </Note>
+      )}
+      <section id={TABLE_ID} className={css.table} aria-label={t("lightTable")}>
+        <div className={css.bar}>
+          {views.length > 1 && (
+            <select aria-label={t("view")} value={index} onChange={(it) => viewer.choose(Number(it.target.value))}>
+              {views.map((_, at) => (
+                <option key={at} value={at}>
+                  {name(at)}
+                </option>
+              ))}
+            </select>
+          )}
+          {pixels && <Controls viewer={viewer} />}
+        </div>
+        {pixels && tools}
+        {pixels ? (
+          <div className={css.panes}>
+            {panes.map(({ title, shapes }, at) => (
+              <div key={at}>
+                {title && <div className={css.title}>{title}</div>}
+                <Pane viewer={viewer} pixels={pixels} label={name(index)} focus={Boolean(tools)} onPoint={setPointer}>
+                  {viewer.overlay && shapes}
+                </Pane>
+              </div>
+            ))}
+          </div>
+        ) : (
+          <div className={css.absent}>
+            <Absent viewer={viewer} />
+          </div>
+        )}
+        <div className={css.readings}>
+          <span>{facts.filter(Boolean).join(" · ")}</span>
+          {pixels && <Readings viewer={viewer} pixels={pixels} pointer={pointer} />}
+          <a
+            href={`${baseUrl}/v1/records/${type}/${id.id}/files/${view.sha256}?member=${id.member}`}
+            download
+            hidden={failure(query) === "unknown-file"}
+          >
+            {t("original")}
+          </a>
+        </div>
+      </section>
+      {pixels && !pixels.contradicts && pixels.width < view.width && (
+        <small>{t("reduced", { size: `${pixels.width} × ${pixels.height}` })}</small>
+      )}
+    </Stack>
+  );
+}
+
+const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
+
+function Absent({ viewer: { pixels, view } }: { viewer: Viewer }): ReactElement {
+  const t = useText(messages);
+  if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
+  if (!pixels.error) return <Loading />;
+  if (failure(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
+  return (
+    <ErrorNote error={pixels.error} retry={failure(pixels) === "no-preview" ? undefined : () => pixels.refetch()} />
+  );
+}
+
+function Controls({ viewer }: { viewer: Viewer }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const { levels, adjust } = viewer;
+  // Inverting keeps the same values visible, so it mirrors the brightness.
+  const brighter = levels.invert ? 200 : -200;
+  return (
+    <>
+      <div className={css.group}>
+        <Button aria-label={t("zoomOut")} title={t("zoomOut")} onClick={() => viewer.zoomBy(1 / ZOOM_STEP)}>
+          −
+        </Button>
+        <span className={css.scale}>{format.number(viewer.scale, { style: "percent" })}</span>
+        <Button aria-label={t("zoomIn")} title={t("zoomIn")} onClick={() => viewer.zoomBy(ZOOM_STEP)}>
+          +
+        </Button>
+      </div>
+      <label className={css.group}>
+        {t("brightness")}
+        <input
+          type="range"
+          min={-100}
+          max={100}
+          // A narrow range of values needs finer steps.
+          step={2 ** -Math.max(-1, Math.floor(levels.contrast / 10) - 2)}
+          value={(levels.centre - 0.5) * brighter}
+          onChange={(it) => adjust({ centre: 0.5 + it.target.valueAsNumber / brighter })}
+        />
+      </label>
+      <label className={css.group}>
+        {t("contrast")}
+        <input
+          type="range"
+          min={-10}
+          max={MAX_CONTRAST}
+          value={levels.contrast}
+          onChange={(it) => adjust({ contrast: it.target.valueAsNumber })}
+        />
+      </label>
+      <div className={css.group}>
+        <Button title={t("autoHint")} onClick={viewer.autoLevels}>
+          {t("auto")}
+        </Button>
+        <Button aria-pressed={levels.invert} onClick={() => adjust({ invert: !levels.invert })}>
+          {t("invert")}
+        </Button>
+        <Button onClick={viewer.reset}>{t("reset")}</Button>
+      </div>
+      <Check label={t("annotations")} checked={viewer.overlay} onChange={viewer.setOverlay} />
+    </>
+  );
+}
+
+function Readings({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pixels; pointer?: Point }): ReactElement {
+  const [t, { view }] = [useText(messages), viewer];
+  const [from = 0, to = 0] = windowOf(pixels, viewer.levels).map(Math.round);
+  const inside = pointer && pointer.x >= 0 && pointer.y >= 0 && pointer.x < view.width && pointer.y < view.height;
+  return (
+    <>
+      <span>{t("window", { from, to })}</span>
+      <span className={css.pointer}>
+        {inside &&
+          `x ${Math.floor(pointer.x)}, y ${Math.floor(pointer.y)}: ${valuesAt(pixels, view, pointer).join(" ")}`}
+      </span>
+    </>
+  );
+}

@@ -1,0 +1,152 @@
+/** The user's shapes as a list, which the keyboard alone can edit. */
+import { type ComponentProps, type ReactElement, useRef, useState } from "react";
+import { useText } from "../../../text";
+import { Empty } from "../../../ui/feedback";
+import { Button, Input, Select } from "../../../ui/fields";
+import { Actions } from "../../../ui/layout";
+import type { Marks } from "./draft";
+import { boxAround, cornersText, DECIMAL, parseCorners, polygonThrough, problemOf, type Shape, snap } from "./geometry";
+import { messages } from "./messages";
+import { ShowButton } from "./Objects";
+import type { Mark } from "./record";
+import css from "./scan.module.css";
+import type { Viewer } from "./viewer";
+
+interface Props {
+  viewer: Viewer;
+  marks: Marks;
+  /** Absent if the node lacks the record's label table. */
+  labels?: string[];
+}
+
+export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) => void }): ReactElement {
+  const [t, { viewer, marks }] = [useText(messages), props];
+  const [added, setAdded] = useState<number>();
+  const addBox = useRef<HTMLButtonElement>(null);
+  /** Adds a shape in the middle of the visible area. */
+  function add(make: typeof boxAround): void {
+    const { pane, view, toImage } = viewer;
+    const point = (x: number, y: number) => snap(toImage({ x: x * pane.width, y: y * pane.height }), view);
+    setAdded(marks.all.length);
+    onAdd(make([point(0.5, 0.4), point(0.6, 0.6), point(0.4, 0.6)]));
+  }
+  function remove(at: number): void {
+    marks.remove(at);
+    setAdded(undefined);
+    addBox.current?.focus();
+  }
+  return (
+    // Enter in a field would file a new version of the record.
+    <div
+      className={css.list}
+      onKeyDown={(it) => it.key === "Enter" && it.target instanceof HTMLInputElement && it.preventDefault()}
+    >
+      {marks.all.length === 0 && <Empty>{t("noShapes")}</Empty>}
+      {marks.all.map((mark, at) => (
+        <Row key={at} {...props} {...{ mark, at }} focus={at === added} onRemove={() => remove(at)} />
+      ))}
+      <Actions>
+        <Button ref={addBox} onClick={() => add(boxAround)}>
+          {t("addBox")}
+        </Button>
+        <Button onClick={() => add(polygonThrough)}>{t("addPolygon")}</Button>
+      </Actions>
+    </div>
+  );
+}
+
+function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
+  const { viewer, marks, labels, mark, at } = props;
+  const [t, { shape }] = [useText(messages), mark];
+  const view = viewer.views[mark.image];
+  const problem = view ? problemOf(shape, view) : "outside";
+  const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });
+  const name = t("shapeNo", { number: at + 1 });
+  const label = {
+    label: t("label"),
+    required: true,
+    autoFocus: props.focus,
+    value: mark.label,
+    onChange: (label: string) => marks.update(at, { label }, `${at} label`),
+  };
+  return (
+    <fieldset
+      className={css.row}
+      aria-label={name}
+      data-selected={at === marks.selected || undefined}
+      onFocus={() => marks.select(at)}
+    >
+      <div>
+        <ShowButton viewer={viewer} marks={[mark]} text={name} />
+        {viewer.views.length > 1 && <small>{t("viewNo", { number: mark.image + 1 })}</small>}
+      </div>
+      {labels ? (
+        <Select {...label} options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, it])} />
+      ) : (
+        <Input {...label} maxLength={64} />
+      )}
+      <div className={css.coordinates}>
+        {shape.box ? (
+          (["x", "y", "width", "height"] as const).map((side) => (
+            <Parsed
+              key={side}
+              label={t(`box.${side}`)}
+              inputMode="decimal"
+              shape={shape}
+              print={(it) => it.box?.[side] ?? ""}
+              parse={(text) => (DECIMAL.test(text) ? { box: { ...shape.box, [side]: text } } : undefined)}
+              unreadable={t("notDecimal")}
+              problem={error}
+              onShape={(shape) => marks.update(at, { shape }, `${at} ${side}`)}
+            />
+          ))
+        ) : (
+          <Parsed
+            label={t("corners")}
+            shape={shape}
+            print={cornersText}
+            parse={parseCorners}
+            unreadable={t("notCorners")}
+            problem={error}
+            onShape={(shape) => marks.update(at, { shape }, `${at} corners`)}
+          />
+        )}
+      </div>
+      <Button onClick={props.onRemove}>{t("delete")}</Button>
+      {error && <strong>{error}</strong>}
+    </fieldset>
+  );
+}
+
+interface ParsedProps extends Pick<ComponentProps<typeof Input>, "label" | "inputMode"> {
+  shape: Shape;
+  print: (shape: Shape) => string;
+  parse: (text: string) => Shape | undefined;
+  /** The error for a text that does not parse. */
+  unreadable: string;
+  /** The error of the whole shape. */
+  problem?: string;
+  onShape: (shape: Shape) => void;
+}
+
+/** A field of a shape. Text that does not parse stays in the field, and stops the form from being sent. */
+function Parsed({ shape, print, parse, unreadable, problem, onShape, ...field }: ParsedProps): ReactElement {
+  // The typed text is shown until something else changes the value.
+  const [typed, setTyped] = useState<{ text: string; value: string }>();
+  const text = typed?.value === print(shape) ? typed.text : print(shape);
+  const error = parse(text) ? undefined : unreadable;
+  function change(text: string): void {
+    const parsed = parse(text);
+    setTyped({ text, value: print(parsed ?? shape) });
+    if (parsed) onShape(parsed);
+  }
+  return (
+    <Input
+      {...field}
+      ref={(input) => input?.setCustomValidity(error ?? problem ?? "")}
+      value={text}
+      error={error}
+      onChange={change}
+    />
+  );
+}

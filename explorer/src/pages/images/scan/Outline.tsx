@@ -1,0 +1,76 @@
+/** Shapes and their labels, drawn over a pane. */
+import type { ReactElement } from "react";
+import { type Bounds, boundsOf, clamp, cornersOf, type Point, type Shape } from "./geometry";
+import css from "./scan.module.css";
+import type { Viewer } from "./viewer";
+
+export type Kind = "plain" | "disputed" | "rejected" | "selected";
+
+export interface Labelled {
+  shape: Shape;
+  kind: Kind;
+  number: number;
+  /** Absent if the owner withholds it. */
+  label?: string;
+}
+
+/** The size of a label's characters, which have a fixed width. */
+const [CHARACTER, LINE] = [7.2, 18];
+
+export const pointsText = (points: Point[]): string => points.map(({ x, y }) => `${x},${y}`).join(" ");
+
+export function Outline({ viewer, shape, kind }: { viewer: Viewer; shape: Shape; kind: Kind }): ReactElement {
+  const points = pointsText(cornersOf(shape).map(viewer.toPane));
+  return (
+    <g className={css.outline} data-kind={kind}>
+      <polygon points={points} />
+      <polygon points={points} />
+    </g>
+  );
+}
+
+const intersect = (a: Bounds, b: Bounds): boolean =>
+  a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+
+/**
+ * Labels never cover each other. Where there is no room, a label shrinks to its number or is left out until the user
+ * zooms in. Shapes that need attention come first, then the smaller shapes, which are usually the threats.
+ */
+export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement[] {
+  const { pane, toPane } = viewer;
+  const visible = items
+    .map((it) => ({ ...it, ...boundsOf(cornersOf(it.shape).map(toPane)) }))
+    .filter((it) => intersect(it, { x: 0, y: 0, ...pane }))
+    .sort((a, b) => Number(a.kind === "plain") - Number(b.kind === "plain") || a.width * a.height - b.width * b.height);
+  const placed: (Bounds & { text: string; kind: Kind })[] = [];
+  for (const { x, y, kind, number, label = "" } of visible) {
+    const fitting = [`${number} ${label}`.trim(), `${number}`]
+      .map((text) => {
+        const width = text.length * CHARACTER + 8;
+        const corner = { x: clamp(x - 1, 0, Math.max(0, pane.width - width)), y: Math.max(0, y - LINE - 2) };
+        return { ...corner, width, height: LINE, text, kind };
+      })
+      .find((it) => !placed.some((other) => intersect(it, other)));
+    if (fitting) placed.push(fitting);
+  }
+  return placed.map(({ text, kind, ...bounds }, at) => (
+    <g key={at} className={css.tag} data-kind={kind}>
+      <rect {...bounds} />
+      <text x={bounds.x + 4} y={bounds.y + 13}>
+        {text}
+      </text>
+    </g>
+  ));
+}
+
+/** Draws shapes that cannot be edited. Of the shapes with the same number, only one has a label. */
+export function Shapes({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement {
+  return (
+    <>
+      {items.map(({ shape, kind }, at) => (
+        <Outline key={at} {...{ viewer, shape, kind }} />
+      ))}
+      <Labels viewer={viewer} items={[...new Map(items.map((it) => [it.number, it])).values()]} />
+    </>
+  );
+}

@@ -1,0 +1,86 @@
+/** Boxes and polygons, in the pixels of the record. The record writes decimals as text. */
+
+export type Point = { x: number; y: number };
+export type Size = { width: number; height: number };
+export type Bounds = Point & Size;
+export type Box = Record<keyof Bounds, string>;
+export type Shape = { box: Box; polygon?: undefined } | { polygon: Record<keyof Point, string>[]; box?: undefined };
+
+/** Limits of the record's schema. */
+export const MAX_CORNERS = 1000;
+export const DECIMAL = /^(0|[1-9]\d{0,6})(\.\d{1,9})?$/;
+
+export const clamp = (value: number, low: number, high: number): number => Math.min(Math.max(value, low), high);
+export const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
+
+/** Returns the nearest pixel corner of the image. */
+export const snap = ({ x, y }: Point, image: Size): Point => ({
+  x: clamp(Math.round(x), 0, image.width),
+  y: clamp(Math.round(y), 0, image.height),
+});
+
+/** The corners of a box run clockwise from its top left. */
+export function cornersOf({ box, polygon }: Shape): Point[] {
+  if (polygon) return polygon.map(({ x, y }) => ({ x: Number(x), y: Number(y) }));
+  const [x, y] = [Number(box.x), Number(box.y)];
+  const [right, bottom] = [x + Number(box.width), y + Number(box.height)];
+  return [
+    { x, y },
+    { x: right, y },
+    { x: right, y: bottom },
+    { x, y: bottom },
+  ];
+}
+
+export function boundsOf(points: Point[]): Bounds {
+  const [xs, ys] = [points.map((it) => it.x), points.map((it) => it.y)];
+  const [x, y] = [Math.min(...xs), Math.min(...ys)];
+  return { x, y, width: Math.max(...xs) - x, height: Math.max(...ys) - y };
+}
+
+export function boxAround(points: Point[]): Shape {
+  const { x, y, width, height } = boundsOf(points);
+  return { box: { x: String(x), y: String(y), width: String(width), height: String(height) } };
+}
+
+export const polygonThrough = (points: Point[]): Shape => ({
+  polygon: points.map(({ x, y }) => ({ x: String(x), y: String(y) })),
+});
+
+/** Moves a shape, at most to the edge of the image. */
+export function moved(shape: Shape, by: Point, image: Size): Shape {
+  const corners = cornersOf(shape);
+  const { x, y, width, height } = boundsOf(corners);
+  const [across, down] = [clamp(by.x, -x, image.width - x - width), clamp(by.y, -y, image.height - y - height)];
+  const points = corners.map((it) => snap({ x: it.x + across, y: it.y + down }, image));
+  return shape.box ? boxAround(points) : polygonThrough(points);
+}
+
+/** Moves one corner. A box keeps the opposite corner. */
+export function reshaped(shape: Shape, corner: number, to: Point, image: Size): Shape {
+  if (shape.polygon) return { polygon: shape.polygon.with(corner, { x: String(to.x), y: String(to.y) }) };
+  return boxAround([snap(cornersOf(shape)[(corner + 2) % 4] ?? to, image), to]);
+}
+
+/** Returns the reason for which the node would refuse a shape. */
+export function problemOf(shape: Shape, image: Size): "outside" | "flat" | undefined {
+  const corners = cornersOf(shape);
+  // The sum of two decimals may exceed the edge by a rounding error.
+  if (corners.some(({ x, y }) => x > image.width + 1e-9 || y > image.height + 1e-9)) return "outside";
+  const [a] = corners;
+  const b = a && corners.find((it) => distance(it, a) > 0);
+  return b && corners.some((c) => (b.x - a.x) * (c.y - a.y) !== (b.y - a.y) * (c.x - a.x)) ? undefined : "flat";
+}
+
+export const cornersText = ({ polygon = [] }: Shape): string => polygon.map(({ x, y }) => `${x},${y}`).join(" ");
+
+/** Reads what `cornersText` writes. */
+export function parseCorners(text: string): Shape | undefined {
+  const pairs = text
+    .trim()
+    .split(/\s+/)
+    .map((it) => it.split(","));
+  const valid = pairs.every((pair) => pair.length === 2 && pair.every((it) => DECIMAL.test(it)));
+  if (!valid || pairs.length < 3 || pairs.length > MAX_CORNERS) return undefined;
+  return { polygon: pairs.map(([x = "", y = ""]) => ({ x, y })) };
+}

@@ -1,0 +1,21 @@
+import type { Messages } from "../../../text";
+import { categories } from "../../../text/categories";
+import { codes } from "../../controls/text/codes";
+import { irregularities } from "../../controls/text/irregularities";
+import { record } from "../../controls/text/record";
+import { terms } from "../terms";
+import { editing } from "./text/editing";
+import { page } from "./text/page";
+import { viewing } from "./text/viewing";
+
+/** Versions, provenance and code lists have the same words as on a control result. */
+export const messages = {
+  ...categories,
+  ...codes,
+  ...irregularities,
+  ...record,
+  ...terms,
+  ...editing,
+  ...page,
+  ...viewing,
+} satisfies Messages;

@@ -1,0 +1,123 @@
+/** The state of the light table: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import { useState } from "react";
+import { useFilters } from "../../../ui/state";
+import { type Bounds, clamp, type Point, type Size } from "./geometry";
+import { type Levels, levelsFor, loadPixels, NEUTRAL, type Pixels } from "./pixels";
+import type { Id, View } from "./record";
+
+/** The most screen pixels for one pixel of the record. */
+const MAX_SCALE = 32;
+/** The centre of the pane as a fraction of the image, and the zoom as a multiple of the scale that fits. */
+const WHOLE = { x: 0.5, y: 0.5, zoom: 1 };
+
+export interface Viewer {
+  id: Id;
+  views: View[];
+  index: number;
+  view: View;
+  choose: (index: number) => void;
+  /** Absent for a format of which the node has no preview. */
+  pixels?: UseQueryResult<Pixels>;
+  /** The size of a pane on the screen. */
+  pane: Size;
+  setPane: (size: Size) => void;
+  zoom: number;
+  scale: number;
+  toPane: (point: Point) => Point;
+  toImage: (point: Point) => Point;
+  /** Zooms around a point of the pane, by default its centre. */
+  zoomBy: (factor: number, around?: Point) => void;
+  /** Moves the image by screen pixels. */
+  pan: (by: Point) => void;
+  fit: () => void;
+  /** Zooms to a part of a view. */
+  show: (index: number, area: Bounds) => void;
+  levels: Levels;
+  adjust: (changes: Partial<Levels>) => void;
+  /** Sets the levels for the visible part of the image. */
+  autoLevels: () => void;
+  reset: () => void;
+  overlay: boolean;
+  setOverlay: (shown: boolean) => void;
+}
+
+export function useViewer(id: Id, views: [View, ...View[]]): Viewer {
+  const filters = useFilters("view");
+  const view = views[Number(filters.value.view) - 1] ?? views[0];
+  const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
+  const [camera, setCamera] = useState(WHOLE);
+  const [levels, setLevels] = useState(NEUTRAL);
+  const [overlay, setOverlay] = useState(true);
+  const enabled = view.format === "png" || view.format === "tiff";
+  // Each request is reported to the owner as a read of the file.
+  const pixels = useQuery({
+    queryKey: ["pixels", id.member, id.id, view.sha256],
+    queryFn: () => loadPixels(id, view),
+    enabled,
+    staleTime: Infinity,
+    gcTime: 0,
+    structuralSharing: false,
+  });
+
+  const fitting = Math.min(pane.width / view.width, pane.height / view.height);
+  const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitting));
+  /** Keeps the image in the pane: centred while it is smaller, and without a gap at the edge otherwise. */
+  function bounded({ x, y, zoom: wanted }: typeof WHOLE): typeof WHOLE {
+    const zoom = limit(wanted);
+    const within = (centre: number, side: keyof Size): number => {
+      const half = Math.min(0.5, pane[side] / (2 * fitting * zoom * view[side]));
+      return clamp(centre, half, 1 - half);
+    };
+    return { x: within(x, "width"), y: within(y, "height"), zoom };
+  }
+  /** Applies a zoom around a point, then a shift. Several events may arrive before the next render. */
+  const move = (factor: number, around: Point, by: Point): void =>
+    setCamera((stored) => {
+      const before = bounded(stored);
+      const zoom = limit(before.zoom * factor);
+      const shift = (axis: keyof Point, side: keyof Size): number =>
+        ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - by[axis] / zoom) / (fitting * view[side]);
+      return { x: before.x + shift("x", "width"), y: before.y + shift("y", "height"), zoom };
+    });
+
+  const { x, y, zoom } = bounded(camera);
+  const scale = fitting * zoom;
+  const middle = { x: pane.width / 2, y: pane.height / 2 };
+  const origin = { x: middle.x - x * view.width * scale, y: middle.y - y * view.height * scale };
+  const toImage = (it: Point): Point => ({ x: (it.x - origin.x) / scale, y: (it.y - origin.y) / scale });
+  const adjust = (changes: Partial<Levels>): void => setLevels((before) => ({ ...before, ...changes }));
+  function choose(index: number): void {
+    filters.set({ view: index > 0 ? String(index + 1) : "" });
+    setCamera(WHOLE);
+  }
+  return {
+    ...{ id, views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
+    index: views.indexOf(view),
+    pixels: enabled ? pixels : undefined,
+    toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
+    zoomBy: (factor, around = middle) => move(factor, around, { x: 0, y: 0 }),
+    pan: (by) => move(1, middle, by),
+    fit: () => setCamera(WHOLE),
+    show(index, area) {
+      const { width, height } = views[index] ?? view;
+      choose(index);
+      setOverlay(true);
+      setCamera({
+        x: (area.x + area.width / 2) / width,
+        y: (area.y + area.height / 2) / height,
+        zoom:
+          Math.min(pane.width / area.width, pane.height / area.height) /
+          (2 * Math.min(pane.width / width, pane.height / height)),
+      });
+    },
+    autoLevels() {
+      if (!pixels.data) return;
+      adjust(levelsFor(pixels.data, view, toImage({ x: 0, y: 0 }), toImage({ x: pane.width, y: pane.height })));
+    },
+    reset() {
+      setCamera(WHOLE);
+      setLevels(NEUTRAL);
+    },
+  };
+}
