@@ -1,4 +1,4 @@
-/** An area on which a file is dropped, and which opens the file chooser. */
+/** An area on which a file is dropped, and which opens the file chooser. With `multiple`, `onFile` gets each file. */
 import { type ComponentProps, type ReactElement, useState } from "react";
 import css from "./drop.module.css";
 
@@ -6,6 +6,9 @@ type Props = ComponentProps<"input"> & { onFile: (file: File | undefined) => voi
 
 export function FileDrop({ onFile, children, ...input }: Props): ReactElement {
   const [over, setOver] = useState(false);
+  function take(files: FileList | null): void {
+    for (const file of input.multiple ? (files ?? []) : [files?.[0]]) onFile(file);
+  }
   return (
     <div
       className={css.drop}
@@ -18,7 +21,7 @@ export function FileDrop({ onFile, children, ...input }: Props): ReactElement {
       onDrop={(event) => {
         event.preventDefault();
         setOver(false);
-        onFile(event.dataTransfer.files[0]);
+        take(event.dataTransfer.files);
       }}
     >
       <input
@@ -26,7 +29,7 @@ export function FileDrop({ onFile, children, ...input }: Props): ReactElement {
         title=""
         {...input}
         onChange={({ target }) => {
-          onFile(target.files?.[0]);
+          take(target.files);
           // Otherwise choosing the same file again fires no event.
           target.value = "";
         }}

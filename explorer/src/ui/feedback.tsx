@@ -25,6 +25,15 @@ export function Loading(): ReactElement {
   );
 }
 
+export function Progress({ label, done, total }: { label: string; done: number; total: number }): ReactElement {
+  return (
+    <label className={css.progress}>
+      {label}
+      <progress value={done} max={total} />
+    </label>
+  );
+}
+
 /** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
 export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
   const [t, c] = [useText(errors), useText(common)];

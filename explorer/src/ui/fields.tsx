@@ -88,6 +88,25 @@ export function DayInput({
   );
 }
 
+/** Takes effect on Enter or when it loses the focus, because every search is audited. */
+export function TextFilter(props: { label: string; value: string; onChange: (value: string) => void }): ReactElement {
+  const [typed, setTyped] = useState<string>();
+  function apply(): void {
+    if (typed !== undefined) props.onChange(typed.trim());
+    setTyped(undefined);
+  }
+  return (
+    <Input
+      label={props.label}
+      enterKeyHint="search"
+      value={typed ?? props.value}
+      onChange={setTyped}
+      onBlur={apply}
+      onKeyDown={({ key }) => key === "Enter" && apply()}
+    />
+  );
+}
+
 export function TextArea({ label, hint, error, optional, onChange, ...props }: Props<"textarea">): ReactElement {
   return (
     <Field {...{ label, hint, error, optional }}>

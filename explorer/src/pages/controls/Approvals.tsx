@@ -1,7 +1,6 @@
 /** Four-eyes approval of filings and withdrawals, on nodes that require it. */
-import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
-import { api, filed, ok, type Schemas, WAIT } from "../../api/client";
+import { type ComponentType, type ReactElement, useState } from "react";
+import { api, filed, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { usePerson, useSession } from "../../api/session";
 import { useText } from "../../text";
 import { common } from "../../text/common";
@@ -10,56 +9,55 @@ import { Button } from "../../ui/fields";
 import { Dialog, Form, FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { Time } from "../../ui/marks";
-import { List } from "../../ui/tables";
+import { type Column, List } from "../../ui/tables";
 import { Content } from "./Content";
-import { get, textAt } from "./json";
+import { get, type JsonObject, textAt } from "./json";
 import { messages } from "./messages";
-import { documentOf, reload, type } from "./records";
+import { pending, type Subject } from "./proposals";
+import { documentOf, RESULTS } from "./records";
 import { useWords } from "./words";
 
 type Proposal = Schemas["WaitingProposal"];
-type DialogProps = { of: Proposal; onClose: () => void };
 
-const pending = (query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
-  ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
+interface Props {
+  subject: Subject;
+  /** The name of a proposal to file a record. */
+  filing: string;
+  /** The column that summarizes a proposed document. */
+  summary: Column<Proposal>;
+  content: ComponentType<{ id: string; document: JsonObject }>;
+}
+type DialogProps = Props & { of: Proposal; onClose: () => void };
+
 const referenceOf = (it: Proposal): string => textAt(documentOf(it), "/reference") || it.id;
 
-/** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */
-export function useHasProposals(): boolean {
-  const { can } = useSession();
-  const { data } = useQuery({
-    queryKey: ["controls", "has-proposals"],
-    queryFn: () => pending({ limit: 1 }).then((page) => page.pending.length > 0 || Boolean(page.next)),
-    enabled: can("supervisor", "inspector", "officer"),
-    staleTime: 60_000,
-  });
-  return data ?? false;
+export function ResultApprovals(): ReactElement {
+  const [t, words] = [useText(messages), useWords()];
+  const text = (it: Proposal): string => words.value("/result", get(documentOf(it), "/result"));
+  return (
+    <Approvals subject={RESULTS} filing={t("file")} summary={{ title: t("field.result"), text }} content={Content} />
+  );
 }
 
-export function Approvals(): ReactElement {
-  const [t, c, words, person, { account, can }] = [
-    useText(messages),
-    useText(common),
-    useWords(),
-    usePerson(),
-    useSession(),
-  ];
+export function Approvals(props: Props): ReactElement {
+  const { subject, filing, summary } = props;
+  const [t, c, person, { account, can }] = [useText(messages), useText(common), usePerson(), useSession()];
   const [open, setOpen] = useState<{ dialog: typeof Review; of: Proposal }>();
   return (
     <>
       <List<Proposal>
         label={t("approvals")}
-        queryKey={["controls", "proposals"]}
+        queryKey={[subject.section, "proposals"]}
         rowKey={(it) => it.id}
         empty={t("noApprovals")}
-        load={(cursor) => pending({ cursor }).then((page) => ({ rows: page.pending, next: page.next }))}
+        load={(cursor) => pending(subject.type, { cursor }).then((page) => ({ rows: page.pending, next: page.next }))}
         columns={[
           { title: t("field.reference"), text: referenceOf },
           {
             title: t("proposal"),
-            text: (it) => (it.withdrawal ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}` : t("file")),
+            text: (it) => (it.withdrawal ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}` : filing),
           },
-          { title: t("field.result"), text: (it) => words.value("/result", get(documentOf(it), "/result")) },
+          summary,
           { title: t("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("role", it.role) },
           { title: t("proposedAt"), cell: (it) => <Time at={it.proposed_ms} /> },
           {
@@ -75,30 +73,30 @@ export function Approvals(): ReactElement {
           },
         ]}
       />
-      {open && <open.dialog of={open.of} onClose={() => setOpen(undefined)} />}
+      {open && <open.dialog {...props} of={open.of} onClose={() => setOpen(undefined)} />}
     </>
   );
 }
 
-function Review({ of, onClose }: DialogProps): ReactElement {
+function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
   const [t, c, { account, can }] = [useText(messages), useText(common), useSession()];
   const document = documentOf(of);
   async function approve(): Promise<void> {
     const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
     filed((await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0]);
     announce(t("approved"));
-    await reload();
+    await queries.invalidateQueries({ queryKey: [section] });
     onClose();
   }
   return (
-    <Dialog title={`${t(of.withdrawal ? "withdraw" : "file")}: ${referenceOf(of)}`} onClose={onClose}>
+    <Dialog title={`${of.withdrawal ? t("withdraw") : filing}: ${referenceOf(of)}`} onClose={onClose}>
       {/* The focus starts here, so that the dialog opens at its top and not at the button. */}
       <div tabIndex={-1}>
         <Note tone={of.withdrawal ? "ended" : "neutral"}>
           {of.withdrawal ? `${t.code("withdrawal", of.withdrawal)}. ${t("withdrawHint")}` : t("proposed")}
         </Note>
       </div>
-      {document && <Content document={document} />}
+      {document && <Document id={of.id} document={document} />}
       {can("supervisor") && of.proposed_by !== account.pseudonym ? (
         <Form submit={t("approve")} danger={Boolean(of.withdrawal)} onSubmit={approve} onCancel={onClose} />
       ) : (
@@ -110,13 +108,13 @@ function Review({ of, onClose }: DialogProps): ReactElement {
   );
 }
 
-function Decline({ of, onClose }: DialogProps): ReactElement {
+function Decline({ subject: { type, section }, of, onClose }: DialogProps): ReactElement {
   const t = useText(messages);
   async function submit(): Promise<void> {
     const body = { id: of.id, proposal: of.proposal };
     await ok(api.POST("/v1/records/{type}/decline", { params: { path: { type } }, body }));
     announce(t("declined"));
-    await reload();
+    await queries.invalidateQueries({ queryKey: [section] });
   }
   return (
     <FormDialog

@@ -1,10 +1,10 @@
 /** The list of the control results that this node holds. It reads outlines, so no read is reported to the owners. */
-import { type ReactElement, useState } from "react";
+import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
 import { common } from "../../text/common";
-import { Button, DayInput, Input, type Options, Select } from "../../ui/fields";
+import { Button, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions } from "../../ui/layout";
 import { Day, Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
@@ -27,25 +27,6 @@ function withScheme(typed: string): string {
     mrn: /^\d\d[A-Z]{2}\w{13}\d$/,
   };
   return `${Object.entries(shapes).find(([, shape]) => shape.test(value))?.[0] ?? "ucr"} ${value}`;
-}
-
-/** Takes effect on Enter or when it loses the focus, because every search is audited. */
-function TextFilter(props: { label: string; value: string; onChange: (value: string) => void }): ReactElement {
-  const [typed, setTyped] = useState<string>();
-  function apply(): void {
-    if (typed !== undefined) props.onChange(typed.trim());
-    setTyped(undefined);
-  }
-  return (
-    <Input
-      label={props.label}
-      enterKeyHint="search"
-      value={typed ?? props.value}
-      onChange={setTyped}
-      onBlur={apply}
-      onKeyDown={({ key }) => key === "Enter" && apply()}
-    />
-  );
 }
 
 export function Results(): ReactElement {

@@ -7,9 +7,11 @@ import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Import, ImportLink } from "../import";
-import { Approvals, useHasProposals } from "./Approvals";
+import { ResultApprovals } from "./Approvals";
 import { Correction, NewResult } from "./Entry";
 import { messages } from "./messages";
+import { useHasProposals } from "./proposals";
+import { RESULTS } from "./records";
 import { ResultPage } from "./ResultPage";
 import { Results } from "./Results";
 
@@ -37,7 +39,7 @@ export default function Controls(): ReactElement {
       </Route>
       <Route path="/controls/approvals">
         <Overview>
-          <Approvals />
+          <ResultApprovals />
         </Overview>
       </Route>
       <Route path="/controls/import">
@@ -59,7 +61,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
     ["/controls", t("results")],
     ["/controls/charts", t("charts")],
   ];
-  if (useHasProposals() || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
+  if (useHasProposals(RESULTS) || path === "/controls/approvals") tabs.push(["/controls/approvals", t("approvals")]);
   const enter = (
     <>
       <ImportLink kind="control-result" />

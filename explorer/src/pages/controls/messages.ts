@@ -1,4 +1,5 @@
 import type { Messages } from "../../text";
+import { messages as records } from "../records/messages";
 import { charts } from "./text/charts";
 import { codes } from "./text/codes";
 import { entry } from "./text/entry";
@@ -13,6 +14,7 @@ export const messages = {
   ...fields,
   ...irregularities,
   ...record,
+  ...records,
   title: ["Control results", "Resultados de control", "Resultados de controle", "Résultats de contrôle"],
   results: ["Results", "Resultados", "Resultados", "Résultats"],
   charts: ["Charts", "Gráficos", "Gráficos", "Graphiques"],
@@ -54,7 +56,6 @@ export const messages = {
   "finding.minor": ["Minor irregularity", "Irregularidad leve", "Irregularidade leve", "Irrégularité mineure"],
   "finding.discrepancy": ["Irregularity", "Irregularidad", "Irregularidade", "Irrégularité"],
   "finding.not-verified": ["Not verified", "No verificado", "Não verificado", "Non vérifié"],
-  withdrawn: ["Withdrawn", "Retirado", "Retirado", "Retiré"],
   noApprovals: [
     "No proposal awaits approval.",
     "Ninguna propuesta espera aprobación.",
@@ -64,12 +65,6 @@ export const messages = {
   proposal: ["Proposal", "Propuesta", "Proposta", "Proposition"],
   proposedBy: ["Proposed by", "Propuesto por", "Proposto por", "Proposé par"],
   proposedAt: ["Proposed at", "Propuesto el", "Proposto em", "Proposé le"],
-  proposed: [
-    "The proposal awaits a supervisor’s approval.",
-    "La propuesta espera la aprobación de un supervisor.",
-    "A proposta aguarda a aprovação de um supervisor.",
-    "La proposition attend l’approbation d’un superviseur.",
-  ],
   review: ["Review", "Revisar", "Revisar", "Examiner"],
   approve: ["Approve", "Aprobar", "Aprovar", "Approuver"],
   approved: [

@@ -3,8 +3,10 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, queries, type Schemas } from "../../api/client";
 import type { Tone } from "../../ui/marks";
 import { isObject, type JsonObject } from "./json";
+import type { Subject } from "./proposals";
 
 export const type = "control-result";
+export const RESULTS: Subject = { type, section: "controls", authors: ["inspector", "officer"] };
 export const FINDINGS = ["conforming", "minor", "discrepancy", "not-verified"] as const;
 
 export type Id = { member: string; id: string };

@@ -1,7 +1,6 @@
 /** A field that takes a file, dropped or chosen, and yields its digest. The file never leaves the browser. */
-import { sha256 } from "@noble/hashes/sha2";
-import { bytesToHex } from "@noble/hashes/utils";
 import { type ReactElement, useEffect, useRef, useState } from "react";
+import { digestOf } from "../../api/files";
 import { useText } from "../../text";
 import { Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
@@ -10,19 +9,6 @@ import { messages } from "./messages";
 export interface Hashed {
   name: string;
   digest: string;
-}
-
-const CHUNK_BYTES = 2 << 20;
-
-/** Hashes in chunks: a file may be larger than memory, and `crypto.subtle` exists only over TLS. */
-async function hash(file: File, signal: AbortSignal, onProgress: (share: number) => void): Promise<string> {
-  const state = sha256.create();
-  for (let at = 0; at < file.size; at += CHUNK_BYTES) {
-    onProgress(at / file.size);
-    state.update(new Uint8Array(await file.slice(at, at + CHUNK_BYTES).arrayBuffer()));
-    signal.throwIfAborted();
-  }
-  return bytesToHex(state.digest());
 }
 
 interface Props {
@@ -43,7 +29,7 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
     if (!file) return;
     running.current?.abort();
     const { signal } = (running.current = new AbortController());
-    const digest = await hash(file, signal, setShare).catch(() => undefined);
+    const digest = await digestOf(file, signal, setShare).catch(() => undefined);
     if (signal.aborted) return;
     setShare(undefined);
     setFailed(!digest);

@@ -3,12 +3,12 @@ import { type ReactElement, useCallback, useEffect, useRef, useState } from "rea
 import { ApiError } from "../../api/client";
 import { useText } from "../../text";
 import { common } from "../../text/common";
-import { ErrorNote, Note } from "../../ui/feedback";
+import { ErrorNote, Note, Progress } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Actions, Section } from "../../ui/layout";
 import { Status, Verdict } from "../../ui/marks";
 import { messages } from "./messages";
-import { DownloadErrors, Errors, Progress, Rows } from "./parts";
+import { DownloadErrors, Errors, Rows } from "./parts";
 import { countRows, type Reading, type RowKind } from "./reading";
 import { compare, isOpen, plan, type Task, write } from "./writing";
 

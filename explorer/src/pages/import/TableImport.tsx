@@ -2,37 +2,21 @@
 import { type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
 import { api, ApiError, committed, ok, WAIT } from "../../api/client";
+import { upload } from "../../api/files";
 import { useSession } from "../../api/session";
 import { isoDay, useFormat, useText } from "../../text";
-import { announce } from "../../ui/feedback";
+import { announce, Progress } from "../../ui/feedback";
 import { Button, Check, Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Actions, Facts, Page } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
-import { CHUNK_BYTES } from "../tables/File";
 import { messages as tableMessages } from "../tables/messages";
 import css from "./import.module.css";
 import { messages } from "./messages";
-import { FileField, HowRead, Progress, Steps } from "./parts";
+import { FileField, HowRead, Steps } from "./parts";
 import { ReadRows } from "./Preview";
 import { countRows, isBad, read, type Reading, type Upload } from "./reading";
-
-/** Sends the chunks that the node does not have yet. Sending a chunk again changes nothing. */
-async function upload({ bytes }: Upload, sha256: string, onProgress: (sent: number) => void): Promise<void> {
-  for (let chunk = 0; chunk * CHUNK_BYTES < bytes.length;) {
-    const { chunks, complete } = await ok(
-      api.PUT("/v1/files/{sha256}/{chunk}", {
-        params: { path: { sha256, chunk }, query: { bytes: bytes.length } },
-        headers: { "Content-Type": "application/octet-stream" },
-        body: [],
-        bodySerializer: () => bytes.subarray(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES),
-      }),
-    );
-    chunk = complete ? Infinity : Math.max(chunk + 1, chunks);
-    onProgress(Math.min(chunk * CHUNK_BYTES, bytes.length));
-  }
-}
 
 export default function TableImport(): ReactElement {
   const [t, table, format] = [useText(messages), useText(tableMessages), useFormat()];
@@ -51,7 +35,7 @@ export default function TableImport(): ReactElement {
     if (!digest) throw new ApiError("internal");
     // The file goes first, so that the node can check records as soon as the version exists.
     setSent(0);
-    await upload(file, digest, setSent);
+    await upload(new Blob([file.bytes]), digest, setSent);
     const body = { ...draft.value, label, digest, rows: total_rows };
     try {
       committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));

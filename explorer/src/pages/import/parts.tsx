@@ -164,12 +164,3 @@ export function Rows<T extends { lines: number[] }>({ label, rows, columns, span
     </div>
   );
 }
-
-export function Progress({ label, done, total }: { label: string; done: number; total: number }): ReactElement {
-  return (
-    <label className={css.progress}>
-      {label}
-      <progress value={done} max={total} />
-    </label>
-  );
-}

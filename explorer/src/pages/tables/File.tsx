@@ -4,6 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils";
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
+import { CHUNK_BYTES } from "../../api/files";
 import { type Text, useText } from "../../text";
 import { common } from "../../text/common";
 import { announce, ErrorNote, Loaded } from "../../ui/feedback";
@@ -17,8 +18,6 @@ export type Version = Schemas["TableVersionView"];
 type Props = { table: TableId; version: Version };
 type Chunk = Uint8Array<ArrayBuffer>;
 
-/** A shorter chunk is the last one. */
-export const CHUNK_BYTES = 262_144;
 /** 256 MiB, the limit of `precinto table publish`. */
 const MAX_CHUNKS = 1024;
 const PREVIEW = { bytes: 16_384, lines: 12 };

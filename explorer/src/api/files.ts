@@ -1,0 +1,42 @@
+/** Hashes and uploads files in chunks, because a file may be larger than memory. */
+import { sha256 } from "@noble/hashes/sha2";
+import { bytesToHex } from "@noble/hashes/utils";
+import { api, ok } from "./client";
+
+/** The size of a chunk in the API. A shorter chunk is the last one. */
+export const CHUNK_BYTES = 262_144;
+const HASHED_BYTES = 2 << 20;
+
+/** Returns the file's SHA-256. `crypto.subtle` cannot hash in steps, and exists only over TLS. */
+export async function digestOf(file: Blob, signal: AbortSignal, onProgress: (share: number) => void): Promise<string> {
+  const state = sha256.create();
+  for (let at = 0; at < file.size; at += HASHED_BYTES) {
+    onProgress(at / file.size);
+    state.update(new Uint8Array(await file.slice(at, at + HASHED_BYTES).arrayBuffer()));
+    signal.throwIfAborted();
+  }
+  return bytesToHex(state.digest());
+}
+
+/** Sends the chunks that the node does not have yet. Sending a chunk again changes nothing. */
+export async function upload(
+  file: Blob,
+  digest: string,
+  onProgress: (sent: number) => void,
+  signal?: AbortSignal,
+): Promise<void> {
+  for (let chunk = 0; chunk * CHUNK_BYTES < file.size;) {
+    const bytes = await file.slice(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES).arrayBuffer();
+    const { chunks, complete } = await ok(
+      api.PUT("/v1/files/{sha256}/{chunk}", {
+        params: { path: { sha256: digest, chunk }, query: { bytes: file.size } },
+        headers: { "Content-Type": "application/octet-stream" },
+        body: [],
+        bodySerializer: () => bytes,
+        signal,
+      }),
+    );
+    chunk = complete ? Infinity : Math.max(chunk + 1, chunks);
+    onProgress(Math.min(chunk * CHUNK_BYTES, file.size));
+  }
+}
