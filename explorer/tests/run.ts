@@ -57,7 +57,7 @@ else {
       const file = join(network, "nodes/4/node.toml");
       writeFileSync(
         file,
-        readFileSync(file, "utf8").replace("# approval = []", 'approval = ["aeo", "control-result"]'),
+        readFileSync(file, "utf8").replace("# approval = []", 'approval = ["aeo", "control-result", "reference-data"]'),
       );
     });
     await withNetwork(options, () => runTests(network));

@@ -87,6 +87,7 @@ export const messages = {
   today: ["Today", "Hoy", "Hoje", "Aujourd’hui"],
   operators: ["Operators", "Operadores", "Operadores", "Opérateurs"],
   controls: ["Controls", "Controles", "Controles", "Contrôles"],
+  images: ["Images", "Imágenes", "Imagens", "Images"],
   analytics: ["Analytics", "Análisis", "Análise", "Analyse"],
   sharing: ["Sharing", "Intercambio", "Compartilhamento", "Partage"],
   documents: ["Documents", "Documentos", "Documentos", "Documents"],

@@ -1,7 +1,6 @@
 /** One model: its status, its warnings, how well it works, and what it was trained on. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { Link } from "wouter";
 import { api, committed, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { usePerson, useSession } from "../../api/session";
 import { useFormat, useLanguage, useText } from "../../text";
@@ -12,8 +11,23 @@ import { FormDialog } from "../../ui/forms";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, Status, Time, TransactionId, Verdict } from "../../ui/marks";
 import { allPages, Table } from "../../ui/tables";
-import { BUDGET, type Card, cardOf, type Model, MODELS, recallOf, statusOf, TONES, useFigures } from "./card";
+import {
+  aucOf,
+  BUDGET,
+  type Card,
+  cardOf,
+  imagesOf,
+  type Model,
+  MODELS,
+  recallOf,
+  type RiskCard,
+  statusOf,
+  TONES,
+  useFigures,
+} from "./card";
+import { ClassifierSections } from "./Classifier";
 import { messages } from "./messages";
+import { AgreementLink } from "./parts";
 import { Importance, Performance, Segments } from "./Performance";
 
 type Version = Schemas["RecordAnswer"];
@@ -30,37 +44,53 @@ async function load(id: string): Promise<{ newest: Version; versions: Version[] 
   return { newest, versions };
 }
 
+/** Returns what the model is, and how well it works. */
+function useSentences(card: Card | undefined): { summary?: string; result?: string } {
+  const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
+  if (!card) return {};
+  if (card.classifier) {
+    const [pooled, histogram] = [aucOf(card.classifier, "pooled"), aucOf(card.classifier, "histogram")];
+    return {
+      summary: t("classifierSummary", { labels: card.classifier.labels.length, images: imagesOf(card.classifier) }),
+      result:
+        pooled &&
+        histogram &&
+        t("againstBaseline", { pooled: decimal(pooled.value), histogram: decimal(histogram.value) }),
+    };
+  }
+  const recall = recallOf(card.evaluation, "pooled");
+  return {
+    summary: t("summary", { ...card.parameters, from: format.day(card.data.from), until: format.day(card.data.until) }),
+    result: recall && t("finds", { budget: percent(BUDGET / 100), recall: percent(recall) }),
+  };
+}
+
 export default function ModelCard({ id }: { id: string }): ReactElement {
-  const [t, format, { percent }] = [useText(messages), useFormat(), useFigures()];
+  const [t, format] = [useText(messages), useFormat()];
   const query = useQuery({ queryKey: [...MODELS.queryKey, id], queryFn: () => load(id) });
   const card = query.data && cardOf(query.data.newest);
-  const recall = recallOf(card?.evaluation, "pooled");
-  const period = card && { from: format.day(card.data.from), until: format.day(card.data.until) };
+  const { summary, result } = useSentences(card);
+  const risk = card?.classifier ? undefined : card;
   return (
-    <Page
-      title={card ? t("modelNamed", { name: card.reference }) : t("model")}
-      lead={card && t("summary", { ...card.parameters, ...period })}
-    >
+    <Page title={card ? t("modelNamed", { name: card.reference }) : t("model")} lead={summary}>
       <Loaded query={query}>
         {({ newest, versions }) => {
-          const status = statusOf(newest);
+          const status = statusOf(newest, card);
           return (
             <Columns margin={card && <Lineage card={card} />}>
               <Stack>
-                <Verdict
-                  tone={TONES[status]}
-                  then={recall && t("finds", { budget: percent(BUDGET / 100), recall: percent(recall) })}
-                >
+                <Verdict tone={TONES[status]} then={result}>
                   {t(`verdict.${status}`, { day: format.day(newest.recorded_ms) })}
                 </Verdict>
                 {card ? <Warnings card={card} /> : <Note>{t("noCard")}</Note>}
                 {card && status !== "withdrawn" && <Changes model={{ id, status, card }} />}
               </Stack>
-              {card?.evaluation && <Performance of={card.evaluation} />}
-              {card && <Importance of={card.importance} />}
-              {card?.evaluation && <Segments of={card.evaluation.segments} />}
-              {card && <TrainingData of={card.data} />}
-              <History versions={versions} />
+              {card?.classifier && <ClassifierSections of={card.classifier} />}
+              {risk?.evaluation && <Performance of={risk.evaluation} />}
+              {risk && <Importance of={risk.importance} />}
+              {risk?.evaluation && <Segments of={risk.evaluation.segments} />}
+              {risk && <TrainingData of={risk.data} />}
+              <History versions={versions} card={card} />
             </Columns>
           );
         }}
@@ -90,18 +120,23 @@ function Changes({ model: { id, status, card } }: { model: Model }): ReactElemen
   }
   return (
     <>
+      {card.classifier && <small>{t("notActivated")}</small>}
       <Actions>
-        {can("supervisor") && status !== "active" && (
+        {can("supervisor") && !card.classifier && status !== "active" && (
           <Button kind="primary" onClick={() => setOpen("activate")}>
             {t("do.activate")}
           </Button>
         )}
-        <LinkButton href={`/analytics/score?${new URLSearchParams({ model: card.reference })}`}>
-          {t("tryModel")}
-        </LinkButton>
-        <LinkButton href={`/analytics/hit-rate?${new URLSearchParams({ model: card.reference })}`}>
-          {t("hitRate")}
-        </LinkButton>
+        {!card.classifier && (
+          <>
+            <LinkButton href={`/analytics/score?${new URLSearchParams({ model: card.reference })}`}>
+              {t("tryModel")}
+            </LinkButton>
+            <LinkButton href={`/analytics/hit-rate?${new URLSearchParams({ model: card.reference })}`}>
+              {t("hitRate")}
+            </LinkButton>
+          </>
+        )}
         {can("supervisor") && status !== "retired" && (
           <Button onClick={() => setOpen("retire")}>{t("do.retire")}</Button>
         )}
@@ -115,14 +150,14 @@ function Changes({ model: { id, status, card } }: { model: Model }): ReactElemen
         >
           {open === "activate" && <Warnings card={card} />}
           {open === "retire" && status === "active" && <Note tone="suspended">{t("retireActive")}</Note>}
-          <p>{t(`confirm.${open}`)}</p>
+          <p>{t(card.classifier ? "retireClassifier" : `confirm.${open}`)}</p>
         </FormDialog>
       )}
     </>
   );
 }
 
-function TrainingData({ of }: { of: Card["data"] }): ReactElement {
+function TrainingData({ of }: { of: RiskCard["data"] }): ReactElement {
   const [t, c, format, { percent }] = [useText(messages), useText(common), useFormat(), useFigures()];
   return (
     <Section title={t("trainingData")}>
@@ -134,12 +169,7 @@ function TrainingData({ of }: { of: Card["data"] }): ReactElement {
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },
           {
             title: t("agreement"),
-            cell: ({ agreement }) =>
-              agreement ? (
-                <Link href={`/sharing/agreements/${encodeURIComponent(agreement)}`}>{agreement}</Link>
-              ) : (
-                t("ownData")
-              ),
+            cell: (it) => <AgreementLink id={it.agreement} />,
           },
           { title: t("results"), numeric: true, text: (it) => format.number(it.results) },
           { title: t("lines"), numeric: true, text: (it) => format.number(it.rows) },
@@ -160,13 +190,13 @@ function TrainingData({ of }: { of: Card["data"] }): ReactElement {
   );
 }
 
-function History({ versions }: { versions: Version[] }): ReactElement {
+function History({ versions, card }: { versions: Version[]; card?: Card }): ReactElement {
   const [t, c, person] = [useText(messages), useText(common), usePerson()];
   return (
     <Section title={t("history")}>
       <Table
         label={c("status")}
-        rows={versions.toReversed().map((it) => ({ ...it, status: statusOf(it) }))}
+        rows={versions.toReversed().map((it) => ({ ...it, status: statusOf(it, card) }))}
         empty=""
         columns={[
           { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
@@ -185,17 +215,21 @@ function History({ versions }: { versions: Version[] }): ReactElement {
 
 function Lineage({ card }: { card: Card }): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
-  const rate = card.parameters.learning_rate;
+  const [{ classifier }, risk] = [card, card.classifier ? undefined : card];
+  const rate = risk?.parameters.learning_rate;
   return (
     <Facts
       items={[
         [t("trained"), <Time at={card.trained} />],
         [t("engine"), card.engine],
         [t("learningRate"), rate && format.number(Number(rate), { maximumFractionDigits: 4 })],
-        [t("featureVersion"), card.feature_version],
+        [t("featureVersion"), risk?.feature_version],
+        [t("backbone"), classifier?.backbone.name],
+        [t("backboneWeights"), classifier && <Hash value={classifier.backbone.sha256} />],
+        [t("taxonomy"), classifier && `${classifier.taxonomy.table} ${classifier.taxonomy.version}`],
         [t("modelFile"), <Hash value={card.file.sha256} />],
         [t("manifest"), <Hash value={card.manifest_root} />],
-        [t("featureTable"), card.table && <Hash value={card.table} />],
+        [t("featureTable"), risk?.table && <Hash value={risk.table} />],
       ]}
     />
   );

@@ -1,4 +1,4 @@
-/** The list of the member's risk models. */
+/** The list of the member's risk models and image classifiers. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -7,11 +7,24 @@ import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
-import { Actions, Stack } from "../../ui/layout";
+import { Actions, Section, Stack } from "../../ui/layout";
 import { Hash, Status, Time, Verdict } from "../../ui/marks";
-import { Table } from "../../ui/tables";
+import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { BUDGET, type Model, MODELS, recallOf, TONES, useFigures } from "./card";
+import {
+  aucOf,
+  BUDGET,
+  type ClassifierCard,
+  imagesOf,
+  isClassifier,
+  isRiskModel,
+  type Model,
+  MODELS,
+  recallOf,
+  type RiskCard,
+  TONES,
+  useFigures,
+} from "./card";
 import { messages } from "./messages";
 
 export function Models(): ReactElement {
@@ -19,10 +32,17 @@ export function Models(): ReactElement {
   return (
     <>
       <Refresh onRefresh={query.refetch} />
-      <Loaded query={query}>{(models) => (models.length > 0 ? <ModelTable models={models} /> : <NoModels />)}</Loaded>
-      <p>
-        <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
-      </p>
+      <Loaded query={query}>
+        {(models) => (
+          <>
+            {models.some(isRiskModel) ? <ModelTable models={models.filter(isRiskModel)} /> : <NoModels />}
+            <p>
+              <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
+            </p>
+            {models.some(isClassifier) && <Classifiers models={models.filter(isClassifier)} />}
+          </>
+        )}
+      </Loaded>
     </>
   );
 }
@@ -60,20 +80,28 @@ export function NoModels(): ReactElement {
   );
 }
 
-function ModelTable({ models }: { models: Model[] }): ReactElement {
-  const [t, c, format, { percent }] = [useText(messages), useText(common), useFormat(), useFigures()];
+/** The first columns of both tables. */
+function useIdentity(): Column<Model>[] {
+  const [t, c] = [useText(messages), useText(common)];
+  return [
+    { title: t("model"), cell: (it) => <Link href={`/analytics/models/${it.id}`}>{it.card.reference}</Link> },
+    { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
+    { title: t("trained"), cell: (it) => <Time at={it.card.trained} /> },
+  ];
+}
+
+function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
+  const [t, identity, format, { percent }] = [useText(messages), useIdentity(), useFormat(), useFigures()];
   const name = models.find((it) => it.status === "active")?.card.reference;
   return (
     <>
       <Verdict tone={name ? "valid" : "neutral"}>{name ? t("activeModel", { name }) : t("noActiveModel")}</Verdict>
       <Table
-        label={t("models")}
+        label={t("riskModels")}
         rows={models}
         empty=""
         columns={[
-          { title: t("model"), cell: (it) => <Link href={`/analytics/models/${it.id}`}>{it.card.reference}</Link> },
-          { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
-          { title: t("trained"), cell: (it) => <Time at={it.card.trained} /> },
+          ...identity,
           {
             title: t("results"),
             numeric: true,
@@ -93,5 +121,29 @@ function ModelTable({ models }: { models: Model[] }): ReactElement {
         ]}
       />
     </>
+  );
+}
+
+function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElement {
+  const [t, identity, format, { decimal }] = [useText(messages), useIdentity(), useFormat(), useFigures()];
+  return (
+    <Section title={t("classifiers")}>
+      <Table
+        label={t("model")}
+        rows={models}
+        empty=""
+        columns={[
+          ...identity,
+          { title: t("images"), numeric: true, text: ({ card }) => format.number(imagesOf(card.classifier)) },
+          { title: t("meanAuc"), numeric: true, text: ({ card }) => decimal(aucOf(card.classifier, "pooled")?.value) },
+          {
+            title: t("method.histogram"),
+            numeric: true,
+            text: ({ card }) => decimal(aucOf(card.classifier, "histogram")?.value),
+          },
+          { title: t("warnings"), numeric: true, text: ({ card }) => card.warnings.length },
+        ]}
+      />
+    </Section>
   );
 }

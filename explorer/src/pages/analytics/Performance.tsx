@@ -8,23 +8,15 @@ import { Select } from "../../ui/fields";
 import { Row, Section, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
-import { atBudget, BUDGET, type Card, type Estimate, type Evaluation, recallOf, useFigures } from "./card";
+import { atBudget, BUDGET, type RiskCard, type Evaluation, recallOf, useFigures } from "./card";
 import { messages } from "./messages";
+import { Interval } from "./parts";
 
 export function Performance({ of }: { of: Evaluation }): ReactElement {
   const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
   const filters = useFilters("budget");
   const budgets = of.methods[0]?.metrics.budgets.map((it) => it.percent) ?? [];
   const budget = budgets.find((it) => String(it) === filters.value.budget) ?? BUDGET;
-  const interval = (it: Estimate | undefined, show: (value: string) => string): ReactElement | undefined =>
-    it && (
-      <>
-        {show(it.value)}{" "}
-        <small>
-          ({show(it.low)}–{show(it.high)})
-        </small>
-      </>
-    );
   return (
     <Section title={t("performance")}>
       <Stack>
@@ -45,9 +37,9 @@ export function Performance({ of }: { of: Evaluation }): ReactElement {
           empty=""
           columns={[
             { title: t("method"), text: (it) => t.code("method", it.method) },
-            { title: t("recall"), numeric: true, cell: (it) => interval(it.recall, percent) },
-            { title: t("precision"), numeric: true, cell: (it) => interval(it.precision, percent) },
-            { title: "AUC", numeric: true, cell: (it) => interval(it.metrics.auc, decimal) },
+            { title: t("recall"), numeric: true, cell: (it) => <Interval of={it.recall} show={percent} /> },
+            { title: t("precision"), numeric: true, cell: (it) => <Interval of={it.precision} show={percent} /> },
+            { title: "AUC", numeric: true, cell: (it) => <Interval of={it.metrics.auc} show={decimal} /> },
           ]}
         />
         <small>{t("metricsHint")}</small>
@@ -118,7 +110,7 @@ function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactEl
 /** The chart shows this many factors; its table shows all. */
 const CHARTED_FACTORS = 8;
 
-export function Importance({ of }: { of: Card["importance"] }): ReactElement | undefined {
+export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement | undefined {
   const [t, { percent }] = [useText(messages), useFigures()];
   const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
   const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);

@@ -8,7 +8,7 @@ import { Select } from "../../ui/fields";
 import { Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { type Model, MODELS } from "./card";
+import { isRiskModel, type Model, MODELS } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
 import { messages } from "./messages";
@@ -20,7 +20,7 @@ export function Scoring(): ReactElement {
   return (
     <Loaded query={query}>
       {(all) => {
-        const models = all.filter((it) => it.status !== "withdrawn");
+        const models = all.filter((it) => isRiskModel(it) && it.status !== "withdrawn");
         return models.length > 0 ? <Scorer models={models} /> : <NoModels />;
       }}
     </Loaded>

@@ -1,4 +1,4 @@
-/** Model cards (schemas/records/model/1.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/2.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
@@ -27,14 +27,19 @@ export interface Evaluation {
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
 }
 
-export interface Card {
+interface CommonCard {
   reference: string;
   trained: string;
   engine: string;
-  feature_version: number;
-  parameters: { trees: number; depth: number; learning_rate?: string };
   file: { sha256: string };
   manifest_root: string;
+  warnings: { code: string; message: string }[];
+}
+
+export interface RiskCard extends CommonCard {
+  classifier?: undefined;
+  feature_version: number;
+  parameters: { trees: number; depth: number; learning_rate?: string };
   table?: string;
   data: {
     from: string;
@@ -47,26 +52,64 @@ export interface Card {
   };
   importance: { feature: string; share: string }[];
   evaluation?: Evaluation;
-  warnings: { code: string; message: string }[];
 }
 
-export type ModelStatus = "candidate" | "active" | "retired" | "withdrawn";
+export const NATURES = ["real", "staged", "synthetic"] as const;
+
+export interface Classifier {
+  backbone: { name: string; sha256: string };
+  taxonomy: { table: string; version: string };
+  sources: ({ member: string; agreement?: string } & Record<(typeof NATURES)[number], number>)[];
+  labels: { label: string; train: number; validation: number }[];
+  /** A result without a label is the mean over the labels. */
+  results: {
+    method: string;
+    owner: string;
+    nature: string;
+    label?: string;
+    cases: number;
+    positives: number;
+    auc: Estimate;
+  }[];
+}
+
+export interface ClassifierCard extends CommonCard {
+  classifier: Classifier;
+}
+
+export type Card = RiskCard | ClassifierCard;
+
+export const imagesOf = ({ sources }: Classifier): number =>
+  sources.reduce((sum, it) => sum + it.real + it.staged + it.synthetic, 0);
+
+/** A method's result on all validation images: for one label, or the mean over the labels. */
+export const aucOf = ({ results }: Classifier, method: string, label?: string): Estimate | undefined =>
+  results.find((it) => it.method === method && it.label === label && it.owner === "all" && it.nature === "all")?.auc;
+
+/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. */
+export type ModelStatus = "candidate" | "registered" | "active" | "retired" | "withdrawn";
 
 export const TONES: Record<ModelStatus, Tone> = {
   candidate: "neutral",
+  registered: "neutral",
   active: "valid",
   retired: "ended",
   withdrawn: "ended",
 };
 
-export interface Model {
+export interface Model<C = Card> {
   id: string;
   status: ModelStatus;
-  card: Card;
+  card: C;
 }
 
-export const statusOf = (version: Schemas["RecordAnswer"]): ModelStatus =>
-  version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;
+export const isRiskModel = (model: Model): model is Model<RiskCard> => !model.card.classifier;
+export const isClassifier = (model: Model): model is Model<ClassifierCard> => !isRiskModel(model);
+
+export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
+  const status = version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;
+  return status === "candidate" && card?.classifier ? "registered" : status;
+}
 
 export const cardOf = (version: Schemas["RecordAnswer"]): Card | undefined =>
   (version.record as Card | null | undefined) ?? undefined;
@@ -80,7 +123,7 @@ export const MODELS = {
       const { records, next } = await ok(api.GET("/v1/records/{type}", { params }));
       const rows = records.flatMap((it) => {
         const card = cardOf(it);
-        return card ? [{ id: it.id, status: statusOf(it), card }] : [];
+        return card ? [{ id: it.id, status: statusOf(it, card), card }] : [];
       });
       return { rows, next };
     }),

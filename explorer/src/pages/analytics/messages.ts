@@ -1,12 +1,14 @@
 import type { Messages } from "../../text";
+import { classifiers } from "./classifiers";
 import { hitRates } from "./hitRates";
 import { terms } from "./terms";
 
 export const messages = {
+  ...classifiers,
   ...hitRates,
   ...terms,
   title: ["Analytics", "Análisis", "Análise", "Analyse"],
-  models: ["Risk models", "Modelos de riesgo", "Modelos de risco", "Modèles de risque"],
+  models: ["Models", "Modelos", "Modelos", "Modèles"],
   scoring: ["Score declarations", "Puntuar declaraciones", "Pontuar declarações", "Évaluer des déclarations"],
   model: ["Model", "Modelo", "Modelo", "Modèle"],
   modelNamed: ["Model {name}", "Modelo {name}", "Modelo {name}", "Modèle {name}"],

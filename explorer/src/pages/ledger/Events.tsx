@@ -5,6 +5,7 @@ import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
+import { recordPath } from "../../shell/sections";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
@@ -33,7 +34,7 @@ export function Events({ events }: { events: Event[] }): ReactElement {
 }
 
 function Subject({ of }: { of: Event }): ReactNode {
-  const [t, aeo, { can, member: own }] = [useText(messages), useText(terms), useSession()];
+  const [t, aeo, session] = [useText(messages), useText(terms), useSession()];
   const authorization = of.transition?.authorization ?? of.pending;
   if (authorization) {
     const change = of.transition ?? of.pending;
@@ -47,15 +48,12 @@ function Subject({ of }: { of: Event }): ReactNode {
   if (of.mra) return <Link href="/operators/arrangements">{of.mra.id}</Link>;
   if (of.alias) return of.alias.identifier ? identifierText(of.alias.identifier) : <Hash value={of.alias.alias} />;
   if (of.record) {
-    const { type, member, id, version } = of.record;
+    const { type, id, version } = of.record;
+    const href = recordPath(session, of.record);
     const text = t("recordVersion", { type: t.code("record", type), version });
-    const href = { "control-result": `/controls/${member}/${id}`, model: member === own && `/analytics/models/${id}` }[
-      type
-    ];
-    const readable = can("inspector", "officer", "supervisor", "analyst", "auditor");
     return (
       <>
-        {href && readable ? <Link href={href}>{text}</Link> : text} <Hash value={id} />
+        {href ? <Link href={href}>{text}</Link> : text} <Hash value={id} />
       </>
     );
   }

@@ -297,10 +297,10 @@ export const methods = {
     "signale le manquement d’un nœud",
   ],
   "models/notarize": [
-    "registers a candidate risk model",
-    "registra un modelo de riesgo candidato",
-    "registra um modelo de risco candidato",
-    "enregistre un modèle de risque candidat",
+    "registers a candidate model",
+    "registra un modelo candidato",
+    "registra um modelo candidato",
+    "enregistre un modèle candidat",
   ],
   "models/activate": [
     "activates a risk model",
@@ -309,17 +309,12 @@ export const methods = {
     "active un modèle de risque",
   ],
   "models/retire": [
-    "takes a risk model out of use",
-    "deja fuera de uso un modelo de riesgo",
-    "desativa um modelo de risco",
-    "met un modèle de risque hors service",
+    "takes a model out of use",
+    "deja fuera de uso un modelo",
+    "desativa um modelo",
+    "met un modèle hors service",
   ],
-  "models/withdraw": [
-    "withdraws a risk model",
-    "retira un modelo de riesgo",
-    "retira um modelo de risco",
-    "retire un modèle de risque",
-  ],
+  "models/withdraw": ["withdraws a model", "retira un modelo", "retira um modelo", "retire un modèle"],
   "reference-data/notarize": [
     "files reference images or spectra",
     "registra imágenes o espectros de referencia",

@@ -30,7 +30,7 @@ export const terms = {
   "contract.documents": ["Documents", "Documentos", "Documentos", "Documents"],
   "contract.example-quota": ["Quotas (example)", "Contingentes (ejemplo)", "Cotas (exemplo)", "Contingents (exemple)"],
   "contract.governance": ["Governance", "Gobernanza", "Governança", "Gouvernance"],
-  "contract.models": ["Risk models", "Modelos de riesgo", "Modelos de risco", "Modèles de risque"],
+  "contract.models": ["Models", "Modelos", "Modelos", "Modèles"],
   "contract.reference-data": [
     "Reference images and spectra",
     "Imágenes y espectros de referencia",
@@ -64,7 +64,7 @@ export const terms = {
     "Conteúdo de um documento",
     "Contenu d’un document",
   ],
-  "record.model": ["Risk model", "Modelo de riesgo", "Modelo de risco", "Modèle de risque"],
+  "record.model": ["Model", "Modelo", "Modelo", "Modèle"],
   "event.certified": ["Certification", "Certificación", "Certificação", "Certification"],
   "event.amended": ["Amendment", "Modificación", "Alteração", "Modification"],
   "event.suspended": ["Suspension", "Suspensión", "Suspensão", "Suspension"],

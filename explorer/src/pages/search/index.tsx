@@ -2,6 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
+import { useSession } from "../../api/session";
+import { recordPath } from "../../shell/sections";
 import { useText } from "../../text";
 import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -29,13 +31,13 @@ export default function Search(): ReactElement {
 }
 
 function Results({ found }: { found: Found }): ReactElement {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c, session] = [useText(messages), useText(operatorMessages), useText(common), useSession()];
   const others: { kind: string; text: string; href?: string; member?: string }[] = [
     ...found.records.map(({ type, member, id, reference }) => ({
       kind: type,
       member,
       text: reference ?? id,
-      href: type === "control-result" ? `/controls/${member}/${id}` : undefined,
+      href: recordPath(session, { type, member, id }),
     })),
     ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
     ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),

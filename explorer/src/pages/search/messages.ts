@@ -36,7 +36,7 @@ export const messages = {
   result: ["Result", "Resultado", "Resultado", "Résultat"],
   kind: ["Kind", "Tipo", "Tipo", "Type"],
   "kind.control-result": ["Control result", "Resultado de control", "Resultado de controle", "Résultat de contrôle"],
-  "kind.model": ["Risk model", "Modelo de riesgo", "Modelo de risco", "Modèle de risque"],
+  "kind.model": ["Model", "Modelo", "Modelo", "Modèle"],
   "kind.aeo": ["Operator details", "Datos de operador", "Dados de operador", "Données d’opérateur"],
   "kind.reference-data": ["Reference images", "Imágenes de referencia", "Imagens de referência", "Images de référence"],
   "kind.reference-table": ["Reference table", "Tabla de referencia", "Tabela de referência", "Table de référence"],

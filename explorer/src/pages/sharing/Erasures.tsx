@@ -3,6 +3,7 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
+import { recordPath } from "../../shell/sections";
 import { useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
@@ -29,8 +30,7 @@ export function OutstandingErasures(): ReactElement | null {
 }
 
 export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
-  const [t, words, members, { member: own, can }] = [useText(exchange), useText(terms), useMembers(), useSession()];
-  const readable = can("inspector", "officer", "supervisor", "analyst", "auditor");
+  const [t, words, members, session] = [useText(exchange), useText(terms), useMembers(), useSession()];
   const rows = of.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
   return (
     <Section title={t("erasures")}>
@@ -54,7 +54,7 @@ export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): Reac
             cell: ({ type, id }) => (
               <>
                 {words.code("record", type)}{" "}
-                <Hash value={id} href={readable && type === "control-result" ? `/controls/${own}/${id}` : undefined} />
+                <Hash value={id} href={recordPath(session, { type, member: session.member, id })} />
               </>
             ),
           },

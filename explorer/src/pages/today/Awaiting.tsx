@@ -33,6 +33,11 @@ interface Matter {
   target: string | RecordProposal;
 }
 
+const APPROVAL_PAGES: Record<string, string> = {
+  "control-result": "/controls/approvals",
+  "reference-data": "/images/approvals",
+};
+
 export function Awaiting(): ReactElement {
   const [t, c, words, format] = [useText(messages), useText(common), useText(terms), useFormat()];
   const [{ account, member, can }, members, person] = [useSession(), useMembers(), usePerson()];
@@ -78,7 +83,7 @@ export function Awaiting(): ReactElement {
           type: words.code("record", it.type),
           person: person(it.proposed_by) ?? c.code("role", it.role),
         }),
-        target: it.type === "control-result" ? "/controls/approvals" : it,
+        target: APPROVAL_PAGES[it.type] ?? it,
       })),
     ...(models.data ?? []).map(({ id, recorded_ms }) => ({
       id: `model-${id}`,

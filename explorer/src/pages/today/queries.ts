@@ -18,14 +18,16 @@ export const AEO_PROPOSALS = {
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 
+/** An image classifier is never activated, and only its card tells it from a risk model. */
 export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
-    const params = { path: { type: "model" }, query: { member, outline: true, cursor } };
+    const params = { path: { type: "model" }, query: { member, cursor } };
     const page = await ok(api.GET("/v1/records/{type}", { params }));
     return { rows: page.records, next: page.next };
   });
   return models.filter(
-    ({ withdrawn, public: { facts } }) => !withdrawn && "status" in facts && facts.status === "candidate",
+    ({ withdrawn, record, public: { facts } }) =>
+      !withdrawn && !("classifier" in (record ?? {})) && "status" in facts && facts.status === "candidate",
   );
 }
 

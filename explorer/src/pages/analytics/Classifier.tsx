@@ -1,0 +1,113 @@
+/** The sections of an image classifier's card. */
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Select } from "../../ui/fields";
+import { Row, Section } from "../../ui/layout";
+import { Member } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, Table } from "../../ui/tables";
+import { terms } from "../images/terms";
+import { aucOf, type Classifier, NATURES, useFigures } from "./card";
+import { messages } from "./messages";
+import { AgreementLink, Interval } from "./parts";
+
+const METHODS = ["pooled", "local", "histogram"];
+
+export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
+  const [t, c, words, format, { decimal }] = [
+    useText(messages),
+    useText(common),
+    useText(terms),
+    useFormat(),
+    useFigures(),
+  ];
+  return (
+    <>
+      <Results of={of} />
+      <Section title={t("labels")}>
+        <Table
+          label={t("label")}
+          rows={of.labels}
+          empty=""
+          columns={[
+            { title: t("label"), text: (it) => it.label },
+            { title: t("trainingImages"), numeric: true, text: (it) => format.number(it.train) },
+            { title: t("validationImages"), numeric: true, text: (it) => format.number(it.validation) },
+            {
+              title: "AUC",
+              numeric: true,
+              cell: (it) => <Interval of={aucOf(of, "pooled", it.label)} show={decimal} />,
+            },
+          ]}
+        />
+      </Section>
+      <Section title={t("trainingData")}>
+        <Table
+          label={t("administrations")}
+          rows={of.sources}
+          empty=""
+          columns={[
+            { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+            { title: t("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
+            ...NATURES.map((nature): Column<Classifier["sources"][number]> => ({
+              title: words(`nature.${nature}`),
+              numeric: true,
+              text: (it) => format.number(it[nature]),
+            })),
+          ]}
+        />
+      </Section>
+    </>
+  );
+}
+
+/** One row for each part of the validation images, and one column for each method. */
+function Results({ of }: { of: Classifier }): ReactElement {
+  const [t, words, { decimal }, filters] = [useText(messages), useText(terms), useFigures(), useFilters("label")];
+  const labels = [...new Set(of.results.flatMap((it) => it.label ?? []))];
+  const label = labels.find((it) => it === filters.value.label);
+  const rows = ["all", "own"].flatMap((owner) =>
+    ["all", ...NATURES].flatMap((nature) => {
+      const results = of.results.filter((it) => it.label === label && it.owner === owner && it.nature === nature);
+      return results[0] ? { ...results[0], results } : [];
+    }),
+  );
+  return (
+    <Section title={t("performance")}>
+      {labels.length > 0 && (
+        <Row>
+          <Select
+            label={t("resultsOf")}
+            blank={t("meanOfLabels")}
+            options={labels.map((it) => [it, it])}
+            {...filters.bind("label")}
+          />
+        </Row>
+      )}
+      <Table
+        label="AUC"
+        rows={rows}
+        empty={t("noResults")}
+        columns={[
+          {
+            title: t("validationImages"),
+            text: ({ owner, nature }) =>
+              t.code("owner", owner) + (nature === "all" ? "" : ` · ${words.code("nature", nature)}`),
+          },
+          { title: t("positives"), numeric: true, text: (it) => t("ofTotal", { part: it.positives, whole: it.cases }) },
+          ...METHODS.map((method): Column<(typeof rows)[number]> => ({
+            title: t.code("method", method),
+            numeric: true,
+            cell: ({ results }) => <Interval of={results.find((it) => it.method === method)?.auc} show={decimal} />,
+          })),
+        ]}
+      />
+      <p>
+        <small>
+          {t("metricsHint")} {t("naturesHint")}
+        </small>
+      </p>
+    </Section>
+  );
+}

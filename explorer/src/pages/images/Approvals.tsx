@@ -1,0 +1,88 @@
+/** Scans and annotations that await four-eyes approval. */
+import { readFields } from "precinto";
+import type { ReactElement } from "react";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Facts } from "../../ui/layout";
+import { Fields } from "../audit/Fields";
+import { Approvals } from "../controls/Approvals";
+import { type Json, type JsonObject, listAt, textAt } from "../controls/json";
+import { documentOf } from "../controls/records";
+import { irregularities } from "../controls/text/irregularities";
+import css from "./images.module.css";
+import { SCANS } from "./library";
+import { messages } from "./messages";
+import { Preview } from "./Preview";
+
+const PREVIEW_WIDTH = 640;
+
+export default function ScanApprovals(): ReactElement {
+  const t = useText(messages);
+  return (
+    <Approvals
+      subject={SCANS}
+      filing={t("file")}
+      summary={{ title: t("annotations"), text: (it) => listAt(documentOf(it), "/annotations").length }}
+      content={Proposed}
+    />
+  );
+}
+
+/** The corners of an annotation's shape, as a polygon's `points`. */
+function pointsOf(annotation: Json): string {
+  const [x = 0, y = 0, width, height = 0] = ["x", "y", "width", "height"].map((it) =>
+    Number(textAt(annotation, `/shape/box/${it}`)),
+  );
+  if (width) return `${x},${y} ${x + width},${y} ${x + width},${y + height} ${x},${y + height}`;
+  return listAt(annotation, "/shape/polygon")
+    .map((it) => `${textAt(it, "/x")},${textAt(it, "/y")}`)
+    .join(" ");
+}
+
+function Proposed({ id, document }: { id: string; document: JsonObject }): ReactElement {
+  const [t, types, { member }] = [useText(messages), useText(irregularities), useSession()];
+  const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
+  const annotations = listAt(document, "/annotations").filter((it) => textAt(it, "/review") !== "rejected");
+  const labels = annotations.map((it) => textAt(it, "/label"));
+  return (
+    <>
+      {listAt(document, "/images").map((image, at) => (
+        <div key={at} className={css.proposed} data-light-table>
+          <Preview
+            member={member}
+            id={id}
+            image={{ sha256: textAt(image, "/sha256"), format: textAt(image, "/format") }}
+            width={PREVIEW_WIDTH}
+          >
+            <svg viewBox={`0 0 ${textAt(image, "/width")} ${textAt(image, "/height")}`} aria-hidden>
+              {annotations
+                .filter((it) => textAt(it, "/image") === `${at}`)
+                .map((it) => (
+                  <polygon key={textAt(it, "/id")} points={pointsOf(it)}>
+                    <title>{textAt(it, "/label")}</title>
+                  </polygon>
+                ))}
+            </svg>
+          </Preview>
+        </div>
+      ))}
+      <Facts
+        items={[
+          [t("threat"), threats.join(", ") || t("category.none")],
+          [
+            t("annotations"),
+            [...new Set(labels)].map((label) => `${label} (${labels.filter((it) => it === label).length})`).join(", "),
+          ],
+          [t("nature"), t.code("nature", textAt(document, "/nature"))],
+          [t("licence"), t.code("licence", textAt(document, "/licence/use"))],
+          [t("personsInImages"), t.code("anonymization", textAt(document, "/anonymization/images"))],
+          [t("personsInMetadata"), t.code("anonymization", textAt(document, "/anonymization/metadata"))],
+        ]}
+      />
+      <details>
+        <summary>{t("allFields")}</summary>
+        <Fields of={readFields(JSON.stringify(document))} />
+      </details>
+    </>
+  );
+}

@@ -1,0 +1,186 @@
+/** One page of scans on the light table. The list reports no read to the owners; each preview does. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useEffect } from "react";
+import { Link } from "wouter";
+import { api, ok, type Schemas } from "../../api/client";
+import { useChanges } from "../../api/live";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Empty, Loaded, Note } from "../../ui/feedback";
+import { Button, type Options, Select, TextFilter } from "../../ui/fields";
+import { Actions, Stack } from "../../ui/layout";
+import { Member, Status, useMembers } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import css from "./images.module.css";
+import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
+import { messages } from "./messages";
+import { Preview } from "./Preview";
+
+const PAGE = 50;
+const PREVIEW_WIDTH = 320;
+
+export function Gallery(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const filters = useFilters(...FILTERS, "cursor");
+  const { cursor, ...selection } = filters.value;
+  const [changes, reset] = useChanges("reference-data");
+  const query = useQuery({
+    queryKey: ["library", "scans", filters.value],
+    // The node checks the values, which come from the address.
+    queryFn: () =>
+      ok(api.GET("/v1/library/scans", { params: { query: { ...(filters.value as object), limit: PAGE } } })),
+    refetchInterval: whileIndexing,
+    gcTime: 0,
+  });
+  useEffect(() => void scrollTo(0, 0), [cursor]);
+  function refresh(): void {
+    reset();
+    void query.refetch();
+  }
+  const filtered = Object.keys(selection).length > 0;
+  return (
+    <Stack>
+      <Filters selection={selection} onChange={(changed) => filters.set({ ...changed, cursor: "" })} />
+      <Actions>
+        <p role="status">
+          <strong>{query.data && t("scanCount", { count: query.data.total })}</strong>
+        </p>
+        <small>{t("viewsReported")}</small>
+        {filtered && <Link href="/images">{t("clearFilters")}</Link>}
+        {changes > 0 && (
+          <Button kind="link" onClick={refresh}>
+            {c("changes", { count: changes })}
+          </Button>
+        )}
+      </Actions>
+      <Loaded query={query}>
+        {({ scans, indexing }) => (
+          <>
+            {indexing && <Note tone="suspended">{t("indexing")}</Note>}
+            {scans.length === 0 && !indexing && <Empty>{t(filtered || cursor ? "noMatches" : "noScans")}</Empty>}
+            {scans.length > 0 && (
+              <ul className={css.table} aria-label={t("scans")} data-light-table>
+                {scans.map((it) => (
+                  <Tile key={scanPath(it)} scan={it} />
+                ))}
+              </ul>
+            )}
+          </>
+        )}
+      </Loaded>
+      <Pages selection={selection} cursor={cursor} next={query.data?.next} />
+    </Stack>
+  );
+}
+
+function Filters({
+  selection,
+  onChange,
+}: {
+  selection: Selection;
+  onChange: (changed: Selection) => void;
+}): ReactElement {
+  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const { data: report } = useQuery({
+    queryKey: ["library", "choices"],
+    queryFn: () => loadReport(),
+    refetchInterval: whileIndexing,
+  });
+  const { data: labels } = useQuery({
+    queryKey: ["tables", "labels"],
+    queryFn: () => ok(api.GET("/v1/library/labels")),
+  });
+  const plain = (names: string[] = []): Options =>
+    [...new Set(names)]
+      .filter(Boolean)
+      .sort()
+      .map((it) => [it, it]);
+  function select(name: keyof Selection, label: string, options: Options): ReactElement {
+    const value = selection[name] ?? "";
+    // A filter in the address applies even if it is not among the choices.
+    const all = !value || options.some(([it]) => it === value) ? options : [...options, [value, value] as const];
+    return (
+      <Select label={label} blank={c("all")} options={all} value={value} onChange={(it) => onChange({ [name]: it })} />
+    );
+  }
+  return (
+    <div className={css.grid} role="search" aria-label={t("title")}>
+      <TextFilter
+        label={t("reference")}
+        value={selection.reference ?? ""}
+        onChange={(reference) => onChange({ reference })}
+      />
+      {select("member", c("administration"), members.filterOptions)}
+      {select("threat", t("threat"), t.options("category"))}
+      {select("label", t("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
+      {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
+      {select("nature", t("nature"), t.options("nature"))}
+      {select("review", t("review"), t.options("review"))}
+    </div>
+  );
+}
+
+function Tile({ scan }: { scan: Schemas["ScanOutline"] }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const { member, id, cover, threats, images, captured } = scan;
+  const details = [
+    t.code("nature", scan.nature),
+    captured && format.day(captured),
+    images > 1 && t("viewCount", { count: images }),
+  ];
+  return (
+    <li>
+      <Link href={scanPath(scan)}>
+        {cover ? (
+          <Preview key={cover.sha256} member={member} id={id} image={cover} width={PREVIEW_WIDTH} />
+        ) : (
+          <span className={css.preview}>{t("noPreview")}</span>
+        )}
+        {scan.reference ?? `${id.slice(0, 8)}…`}
+      </Link>
+      <p>
+        {threats.length > 0 ? (
+          <strong>{threats.map((it) => t.code("category", it)).join(", ")}</strong>
+        ) : (
+          t("category.none")
+        )}
+        <Status tone={toneOf(scan.review)}>{t.code("review", scan.review)}</Status>
+      </p>
+      <p>
+        <Member id={member} />
+        <small>{details.filter(Boolean).join(" · ")}</small>
+      </p>
+    </li>
+  );
+}
+
+/** Cursors lead only forward, so each entry of the browser's history holds the addresses of the pages before it. */
+function Pages({
+  selection,
+  cursor,
+  next,
+}: {
+  selection: Selection;
+  cursor?: string;
+  next?: string | null;
+}): ReactElement {
+  const t = useText(messages);
+  const before = (history.state as { before?: string[] } | null)?.before ?? [];
+  const path = (cursor?: string): string => galleryPath({ ...selection, ...(cursor && { cursor }) });
+  const previous = before.at(-1);
+  return (
+    <Actions>
+      {cursor && <Link href={path()}>{t("firstPage")}</Link>}
+      {previous && (
+        <Link href={previous} state={{ before: before.slice(0, -1) }}>
+          {t("previousPage")}
+        </Link>
+      )}
+      {next && (
+        <Link href={path(next)} state={{ before: [...before, path(cursor)] }}>
+          {t("nextPage")}
+        </Link>
+      )}
+    </Actions>
+  );
+}

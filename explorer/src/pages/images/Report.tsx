@@ -1,0 +1,236 @@
+/** The library report: the gaps first, then what the library holds. No record is read. */
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import type { ReactElement, ReactNode } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Empty, Loaded, Note } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row, Section, Stack } from "../../ui/layout";
+import { Member, Status, useMembers, Verdict, Withheld } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, Table } from "../../ui/tables";
+import css from "./images.module.css";
+import { galleryPath, loadReport, type Selection, toneOf, whileIndexing } from "./library";
+import { messages } from "./messages";
+
+type Library = Schemas["LibraryReport"];
+type Count = Schemas["LibraryCount"];
+
+const THRESHOLDS = [5, 10, 20, 50, 100, 500, 1_000];
+/** The verdict names this many gaps. */
+const NAMED_GAPS = 3;
+
+export function Report(): ReactElement {
+  const [t, c] = [useText(messages), useText(common)];
+  const { few } = useFilters("few").value;
+  const query = useQuery({
+    queryKey: ["reference-data", "report", few],
+    queryFn: () => loadReport(few ? Number(few) : undefined),
+    refetchInterval: whileIndexing,
+    placeholderData: keepPreviousData,
+  });
+  return (
+    <Loaded query={query}>
+      {(report) =>
+        report.indexing ? (
+          <Note tone="suspended">{t("counting")}</Note>
+        ) : report.scans === 0 ? (
+          <>
+            <Empty>{t("noScans")}</Empty>
+            <Unshared of={report.unshared} />
+          </>
+        ) : (
+          <div className={css.report}>
+            <Gaps report={report} />
+            <Unshared of={report.unshared} />
+            <Section title={t("holdings")}>
+              <p>
+                {t("totals", { scans: report.scans, images: report.images })} <small>{t("countsHint")}</small>
+              </p>
+              <div className={css.counts}>
+                <Counts by="threat" title={t("threat")} of={report.threats} name={(it) => t.code("category", it)} />
+                <Counts by="member" title={c("administration")} of={report.members} name={(it) => <Member id={it} />} />
+                <Counts by="scanner" title={t("scanner")} of={report.scanners} name={(it) => it || <Withheld />} />
+                <Counts by="nature" title={t("nature")} of={report.natures} name={(it) => t.code("nature", it)} />
+                <Counts
+                  by="review"
+                  title={t("review")}
+                  of={report.reviews}
+                  name={(it) => <Status tone={toneOf(it)}>{t.code("review", it)}</Status>}
+                />
+              </div>
+            </Section>
+            <Agreement of={report.agreement} />
+          </div>
+        )
+      }
+    </Loaded>
+  );
+}
+
+/** A count, which leads to its scans in the gallery. */
+function Found({ count, selection }: { count: number; selection?: Selection }): ReactNode {
+  const text = useFormat().number(count);
+  return (
+    <span className={css.count}>
+      {count > 0 && selection ? <Link href={galleryPath(selection)}>{text}</Link> : text}
+    </span>
+  );
+}
+
+function useUnanimous(): Column<{ objects: number; unanimous: number }> {
+  const t = useText(messages);
+  return {
+    title: t("unanimous"),
+    numeric: true,
+    cell: ({ objects, unanimous }) => (
+      <span className={css.holder}>
+        {objects > 0 ? t("shareOf", { share: unanimous / objects, part: unanimous, whole: objects }) : "–"}
+      </span>
+    ),
+  };
+}
+
+function Gaps({ report: { labels, few, member: own } }: { report: Library }): ReactElement {
+  const [t, c, format, members] = [useText(messages), useText(common), useFormat(), useMembers()];
+  const [filters, unanimous] = [useFilters("few"), useUnanimous()];
+  const rows = labels
+    .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
+    .sort((a, b) => Number(b.gap) - Number(a.gap) || a.own - b.own || b.theirs - a.theirs);
+  const gaps = rows.filter((it) => it.gap).map((it) => it.label);
+  const named =
+    gaps.length > NAMED_GAPS ? [...gaps.slice(0, NAMED_GAPS), t("others", { count: gaps.length - NAMED_GAPS })] : gaps;
+  const real = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
+  return (
+    <Stack>
+      <Verdict tone={gaps.length > 0 ? "suspended" : "neutral"} then={gaps.length > 0 && t("partnersHaveMore")}>
+        {gaps.length > 0 ? t("gaps", { few, labels: format.list(named) }) : t("noGaps", { few })}
+      </Verdict>
+      <Table
+        label={t("labels")}
+        rows={rows}
+        empty={t("noLabels")}
+        columns={[
+          { title: t("label"), cell: ({ label }) => <Link href={galleryPath({ label })}>{label}</Link> },
+          { title: c("status"), cell: (it) => it.gap && <Status tone="suspended">{t("gap")}</Status> },
+          {
+            title: t("ownImages"),
+            cell: (it) => (
+              <span className={css.holder}>
+                <Found count={it.own} selection={{ label: it.label, member: own }} /> {real(it.own_real)}
+              </span>
+            ),
+          },
+          {
+            title: t("partnerImages"),
+            cell: ({ label, partners }) =>
+              partners.length === 0 ? (
+                <Found count={0} />
+              ) : (
+                partners.map(({ member, ...it }) => (
+                  <span key={member} className={css.holder}>
+                    <Found count={it.images} selection={{ label, member }} /> {members.name(member)} {real(it.real)}
+                  </span>
+                ))
+              ),
+          },
+          unanimous,
+        ]}
+      />
+      <Row>
+        <Select
+          label={t("few")}
+          blank={false}
+          options={[...new Set([...THRESHOLDS, few])]
+            .sort((a, b) => a - b)
+            .map((it) => [`${it}`, t("imageCount", { count: it })])}
+          value={filters.value.few ?? `${few}`}
+          onChange={filters.bind("few").onChange}
+        />
+      </Row>
+      <small>{t("gapsHint")}</small>
+    </Stack>
+  );
+}
+
+function Unshared({ of }: { of: Library["unshared"] }): ReactElement | false {
+  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  return (
+    of.length > 0 && (
+      <Section title={t("unshared")}>
+        <p>
+          {t("unsharedHint")} <Link href="/sharing">{t("seeSharing")}</Link>
+        </p>
+        <Table
+          label={t("threat")}
+          rows={of}
+          empty=""
+          columns={[
+            { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+            { title: t("threat"), text: (it) => t.code("category", it.threat) },
+            { title: t("images"), numeric: true, text: (it) => format.number(it.images) },
+          ]}
+        />
+      </Section>
+    )
+  );
+}
+
+function Counts(props: {
+  by: keyof Selection;
+  title: string;
+  of: Count[];
+  name: (name: string) => ReactNode;
+}): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const figure = (title: string, key: Exclude<keyof Count, "name">): Column<Count> => ({
+    title,
+    numeric: true,
+    text: (it) => format.number(it[key]),
+  });
+  return (
+    <Table
+      label={props.title}
+      rows={props.of}
+      empty=""
+      columns={[
+        { title: props.title, cell: (it) => props.name(it.name) },
+        {
+          title: t("scans"),
+          numeric: true,
+          cell: ({ name, scans }) => <Found count={scans} selection={name ? { [props.by]: name } : undefined} />,
+        },
+        figure(t("images"), "images"),
+        figure(t("own"), "own"),
+        figure(t("nature.real"), "real"),
+        figure(t("nature.staged"), "staged"),
+        figure(t("nature.synthetic"), "synthetic"),
+      ]}
+    />
+  );
+}
+
+function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
+  const [t, c, format, unanimous] = [useText(messages), useText(common), useFormat(), useUnanimous()];
+  const digits = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
+  return (
+    <Section title={t("agreement")}>
+      <Table
+        label={t("unanimous")}
+        rows={of}
+        empty={t("noAgreement")}
+        columns={[
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          { title: t("comparedScans"), numeric: true, text: (it) => format.number(it.scans) },
+          unanimous,
+          { title: t("overlap"), numeric: true, text: (it) => format.number(it.overlap, digits) },
+        ]}
+      />
+      <p>
+        <small>{t("agreementHint")}</small> <Link href={galleryPath({ review: "contested" })}>{t("seeContested")}</Link>
+      </p>
+    </Section>
+  );
+}

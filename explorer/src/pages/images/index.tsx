@@ -1,0 +1,67 @@
+import { lazy, type ReactElement, Suspense } from "react";
+import { Route, Switch, useLocation } from "wouter";
+import { ApiError } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { ErrorNote, Loading } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { NotFound, Page, Tabs } from "../../ui/layout";
+import { useHasProposals } from "../controls/proposals";
+import { Gallery } from "./Gallery";
+import { SCANS } from "./library";
+import { messages } from "./messages";
+import { Report } from "./Report";
+
+const Approvals = lazy(() => import("./Approvals"));
+const Scan = lazy(() => import("./scan/Scan"));
+const Upload = lazy(() => import("./upload/Upload"));
+
+export default function Images(): ReactElement {
+  const [t, { can }] = [useText(messages), useSession()];
+  return (
+    <Switch>
+      <Route path="/images">
+        <Overview>
+          <Gallery />
+        </Overview>
+      </Route>
+      <Route path="/images/report">
+        <Overview>
+          <Report />
+        </Overview>
+      </Route>
+      <Route path="/images/approvals">
+        <Overview>
+          <Approvals />
+        </Overview>
+      </Route>
+      <Route path="/images/new">
+        <Page title={t("upload")}>
+          {can(...SCANS.authors) ? <Upload /> : <ErrorNote error={new ApiError("role-required")} />}
+        </Page>
+      </Route>
+      <Route path="/images/:member/:id">{({ member, id }) => <Scan member={member} id={id} />}</Route>
+      <Route component={NotFound} />
+    </Switch>
+  );
+}
+
+function Overview({ children }: { children: ReactElement }): ReactElement {
+  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const tabs: [string, string][] = [
+    ["/images", t("gallery")],
+    ["/images/report", t("report")],
+  ];
+  if (useHasProposals(SCANS) || path === "/images/approvals") tabs.push(["/images/approvals", t("approvals")]);
+  const upload = (
+    <LinkButton kind="primary" href="/images/new">
+      {t("upload")}
+    </LinkButton>
+  );
+  return (
+    <Page title={t("title")} actions={can(...SCANS.authors) && upload}>
+      <Tabs tabs={tabs} />
+      <Suspense fallback={<Loading />}>{children}</Suspense>
+    </Page>
+  );
+}

@@ -1,0 +1,152 @@
+/** The files of a new scan. They are read in the browser, and stay there until the form is submitted. */
+import { type Dispatch, type ReactElement, type SetStateAction, useEffect, useRef, useState } from "react";
+import { digestOf } from "../../../api/files";
+import { useText } from "../../../text";
+import { Note, Progress } from "../../../ui/feedback";
+import { Button, Field, Input, Select } from "../../../ui/fields";
+import { FileDrop } from "../../../ui/FileDrop";
+import { Actions } from "../../../ui/layout";
+import { Hash } from "../../../ui/marks";
+import css from "../images.module.css";
+import type { View } from "./document";
+import { readHeader, UNKNOWN } from "./header";
+import { messages } from "./messages";
+
+/** The node's limit. */
+const MAX_FILE_GIB = 16;
+
+interface Props {
+  views: View[];
+  setViews: Dispatch<SetStateAction<View[]>>;
+  /** Returns the node's error for a field, by its pointer. */
+  errorAt: (pointer: string) => string | undefined;
+  onEdit: () => void;
+}
+
+export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement {
+  const t = useText(messages);
+  const [refused, setRefused] = useState<string[]>([]);
+  const [reading, count] = [useRef(new Map<number, AbortController>()), useRef(0)];
+  useEffect(() => {
+    const running = reading.current;
+    return () => running.forEach((it) => it.abort());
+  }, [reading]);
+
+  const change = (key: number, changes: Partial<View>): void =>
+    setViews((all) => all.map((it) => (it.key === key ? { ...it, ...changes } : it)));
+  function remove(key: number): void {
+    onEdit();
+    reading.current.get(key)?.abort();
+    setViews((all) => all.filter((it) => it.key !== key));
+  }
+
+  async function add(file: File | undefined): Promise<void> {
+    if (!file) return;
+    const refuse = (why: "empty" | "tooLarge" | "damaged"): void =>
+      setRefused((all) => [...all, t(why, { name: file.name, limit: MAX_FILE_GIB })]);
+    onEdit();
+    if (file.size === 0) return refuse("empty");
+    if (file.size > MAX_FILE_GIB * 2 ** 30) return refuse("tooLarge");
+    const [key, controller] = [count.current++, new AbortController()];
+    reading.current.set(key, controller);
+    setViews((all) => [...all, { ...UNKNOWN, key, file, share: 0, typed: false, view: "" }]);
+    try {
+      const header = await readHeader(file);
+      const sha256 = await digestOf(file, controller.signal, (share) => change(key, { share }));
+      change(key, { ...header, sha256, typed: !header.width });
+    } catch {
+      if (!controller.signal.aborted) refuse("damaged");
+      remove(key);
+    }
+  }
+
+  const problem = views.length === 0 ? t("chooseFile") : views.some((it) => !it.sha256) ? t("stillReading") : "";
+  return (
+    <>
+      <Field
+        label={t("files")}
+        hint={t("filesHint")}
+        error={[...refused, errorAt("/images")].filter(Boolean).join(" ")}
+      >
+        {(control) => (
+          // Each choice of files starts without the refusals of the one before.
+          <div onChangeCapture={() => setRefused([])} onDropCapture={() => setRefused([])}>
+            <FileDrop {...control} multiple onFile={add} ref={(input) => input?.setCustomValidity(problem)}>
+              <span>{t("drop")}</span>
+            </FileDrop>
+          </div>
+        )}
+      </Field>
+      {views.map((view, at) => (
+        <ViewFields
+          key={view.key}
+          view={view}
+          errorAt={(name) => errorAt(`/images/${at}/${name}`)}
+          onChange={(changes) => {
+            onEdit();
+            change(view.key, changes);
+          }}
+          onRemove={() => remove(view.key)}
+        />
+      ))}
+    </>
+  );
+}
+
+interface ViewProps {
+  view: View;
+  errorAt: (name: string) => string | undefined;
+  onChange: (changes: Partial<View>) => void;
+  onRemove: () => void;
+}
+
+function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElement {
+  const t = useText(messages);
+  const { file, sha256, format, width, height, bit_depth, typed } = view;
+  const bind = (name: "format" | "width" | "height" | "bit_depth" | "view") => ({
+    label: t(`image.${name}`),
+    error: errorAt(name),
+    value: view[name],
+    onChange: (value: string) => onChange({ [name]: value }),
+  });
+  const number = { type: "number", min: 1, required: true };
+  return (
+    <fieldset className={css.view} aria-label={file.name}>
+      <Actions>
+        <strong>{file.name}</strong>
+        {sha256 && !typed && (
+          <span>{t("header", { format: format.toUpperCase(), width, height, depth: bit_depth })}</span>
+        )}
+        {sha256 && <Hash value={sha256} />}
+        <Button kind="link" onClick={onRemove}>
+          {t("remove")}
+        </Button>
+      </Actions>
+      {errorAt("sha256") && <Note tone="ended">{errorAt("sha256")}</Note>}
+      {!sha256 && <Progress label={t("reading")} done={view.share} total={1} />}
+      {format === "png" && <Thumbnail file={file} />}
+      {typed && <small>{t(format === "tiff" ? "typeSize" : "typeFormat")}</small>}
+      <div className={css.grid}>
+        {typed && (
+          <>
+            {format !== "tiff" && <Select {...bind("format")} options={t.options("format")} required />}
+            <Input {...bind("width")} {...number} />
+            <Input {...bind("height")} {...number} />
+            <Input {...bind("bit_depth")} {...number} />
+          </>
+        )}
+        <Select {...bind("view")} options={t.options("view")} optional />
+      </div>
+    </fieldset>
+  );
+}
+
+function Thumbnail({ file }: { file: File }): ReactElement {
+  const image = useRef<HTMLImageElement>(null);
+  useEffect(() => {
+    const url = URL.createObjectURL(file);
+    image.current?.setAttribute("src", url);
+    return () => URL.revokeObjectURL(url);
+  }, [file]);
+  return <img ref={image} alt="" />;
+}

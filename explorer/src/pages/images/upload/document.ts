@@ -1,0 +1,73 @@
+/** Builds the record of a new scan from the form. */
+import { now, zoneAt } from "../../controls/draft";
+import type { Header } from "./header";
+
+/** The form's fields, named by their JSON pointers in the record. */
+export const BLANK = {
+  "/reference": "",
+  "/nature": "",
+  /** Local time without a zone. */
+  "/captured": "",
+  "/identifiers/0/value": "",
+  "/device/maker": "",
+  "/device/model": "",
+  "/goods/declared/0/description": "",
+  "/goods/confirmed": "",
+  "/goods/concealment": "",
+  "/licence/use": "",
+  "/anonymization/images": "",
+  "/anonymization/metadata": "",
+};
+export type Field = keyof typeof BLANK;
+
+/** The first threat is `none` if the scan shows nothing irregular. */
+export type Entry = typeof BLANK & { threats: string[] };
+
+/** One file of the scan. */
+export interface View extends Header {
+  key: number;
+  file: File;
+  /** Absent while the file is being read. */
+  sha256?: string;
+  /** The share of the file that has been read. */
+  share: number;
+  /** Whether the user types the size, because the browser cannot read it. */
+  typed: boolean;
+  view: string;
+}
+
+export function documentOf(entry: Entry, views: View[], pseudonym: string): object {
+  const text = (field: Field): string | undefined => entry[field].trim() || undefined;
+  const [captured, container, description] = [
+    text("/captured"),
+    text("/identifiers/0/value"),
+    text("/goods/declared/0/description"),
+  ];
+  const irregularities = entry.threats.filter((it) => it !== "none");
+  return {
+    reference: text("/reference"),
+    nature: text("/nature"),
+    captured: captured && `${captured}:00${zoneAt(new Date(captured))}`,
+    entered: now(),
+    images: views.map((it) => ({
+      sha256: it.sha256,
+      bytes: it.file.size,
+      format: it.format,
+      width: Number(it.width),
+      height: Number(it.height),
+      bit_depth: Number(it.bit_depth),
+      view: it.view || undefined,
+    })),
+    device: { maker: text("/device/maker"), model: text("/device/model") },
+    identifiers: container && [{ scheme: "container", value: container }],
+    goods: {
+      declared: description && [{ description }],
+      irregularities,
+      concealment: irregularities.length > 0 ? text("/goods/concealment") : undefined,
+      confirmed: text("/goods/confirmed"),
+    },
+    anonymization: { images: text("/anonymization/images"), metadata: text("/anonymization/metadata"), by: pseudonym },
+    licence: { use: text("/licence/use") },
+    author: pseudonym,
+  };
+}

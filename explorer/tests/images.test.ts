@@ -1,0 +1,262 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { encode } from "fast-png";
+import type { Locator, Page } from "playwright-core";
+import type { Schemas } from "../src/api/client";
+import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
+
+const NARROW = { width: 420, height: 800 };
+const sha256 = (bytes: Buffer): string => createHash("sha256").update(bytes).digest("hex");
+const file = (name: string, buffer: Buffer) => ({ name, buffer, mimeType: "application/octet-stream" });
+const tiles = (page: Page): Locator => page.getByRole("list", { name: "Scans" }).getByRole("listitem");
+const json = async (page: Page, path: string) => (await page.request.get(path)).json();
+
+/** A 16-bit image of noise, which needs two chunks. Its text chunk makes the file new to the node. */
+function png(text: string): Buffer {
+  const [width, height] = [640, 256];
+  const noise = createHash("shake256", { outputLength: 2 * width * height }).digest();
+  const data = Uint16Array.from({ length: width * height }, (_, at) => noise.readUint16BE(2 * at));
+  return Buffer.from(encode({ width, height, depth: 16, channels: 1, data, text: { Comment: text } }));
+}
+
+/** An uncompressed 8-bit TIFF image of 30 x 20 pixels. */
+function tiff(): Buffer {
+  const tags = Object.entries({ 256: 30, 257: 20, 258: 8, 259: 1, 262: 1, 273: 128, 278: 20, 279: 600 });
+  const bytes = Buffer.alloc(728, 90).fill(0, 0, 128);
+  bytes.write("II*\0\x08\0\0\0\x08\0");
+  tags.forEach(([tag, value], at) =>
+    Buffer.from(Uint16Array.of(+tag, 3, 1, 0, value, 0).buffer).copy(bytes, 10 + 12 * at),
+  );
+  return bytes;
+}
+
+async function fill(page: Page, reference: string): Promise<void> {
+  await page.getByLabel("Reference").fill(reference);
+  await page.getByLabel("Nature").selectOption("staged");
+  await page.getByLabel("Captured at").fill("2026-03-14T09:30");
+  await page.getByLabel("Scanner maker").fill(MARKUP);
+  await page.getByLabel("Scanner model").fill("T1");
+  await page.getByLabel("Threat").selectOption("drugs");
+  await page.getByLabel("Personal data in the images").selectOption("none-there");
+  await page.getByLabel("Personal data in the metadata").selectOption("removed");
+  await page.getByLabel("Licence", { exact: true }).selectOption("customs");
+}
+
+async function addRawFile(page: Page, name: string): Promise<void> {
+  await page.getByLabel("Image files").setInputFiles(file("scan.uff", Buffer.from(name)));
+  await page.getByLabel("Format").selectOption("uff");
+  await page.getByLabel("Width in pixels").fill("2000");
+  await page.getByLabel("Height in pixels").fill("900");
+  await page.getByLabel("Bit depth").fill("16");
+}
+
+/** Waits until the first image within the element has been decoded, and returns its width. */
+const shown = (within: Locator): Promise<number> =>
+  within
+    .locator("img")
+    .first()
+    .evaluate((it: HTMLImageElement) => it.decode().then(() => it.naturalWidth));
+
+story("the X-ray library is browsed, counted and extended", async ({ open, step }) => {
+  const reference = `XR/${unique()}`;
+  const page = await open("uy-dna", "annotator", "/images");
+
+  await step("the gallery has pages of 50 previews, and its filters are in the address", async () => {
+    assert.equal(await shown(tiles(page)), 320);
+    assert.equal(await tiles(page).count(), 50);
+    const { total } = await json(page, "/v1/library/scans");
+    await see(page, `${total} scans`);
+    await page.getByRole("link", { name: "Next page" }).click();
+    await tiles(page).nth(49).waitFor({ state: "detached" });
+    await tiles(page).first().waitFor();
+    assert.equal(await tiles(page).count(), total - 50);
+    await page.getByRole("link", { name: "Previous page" }).click();
+    await tiles(page).nth(49).waitFor();
+    await page.getByRole("link", { name: "Next page" }).click();
+    // A filter starts again at the first page.
+    await page.getByLabel("Administration").selectOption({ label: "Peru" });
+    await page.getByLabel("Threat").selectOption({ label: "Narcotics" });
+    await page.getByLabel("Scanner").selectOption("Precinto sample portal");
+    await page.reload();
+    await see(page, /^5 scans$/);
+    await shown(tiles(page).last());
+    await inspect(page, "images-gallery");
+    await page.getByLabel("Reference").fill("xr-000010");
+    await page.keyboard.press("Enter");
+    await see(page, /^1 scan$/);
+    await see(tiles(page), "2 views");
+    await page.getByLabel("Nature").selectOption("real");
+    await see(page, "No scan matches these filters.");
+  });
+
+  await step("the report names the gaps, and its counts lead to the scans", async () => {
+    await page.getByRole("link", { name: "Library report" }).click();
+    await see(page, /fewer than 20 images of narcotics\.bricks/);
+    await see(page.getByRole("region", { name: "Images that you cannot use" }), "Brazil");
+    await inspect(page, "images-report");
+    await page.setViewportSize(NARROW);
+    await inspect(page, "images-report-narrow");
+    const count = page.getByRole("row", { name: /^Narcotics/ }).getByRole("link");
+    const scans = Number(await count.textContent());
+    await count.click();
+    await see(page, `${scans} scans`);
+    assert.equal(await tiles(page).count(), scans);
+    await inspect(page, "images-gallery-narrow");
+  });
+
+  const brazil = await open("br-rfb", "annotator", "/images/new");
+  const [side, top] = [png(reference), tiff()];
+
+  await step("the form reads the files, and shows the node's errors before it uploads", async () => {
+    const chooser = brazil.getByLabel("Image files");
+    await chooser.setInputFiles([file("cut.png", side.subarray(0, 1000)), file("nothing.tif", Buffer.of())]);
+    await see(brazil, "cut.png was not added: it is damaged");
+    await see(brazil, "nothing.tif was not added: it is empty");
+    await chooser.setInputFiles([file("<b>side.png", side), file("top.tif", top)]);
+    await see(brazil, "PNG, 640 × 256 pixels, 16-bit");
+    await see(brazil, "TIFF, 30 × 20 pixels, 8-bit");
+    await addRawFile(brazil, reference);
+    await fill(brazil, "SAMPLE-1/XR-000001");
+    await brazil.getByLabel("Container no.").fill("CSQU3054384");
+    await press(brazil, "File the scan");
+    await see(brazil, "Container no.: Wrong check digit.");
+    assert.equal(await brazil.getByLabel("Container no.").getAttribute("aria-invalid"), "true");
+    await inspect(brazil, "images-upload");
+    await brazil.getByLabel("Container no.").fill("CSQU3054383");
+    await press(brazil, "File the scan");
+    await see(brazil, "A record with this reference exists already.");
+    assert.equal((await json(brazil, `/v1/files/${sha256(side)}`)).code, "unknown-file");
+    await brazil.setViewportSize(NARROW);
+    await inspect(brazil, "images-upload-narrow");
+  });
+
+  await step("an interrupted upload continues, and the scan opens", async () => {
+    await brazil.getByLabel("Reference").fill(reference);
+    await brazil.route(/\/v1\/files\/\w+\/1\?/, (route) => route.abort(), { times: 1 });
+    await press(brazil, "File the scan");
+    await see(brazil, "[unreachable]");
+    await press(brazil, "File the scan");
+    await brazil.getByRole("heading", { name: reference }).waitFor();
+    const path = new URL(brazil.url()).pathname;
+    const { record } = await json(brazil, `/v1/records/reference-data/${path.split("/").at(-1)}`);
+    assert.deepEqual(record.images, [
+      { sha256: sha256(side), bytes: side.length, format: "png", width: 640, height: 256, bit_depth: 16 },
+      { sha256: sha256(top), bytes: top.length, format: "tiff", width: 30, height: 20, bit_depth: 8 },
+      {
+        sha256: sha256(Buffer.from(reference)),
+        bytes: reference.length,
+        format: "uff",
+        width: 2000,
+        height: 900,
+        bit_depth: 16,
+      },
+    ]);
+    assert.deepEqual([record.device.maker, record.goods.irregularities], [MARKUP, ["drugs"]]);
+    await brazil.goto(`/search?q=${path.split("/").at(-1)}`);
+    assert.equal(await brazil.getByRole("link", { name: reference }).getAttribute("href"), path);
+  });
+
+  await step("the gallery says why a scan has no preview", async () => {
+    await brazil.goto("/images/new");
+    await addRawFile(brazil, `${reference}-raw`);
+    await fill(brazil, `${reference}-raw`);
+    await press(brazil, "File the scan");
+    await brazil.getByRole("heading", { name: `${reference}-raw` }).waitFor();
+    await brazil.goto("/images/new");
+    // The header is intact, but the pixels are missing.
+    await brazil.getByLabel("Image files").setInputFiles(file("cut.tif", top.subarray(0, 200)));
+    await fill(brazil, `${reference}-cut`);
+    await press(brazil, "File the scan");
+    await brazil.getByRole("heading", { name: `${reference}-cut` }).waitFor();
+    await brazil.setViewportSize({ width: 1280, height: 800 });
+    await brazil.goto(`/images?reference=${reference}`);
+    await see(brazil, "UFF files have no preview.");
+    await see(brazil, "No preview: the file is damaged or too large.");
+    await inspect(brazil, "images-no-preview");
+  });
+
+  await step("where the node requires it, a supervisor sees and approves a scan", async () => {
+    const chile = await open("cl-sna", "annotator", "/favicon.svg");
+    for (const outcome of [
+      "The scan awaits a supervisor’s approval.",
+      "A record with this reference awaits approval.",
+    ]) {
+      await chile.goto("/images/new");
+      await chile.getByLabel("Image files").setInputFiles(file("side.png", side));
+      await see(chile, "PNG, 640");
+      await fill(chile, reference);
+      await press(chile, "File the scan");
+      await see(chile, outcome);
+    }
+    const supervisor = await open("cl-sna", "supervisor", "/images?nature=staged");
+    await supervisor.getByRole("link", { name: "Awaiting approval" }).click();
+    await press(supervisor.getByRole("row", { name: reference }), "Review");
+    assert.equal(await shown(supervisor.getByRole("dialog")), 640);
+    await inspect(supervisor, "images-approval");
+    await press(supervisor, "Approve");
+    await see(supervisor, "The proposal is approved");
+    await supervisor.goto(`/images?reference=${reference}`);
+    await see(tiles(supervisor), "Staged");
+    await supervisor.goto("/images/new");
+    await see(supervisor, "[role-required]");
+  });
+
+  await step("an image classifier has a card, and is neither activated nor offered for scoring", async () => {
+    const { scans } = await json(brazil, "/v1/library/training?limit=1");
+    const { id, card } = await register(scans[0].record);
+    const supervisor = await open("br-rfb", "supervisor", "/analytics");
+    await supervisor.getByRole("link", { name: card.reference, exact: true }).waitFor();
+    await inspect(supervisor, "images-models");
+    await supervisor.getByRole("link", { name: card.reference, exact: true }).click();
+    await see(supervisor, "Its mean AUC is 0.90, against 0.88 for a grey-value histogram.");
+    await see(supervisor, MARKUP);
+    await see(supervisor.getByRole("row", { name: "All administrations · Real" }), "0.70 (0.60–0.80)");
+    await supervisor.getByRole("button", { name: "Retire" }).waitFor();
+    assert.equal(await supervisor.getByRole("button", { name: "Activate" }).count(), 0);
+    await inspect(supervisor, "images-classifier");
+    await supervisor.getByRole("link", { name: "Today" }).click();
+    await see(supervisor, /awaits? your decision/);
+    assert.equal(await supervisor.locator(`a[href$="${id}"]`).count(), 0);
+    await supervisor.goto("/analytics/score");
+    await see(supervisor, "Your administration has no risk model yet.");
+  });
+});
+
+/** Registers a card with invented figures at Brazil's node. Training would need the packages of the Python SDK. */
+async function register({ member, id, version, public: { commitment } }: Schemas["RecordAnswer"]) {
+  const result = (method: string, nature: string, auc: number, label?: string) => {
+    const [low, value, high] = [auc - 0.1, auc, auc + 0.1].map((it) => it.toFixed(2));
+    return { method, owner: "all", nature, label, cases: 20, positives: 8, auc: { value, low, high } };
+  };
+  const classifier = {
+    backbone: { name: "timm/resnet18.a1_in1k", sha256: sha256(Buffer.of()) },
+    taxonomy: { table: "common/cargo-labels", version: "2026-1" },
+    sources: [{ member, real: 30, staged: 0, synthetic: 70 }],
+    labels: [{ label: "narcotics.bricks", train: 32, validation: 8 }],
+    results: [
+      ...[result("pooled", "all", 0.9), result("local", "all", 0.8), result("histogram", "all", 0.88)],
+      ...[result("pooled", "real", 0.7), result("pooled", "all", 0.9, "narcotics.bricks")],
+    ],
+  };
+  const warnings = [{ code: "baseline-as-good", message: MARKUP }];
+  const directory = mkdtempSync(join(tmpdir(), "precinto-classifier-"));
+  try {
+    const header = JSON.stringify({
+      bias: { dtype: "F32", shape: [1], data_offsets: [0, 4] },
+      __metadata__: { run: unique() },
+    });
+    const length = Buffer.from(BigUint64Array.of(BigInt(header.length)).buffer);
+    writeFileSync(join(directory, "model.safetensors"), Buffer.concat([length, Buffer.from(header), Buffer.alloc(4)]));
+    writeFileSync(join(directory, "records.jsonl"), `${JSON.stringify({ member, id, version, commitment })}\n`);
+    writeFileSync(
+      join(directory, "card.json"),
+      JSON.stringify({ trained: "2026-03-14T09:30:00Z", engine: "test", classifier, warnings }),
+    );
+    return await cli("--at", "br-rfb", "--account", "analyst", "model", "register", directory);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
