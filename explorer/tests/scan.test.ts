@@ -18,9 +18,21 @@ const data = Uint16Array.from({ length: WIDTH * HEIGHT }, (_, at) => {
 });
 const png = Buffer.from(encode({ width: WIDTH, height: HEIGHT, depth: 16, channels: 1, data }));
 const small = Buffer.from(encode({ width: 40, height: 20, channels: 1, data: new Uint8Array(800).fill(128) }));
+const colour = Buffer.from(
+  encode({ width: WIDTH, height: HEIGHT, channels: 3, data: Buffer.alloc(WIDTH * HEIGHT * 3, "f08020", "hex") }),
+);
+/** The same grey values as an uncompressed TIFF: the header, the pixels, and a directory of tags with one value each. */
+const TAGS = { 256: WIDTH, 257: HEIGHT, 258: 16, 259: 1, 262: 1, 273: 8, 278: HEIGHT, 279: data.byteLength };
+const words = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
+const tiff = Buffer.concat([
+  words(0x4949, 42, 8 + data.byteLength, (8 + data.byteLength) >> 16),
+  Buffer.from(data.buffer),
+  words(8, ...Object.entries(TAGS).flatMap(([tag, value]) => [Number(tag), 4, 1, 0, value, value >> 16]), 0, 0),
+]);
 const uff = Buffer.from("a scanner's own format");
 const damaged = png.subarray(0, 100);
 
+const CHUNK = 262_144;
 const digest = (file: Buffer): string => createHash("sha256").update(file).digest("hex");
 const view = (file: Buffer, format: string, bit_depth: number) => ({
   ...{ sha256: digest(file), bytes: file.length, format, bit_depth },
@@ -28,24 +40,38 @@ const view = (file: Buffer, format: string, bit_depth: number) => ({
 });
 
 async function send(page: Page, method: string, path: string, data: unknown) {
-  const response = await page.request.fetch(path, { method, data, headers: { Origin: login("uy-dna", "admin").url } });
+  const response = await page.request.fetch(path, { method, data, headers: { Origin: new URL(page.url()).origin } });
   assert(response.ok(), await response.text());
   return response.json();
 }
 
-/** Files a scan of Uruguay without annotations, and returns its id. */
+/** Files or proposes a scan without annotations, and returns its id. The last view's file is never uploaded. */
 async function fileScan(page: Page): Promise<string> {
-  for (const file of [png, uff, small, damaged])
-    await send(page, "PUT", `/v1/files/${digest(file)}/0?bytes=${file.length}`, file);
+  for (const file of [png, uff, small, damaged, tiff, colour])
+    for (let at = 0; at < file.length; at += CHUNK)
+      await send(
+        page,
+        "PUT",
+        `/v1/files/${digest(file)}/${at / CHUNK}?bytes=${file.length}`,
+        file.subarray(at, at + CHUNK),
+      );
   const example = "../schemas/records/reference-data/examples/good/drugs-in-bananas.json";
   const record = {
     ...JSON.parse(readFileSync(example, "utf8")),
     ...{ annotations: undefined, agreement: undefined, consensus: undefined, taxonomy: undefined },
     reference: `UY-X-${unique().toUpperCase()}`,
-    images: [view(png, "png", 16), view(uff, "uff", 16), view(small, "png", 8), view(damaged, "png", 16)],
+    images: [
+      view(png, "png", 16),
+      view(uff, "uff", 16),
+      view(small, "png", 8),
+      view(damaged, "png", 16),
+      view(tiff, "tiff", 16),
+      view(colour, "png", 8),
+      view(Buffer.from(unique()), "png", 8),
+    ],
   };
   const { results } = await send(page, "POST", "/v1/records/reference-data?wait=committed", { records: [record] });
-  assert.equal(results[0].outcome, "filed", JSON.stringify(results));
+  assert.match(results[0].outcome, /filed|proposed/, JSON.stringify(results));
   return results[0].id;
 }
 
@@ -65,8 +91,8 @@ async function drag(page: Page, [x, y, toX, toY]: number[]): Promise<void> {
   await page.mouse.up();
 }
 
-const grey = (page: Page, x: number, y: number): Promise<number> =>
-  page.evaluate(`document.querySelector("canvas").getContext("2d").getImageData(${x}, ${y}, 1, 1).data[0]`);
+const grey = (page: Page, x: number, y: number, channel = 0): Promise<number> =>
+  page.evaluate(`document.querySelector("canvas").getContext("2d").getImageData(${x}, ${y}, 1, 1).data[${channel}]`);
 
 async function annotate(page: Page): Promise<void> {
   await press(page, "Annotate");
@@ -116,8 +142,8 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await press(first, "Reset");
   });
 
+  const views = first.getByLabel("View", { exact: true }).and(first.locator("select"));
   await step("views without a usable preview say why, and the original can be downloaded", async () => {
-    const views = first.getByLabel("View", { exact: true }).and(first.locator("select"));
     await views.selectOption("View 2");
     await see(first, "The explorer cannot display UFF files.");
     const [download] = await Promise.all([
@@ -129,6 +155,18 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await see(first, "The record states 1200 × 480 pixels, but the file’s preview has 40 × 20.");
     await views.selectOption("View 4");
     await see(first, "[no-preview]");
+    await views.selectOption("View 7");
+    await see(first, "This node does not have the file of this view.");
+  });
+
+  await step("a TIFF view keeps its 16 bits, and an RGB view its colours", async () => {
+    await views.selectOption("View 5");
+    await see(first, "Window 1,000 to 60,000");
+    await first.mouse.move(...(await onScreen(first, 600, 240)));
+    await see(first, `: ${HIDDEN}`);
+    await views.selectOption("View 6");
+    await see(first, "Window 0 to 255");
+    assert.deepEqual([await grey(first, 9, 9), await grey(first, 9, 9, 1), await grey(first, 9, 9, 2)], [240, 128, 32]);
     await views.selectOption("View 1");
   });
 
@@ -160,6 +198,11 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
       await first.mouse.click(...(await onScreen(first, Number(x), Number(y))));
     await first.keyboard.press("v");
     await first.mouse.click(...(await onScreen(first, 495, 195)));
+    // A corner is pulled out of the first edge, and removed again.
+    await drag(first, [500, 175, 505, 155]);
+    const corners = first.locator("[data-pane] circle[r='5']");
+    assert.equal(await corners.count(), 4);
+    await corners.nth(1).click({ modifiers: ["Alt"] });
     await inspect(first, "scan-annotate");
     await first.keyboard.press("Delete");
     await first.getByRole("group", { name: "Shape 2" }).waitFor({ state: "detached" });
@@ -240,11 +283,55 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await second.getByRole("link", { name: "Version 2" }).click();
     await see(second, "This is version 2, not the current one.");
     await see(second.getByRole("application"), "narcotics.bricks");
-    const supervisor = await open("uy-dna", "supervisor", "/favicon.svg");
-    await send(supervisor, "POST", `/v1/records/reference-data/${id}/withdraw?wait=committed`, { reason: "duplicate" });
+    const supervisor = await open("uy-dna", "supervisor", path);
+    await see(supervisor.getByRole("region", { name: "Holders and readers" }), "Peru");
+    await inspect(supervisor, "scan-own");
+    async function withdraw(action: string, label: string): Promise<void> {
+      await press(supervisor, action);
+      await supervisor.getByLabel("Reason", { exact: true }).selectOption({ label });
+      await press(supervisor.getByRole("dialog"), action);
+    }
+    await withdraw("Withdraw", "Duplicate");
+    await see(supervisor, "This image is no longer available");
     await first.goto(`${path}?mode=annotate`);
     await see(first, /Uruguay withdrew this scan on .* Duplicate\./);
     await see(first, "This image is no longer available");
+    await withdraw("Erase the content", "Right to erasure");
+    await see(supervisor, "This node does not hold the content");
+    await inspect(supervisor, "scan-erased");
+  });
+
+  await step("with four-eyes approval, a second annotator works blind and sees nothing", async () => {
+    const annotator = await open("cl-sna", "annotator", "/favicon.svg");
+    const supervisor = await open("cl-sna", "supervisor", "/favicon.svg");
+    const id = await fileScan(annotator);
+    async function approve(): Promise<void> {
+      const { pending } = await (await supervisor.request.get("/v1/records/reference-data/pending")).json();
+      const proposals = [{ id, proposal: pending.find((it: { id: string }) => it.id === id).proposal }];
+      await send(supervisor, "POST", "/v1/records/reference-data/approve?wait=committed", { proposals });
+    }
+    await approve();
+    await annotator.goto(`/images/cl-sna/${id}`);
+    await annotate(annotator);
+    await annotator.keyboard.press("5");
+    await drag(annotator, [570, 220, 630, 260]);
+    await press(annotator, "Save the annotations");
+    await see(annotator.getByRole("main"), "Your change awaits a supervisor’s approval.");
+    await see(annotator, "This scan has no annotations.");
+    await approve();
+
+    const officer = await open("cl-sna", "officer", `/images/cl-sna/${id}`);
+    await see(officer, "The annotations are hidden");
+    await inspect(officer, "scan-blind");
+    assert.equal(await officer.getByText("weapon.pistol").count(), 0);
+    await press(officer, "Show the annotations");
+    await see(officer.getByRole("application"), "weapon.pistol");
+    await annotate(officer);
+    await press(officer, "Save “I see nothing”");
+    await see(officer.getByRole("main"), "Your change awaits a supervisor’s approval.");
+    await approve();
+    await officer.reload();
+    await see(officer, "The annotators disagree on 1 of 1 object.");
   });
 
   await step("a noisy sample scan has the same pixels as in the browser's own decoder", async () => {

@@ -27,7 +27,7 @@ export function OwnerActions({ result, current }: { result: Result; current: boo
         <LinkButton href={`${pathOf(result)}/correct`}>{t("correct")}</LinkButton>
       )}
       {document && <Button onClick={() => setOpen(true)}>{t("disclose")}</Button>}
-      {current && <Withdraw key={result.version} subject={RESULTS} record={result} />}
+      {current && <Withdraw subject={RESULTS} record={result} />}
       {open && document && <Disclose result={result} document={document} onClose={() => setOpen(false)} />}
     </Actions>
   );

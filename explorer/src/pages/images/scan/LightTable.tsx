@@ -1,6 +1,7 @@
 /** The light table: one or two panes with the same view, and the controls that they share. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { ApiError, baseUrl } from "../../../api/client";
+import { useSession } from "../../../api/session";
 import { useFormat, useText } from "../../../text";
 import { ErrorNote, Loading, Note } from "../../../ui/feedback";
 import { Button, Check } from "../../../ui/fields";
@@ -97,11 +98,12 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
 
 const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
 
-function Absent({ viewer: { pixels, view } }: { viewer: Viewer }): ReactElement {
-  const t = useText(messages);
+function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
+  const [t, { member }] = [useText(messages), useSession()];
   if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
   if (!pixels.error) return <Loading />;
   if (failure(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
+  if (failure(pixels) === "file-not-here" && id.member === member) return <p>{t("notUploaded")}</p>;
   return (
     <ErrorNote error={pixels.error} retry={failure(pixels) === "no-preview" ? undefined : () => pixels.refetch()} />
   );

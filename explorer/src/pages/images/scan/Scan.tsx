@@ -1,19 +1,21 @@
 /** One scan: what does it show, and how far can its annotations be relied on? */
 import { type ReactElement, type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import { usePerson, useSession } from "../../../api/session";
 import { useFormat, useText } from "../../../text";
-import { common } from "../../../text/common";
 import { announce, Loaded, Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { Columns, Page, Stack } from "../../../ui/layout";
 import { useMembers, Verdict } from "../../../ui/marks";
 import { useFilters } from "../../../ui/state";
-import { scanPath, toneOf } from "../library";
+import { Holders, Versions } from "../../records/History";
+import { Notices } from "../../records/Notices";
+import { Provenance } from "../../records/Provenance";
+import { Withdraw } from "../../records/Withdraw";
+import { SCANS, toneOf } from "../library";
 import { Adjudication } from "./Adjudication";
 import { Agree } from "./Agree";
 import { Comparison } from "./Comparison";
-import { Details, Provenance, Versions } from "./Details";
+import { Details, useChange } from "./Details";
 import { Editor } from "./Editor";
 import { LightTable } from "./LightTable";
 import { messages } from "./messages";
@@ -58,6 +60,7 @@ export default function Scan({ member, id }: Id): ReactElement {
         session.can("annotator") &&
         scan.annotations.length > 0 &&
         !scan.record.public.endorsed_by.includes(session.member) && <Agree record={scan.record} />}
+      {scan && !version && member === session.member && <Withdraw subject={SCANS} record={scan.record} />}
     </>
   );
   return (
@@ -100,7 +103,14 @@ interface ImagesProps {
 
 function Images({ scan, views, mode, setMode, own }: ImagesProps): ReactElement {
   const [t, viewer] = [useText(messages), useViewer(scan.record, views)];
-  const [proposed, setProposed] = useState(false);
+  const [{ account, can }, [proposed, setProposed], [revealed, setRevealed]] = [
+    useSession(),
+    useState(false),
+    useState(false),
+  ];
+  // A possible second annotator sees the first one's shapes only on request.
+  const awaited = own && scan.review?.state === "proposed" && can(...SCANS.authors);
+  const blind = awaited && !revealed && !scan.authors.some((it) => it === account.pseudonym);
   async function onSaved(outcome: string): Promise<void> {
     await reload();
     announce(t.code("outcome", outcome));
@@ -113,64 +123,60 @@ function Images({ scan, views, mode, setMode, own }: ImagesProps): ReactElement 
     <>
       {proposed && <Note tone="suspended">{t("outcome.proposed")}</Note>}
       <Stack>
+        {blind && (
+          <Note>
+            <p>{t("blind")}</p>
+            <Button kind="link" onClick={() => setRevealed(true)}>
+              {t("reveal")}
+            </Button>
+          </Note>
+        )}
         {mode === "compare" ? (
           <Comparison {...{ scan, viewer }} />
         ) : (
           <>
-            <LightTable viewer={viewer} panes={[{ shapes: <Overlay {...{ scan, viewer }} /> }]} />
+            <LightTable viewer={viewer} panes={[{ shapes: !blind && <Overlay {...{ scan, viewer }} /> }]} />
             {viewer.pixels?.data && <small>{t("keys")}</small>}
           </>
         )}
       </Stack>
       <Register scan={scan}>
         {mode === "compare" && own && <Adjudication {...{ scan, viewer, onSaved }} />}
-        <Objects {...{ scan, viewer }} />
+        {!blind && <Objects {...{ scan, viewer }} />}
       </Register>
     </>
   );
 }
 
 function Register({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
+  const [t, { member }, change] = [useText(messages), useSession(), useChange()];
+  const shown = { subject: SCANS, record: scan.record };
   return (
-    <Columns margin={<Provenance scan={scan} />}>
+    <Columns margin={<Provenance {...shown} limits={t("proofLimits")} author={scan.content?.author} />}>
       {children}
       <Details scan={scan} />
-      {(!scan.review || scan.record.version > 1) && <Versions record={scan.record} />}
+      {(!scan.review || scan.record.version > 1) && <Versions {...shown} change={change} />}
+      {scan.record.member === member && <Holders {...shown} />}
     </Columns>
   );
 }
 
 function Summary({ scan, version, viewable }: { scan: ScanData; version?: number; viewable: boolean }): ReactElement {
-  const [t, c, format, person] = [useText(messages), useText(common), useFormat(), usePerson()];
+  const [t, format, person] = [useText(messages), useFormat(), usePerson()];
   const { record, content } = scan;
   const { by, decided, reason } = content?.adjudication ?? {};
   return (
     <Stack>
-      {version && (
-        <Note tone="suspended">
-          {t("earlier", { version })} <Link href={scanPath(record)}>{t("showCurrent")}</Link>
-        </Note>
-      )}
-      <Answer scan={scan} />
-      {decided && (
-        <p>
-          {t("decidedBy", { who: person(by) ?? t("thirdPerson"), day: format.day(decided) })}{" "}
-          {reason && <q>{reason}</q>}
-        </p>
-      )}
-      {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
-      {record.partial && viewable && <p>{t("partial")}</p>}
+      <Notices subject={SCANS} {...{ record, version }}>
+        <Answer scan={scan} />
+        {decided && (
+          <p>
+            {t("decidedBy", { who: person(by) ?? t("thirdPerson"), day: format.day(decided) })}{" "}
+            {reason && <q>{reason}</q>}
+          </p>
+        )}
+      </Notices>
       {content && !viewable && <Note>{t(factsOf(record).modality === "x-ray" ? "imagesWithheld" : "spectra")}</Note>}
-      {!content && (
-        <Note>
-          <p>{t("notHeld")}</p>
-          {!record.withdrawn && (
-            <Button kind="link" onClick={reload}>
-              {c("retry")}
-            </Button>
-          )}
-        </Note>
-      )}
     </Stack>
   );
 }

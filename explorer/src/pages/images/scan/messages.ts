@@ -2,18 +2,18 @@ import type { Messages } from "../../../text";
 import { categories } from "../../../text/categories";
 import { codes } from "../../controls/text/codes";
 import { irregularities } from "../../controls/text/irregularities";
-import { record } from "../../controls/text/record";
+import { messages as records } from "../../records/messages";
 import { terms } from "../terms";
 import { editing } from "./text/editing";
 import { page } from "./text/page";
 import { viewing } from "./text/viewing";
 
-/** Versions, provenance and code lists have the same words as on a control result. */
+/** Code lists have the same words as on a control result. */
 export const messages = {
   ...categories,
   ...codes,
   ...irregularities,
-  ...record,
+  ...records,
   ...terms,
   ...editing,
   ...page,

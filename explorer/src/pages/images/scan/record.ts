@@ -3,7 +3,7 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ApiError, ok, queries, type Schemas } from "../../../api/client";
 import { usePerson } from "../../../api/session";
 import { useText } from "../../../text";
-import { type } from "../library";
+import { SCANS, type } from "../library";
 import type { Shape, Size } from "./geometry";
 import { messages } from "./messages";
 
@@ -83,10 +83,14 @@ export async function readScan({ member, id }: Id, version?: number): Promise<Sc
 
 /** Each read is reported to the owner, so ledger events do not repeat it. */
 export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
-  return useQuery({ queryKey: ["scan", id.member, id.id, version], queryFn: () => readScan(id, version), gcTime: 0 });
+  return useQuery({
+    queryKey: [SCANS.section, "scan", id.member, id.id, version],
+    queryFn: () => readScan(id, version),
+    gcTime: 0,
+  });
 }
 
-export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["scan"] });
+export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: [SCANS.section] });
 
 /** Returns the name of an own account, or a number for an annotator whom this node does not know. */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {

@@ -4,7 +4,7 @@ import { useState } from "react";
 import { useFilters } from "../../../ui/state";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Levels, levelsFor, loadPixels, NEUTRAL, type Pixels } from "./pixels";
-import type { Id, View } from "./record";
+import type { Id, Stored, View } from "./record";
 
 /** The most screen pixels for one pixel of the record. */
 const MAX_SCALE = 32;
@@ -42,7 +42,7 @@ export interface Viewer {
   setOverlay: (shown: boolean) => void;
 }
 
-export function useViewer(id: Id, views: [View, ...View[]]): Viewer {
+export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
   const filters = useFilters("view");
   const view = views[Number(filters.value.view) - 1] ?? views[0];
   const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
@@ -52,7 +52,7 @@ export function useViewer(id: Id, views: [View, ...View[]]): Viewer {
   const enabled = view.format === "png" || view.format === "tiff";
   // Each request is reported to the owner as a read of the file.
   const pixels = useQuery({
-    queryKey: ["pixels", id.member, id.id, view.sha256],
+    queryKey: ["pixels", id.member, id.id, view.sha256, id.withdrawn],
     queryFn: () => loadPixels(id, view),
     enabled,
     staleTime: Infinity,

@@ -66,18 +66,6 @@ export const page = {
   thirdPerson: ["an adjudicator", "un árbitro", "um árbitro", "un arbitre"],
   annotatorNo: ["Annotator {number}", "Anotador {number}", "Anotador {number}", "Annotateur {number}"],
   unnamed: ["Author not shared", "Autor no compartido", "Autor não compartilhado", "Auteur non partagé"],
-  partial: [
-    "The owner does not share all fields of this scan.",
-    "El titular no comparte todos los campos de este escaneo.",
-    "O titular não compartilha todos os campos deste escaneamento.",
-    "Le propriétaire ne partage pas tous les champs de ce scan.",
-  ],
-  uncovered: [
-    "No agreement in force covers this scan any more.",
-    "Ningún acuerdo vigente cubre ya este escaneo.",
-    "Nenhum acordo em vigor cobre mais este escaneamento.",
-    "Aucun accord en vigueur ne couvre plus ce scan.",
-  ],
   imagesWithheld: [
     "The owner does not share the images of this scan.",
     "El titular no comparte las imágenes de este escaneo.",
@@ -163,7 +151,13 @@ export const page = {
   captured: ["Captured at", "Capturado el", "Capturado em", "Acquis le"],
   scanner: ["Scanner", "Escáner", "Escâner", "Scanner"],
   licence: ["Licence", "Licencia", "Licença", "Licence"],
-  enteredBy: ["Entered by", "Ingresado por", "Inserido por", "Saisi par"],
   annotated: ["Annotations changed", "Anotaciones modificadas", "Anotações alteradas", "Annotations modifiées"],
   agreedBy: ["Agreed by {partners}", "Conformidad de {partners}", "Concordância de {partners}", "Accord : {partners}"],
+  blind: [
+    "The annotations are hidden, so that you can annotate this scan independently.",
+    "Las anotaciones están ocultas para que pueda anotar este escaneo de forma independiente.",
+    "As anotações estão ocultas para que você possa anotar este escaneamento de forma independente.",
+    "Les annotations sont masquées pour vous permettre d’annoter ce scan de façon indépendante.",
+  ],
+  reveal: ["Show the annotations", "Mostrar las anotaciones", "Mostrar as anotações", "Afficher les annotations"],
 } satisfies Messages;

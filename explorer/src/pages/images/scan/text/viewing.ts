@@ -51,6 +51,12 @@ export const viewing = {
     "O explorador não exibe arquivos {format}. Baixe o original e abra-o no programa do escâner.",
     "L’explorateur n’affiche pas les fichiers {format}. Téléchargez l’original et ouvrez-le dans le logiciel du scanner.",
   ],
+  notUploaded: [
+    "This node does not have the file of this view. Upload the file with the command line.",
+    "Este nodo no tiene el archivo de esta vista. Cargue el archivo con la línea de comandos.",
+    "Este nó não tem o arquivo desta vista. Envie o arquivo pela linha de comando.",
+    "Ce nœud n’a pas le fichier de cette vue. Téléversez le fichier en ligne de commande.",
+  ],
   notServed: [
     "This image is no longer available: the scan was withdrawn, its current version has other files, or its sharing has ended.",
     "Esta imagen ya no está disponible: el escaneo fue retirado, su versión vigente tiene otros archivos o dejó de compartirse.",
