@@ -151,8 +151,10 @@ fn object(
     annotators: usize,
     matches: &Matches,
 ) -> Object {
-    let closeness =
-        |a: &usize| -> f64 { members.iter().filter_map(|b| overlap(matches, *a, *b)).sum() };
+    // An empty `sum` of floats is -0, which is not a valid overlap in a record.
+    let closeness = |a: &usize| {
+        members.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
+    };
     let votes = |a: &usize| {
         members.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
     };
