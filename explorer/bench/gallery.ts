@@ -1,8 +1,8 @@
 /**
  * Measures the time from opening the gallery until all 50 previews of a page are loaded, in Chromium.
  *
- * Run it with `npm test -- bench/gallery.ts`. Each round files 50 new scans at Brazil's node, so that the node has no
- * preview of them. IMAGE sets their size in pixels; ROUNDS sets the number of rounds.
+ * Run it with `npm test -- bench/gallery.ts`. Each first visit is to 50 new scans at Brazil's node, in a new browser
+ * profile. IMAGE sets their size in pixels; ROUNDS sets the number of rounds.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -28,7 +28,8 @@ function picture(): Buffer {
 async function fileScans(page: Page, image: Buffer, prefix: string): Promise<void> {
   const headers = { Origin: login(MEMBER, "annotator").url };
   const { pseudonym } = await (await page.request.get("/v1/session")).json();
-  const time = "2026-03-14T09:30:00Z";
+  // The node renders the thumbnails of the newest scans in advance.
+  const time = new Date().toISOString().replace(/\.\d+/, "");
   const records = [];
   for (let number = 0; number < SCANS; number++) {
     const reference = `${prefix}/${number}`;
@@ -72,13 +73,20 @@ async function visit(page: Page, path: string): Promise<number> {
 
 story("a gallery page of 50 previews", async ({ open }) => {
   const image = picture();
-  const times = { "first visit": [] as number[], "repeated visit": [] as number[] };
-  for (let round = 0; round < Number(ROUNDS); round++) {
-    const [page, prefix] = [await open(MEMBER, "annotator", "/favicon.svg", { viewport }), `BENCH-${unique()}`];
-    await fileScans(page, image, prefix);
-    for (const list of Object.values(times)) list.push(await visit(page, `/images?reference=${prefix}`));
-    await page.context().close();
-  }
+  const times = {
+    "first visit, directly after the filing": [],
+    "first visit, 15 s later": [],
+    "repeated visit": [],
+  } as Record<string, number[]>;
+  const [direct, later, repeated] = Object.values(times);
+  for (let round = 0; round < Number(ROUNDS); round++)
+    for (const visits of [[direct, repeated], [later]]) {
+      const [page, prefix] = [await open(MEMBER, "annotator", "/favicon.svg", { viewport }), `BENCH-${unique()}`];
+      await fileScans(page, image, prefix);
+      if (visits[0] === later) await page.waitForTimeout(15_000);
+      for (const list of visits) list.push(await visit(page, `/images?reference=${prefix}`));
+      await page.context().close();
+    }
   console.log(
     `| 50 previews of 16-bit PNG files, ${IMAGE}, ${Math.round(image.length / 1000)} KB each | median ms | slowest ms | under 1 s |`,
   );

@@ -35,6 +35,13 @@ pub struct ScanCover {
     pub height: u64,
 }
 
+impl ScanCover {
+    /// Whether the format has previews.
+    pub fn has_preview(&self) -> bool {
+        ["png", "tiff"].contains(&self.format.as_str())
+    }
+}
+
 /// A scan without its annotations. A field that an agreement withholds is absent.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ScanOutline {
@@ -239,6 +246,11 @@ impl Catalogue {
         self.records.contains(&(member.into(), id))
     }
 
+    /// Returns the scans in the order of the gallery.
+    pub fn scans(&self) -> impl Iterator<Item = (&ScanKey, &ScanOutline)> {
+        self.scans.iter().map(|(key, scan)| (key, &scan.outline))
+    }
+
     /// Returns up to `limit` matching scans that follow `after`.
     pub fn page(&self, filter: &ScanFilter, after: Option<&ScanKey>, limit: usize) -> ScanPage {
         let (mut page, mut last) = (ScanPage::default(), None);
@@ -267,7 +279,7 @@ fn cover(document: &Value) -> Option<ScanCover> {
             height: it["height"].as_u64()?,
         })
     });
-    images.min_by_key(|it| !["png", "tiff"].contains(&it.format.as_str()))
+    images.min_by_key(|it| !it.has_preview())
 }
 
 fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, LabelUse)> {

@@ -68,6 +68,7 @@ impl Library {
         let (scans, renders) = (Live::new(exchange.clone()), Arc::new(Semaphore::new(MAX_RENDERS)));
         let library = Arc::new(Library { exchange, scans, renders });
         owner::spawn_task("library", library.clone().follow());
+        owner::spawn_task("thumbnails", library.clone().prepare());
         library
     }
 

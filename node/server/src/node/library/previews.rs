@@ -3,7 +3,7 @@
 use std::{
     collections::VecDeque,
     panic::catch_unwind,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -11,7 +11,8 @@ use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
 use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize, preview};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
-use tokio::time::timeout;
+use precinto_records::RecordType::ReferenceData;
+use tokio::time::{sleep, timeout};
 
 use super::Library;
 use crate::node::{exchange::vault_error, owner};
@@ -31,9 +32,19 @@ const MAX_THUMBNAILS: usize = 2_000;
 /// Total size of the cached thumbnails, in bytes.
 const MAX_CACHED_BYTES: usize = 32 * 1024 * 1024;
 
+/// The size that the explorer's gallery requests.
+const GALLERY: PreviewSize = PreviewSize { width: 320, deep: false };
+
+/// Number of the newest scans whose thumbnails are rendered in advance: two pages of the gallery.
+const PREPARED: usize = 100;
+
+/// Interval at which the node looks for thumbnails to render in advance.
+const PREPARE_EVERY: Duration = Duration::from_secs(5);
+
 type Key = (RecordRef, Hash, PreviewSize);
 
-/// Small previews, the most recently rendered first. They are never written to disk.
+/// Small previews, the most recently rendered first. They are never written to disk. An empty preview
+/// marks a file that must not be rendered in advance again.
 #[derive(Default)]
 pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
 
@@ -44,6 +55,7 @@ impl Thumbnails {
 
     fn insert(&self, key: Key, png: Vec<u8>) {
         let (mut cached, mut bytes) = (self.lock(), 0);
+        cached.retain(|it| it.0 != key);
         cached.push_front((key, png));
         cached.truncate(MAX_THUMBNAILS);
         cached.retain(|(_, png)| {
@@ -77,15 +89,63 @@ impl Library {
         let key = (record, file, size);
         // The first chunk is subject to the same access rules as the preview.
         self.exchange.chunk(key.0.clone(), file, 0).await?;
-        if let Some(png) = self.scans.latest().await?.0.thumbnails.get(&key) {
+        let cached = self.scans.latest().await?.0.thumbnails.get(&key);
+        if let Some(png) = cached.filter(|it| !it.is_empty()) {
             return Ok(png);
         }
         let png = self.render(&key.0, file, size).await?;
+        self.cache(key, png.clone()).await?;
+        Ok(png)
+    }
+
+    async fn cache(&self, key: Key, png: Vec<u8>) -> Result<(), NodeError> {
         let (scans, _) = self.scans.latest().await?;
         if scans.catalogue.has(&key.0.owner, key.0.id) {
-            scans.thumbnails.insert(key, png.clone());
+            scans.thumbnails.insert(key, png);
         }
-        Ok(png)
+        Ok(())
+    }
+
+    /// Renders the thumbnails of the newest scans in advance, one at a time, once the library is in use.
+    pub(super) async fn prepare(self: Arc<Self>) {
+        loop {
+            sleep(PREPARE_EVERY).await;
+            if self.scans.is_in_use().await
+                && let Err(error) = self.prepare_newest().await
+            {
+                tracing::debug!(%error, "failed to render thumbnails in advance");
+            }
+        }
+    }
+
+    /// Uses only files that the node has: a request to a partner would look like a reader's interest.
+    async fn prepare_newest(&self) -> Result<(), NodeError> {
+        let ((scans, _), exchange) = (self.scans.latest().await?, self.exchange.clone());
+        let missing = owner::blocking(move || {
+            let keys = scans.catalogue.scans().take(PREPARED).filter_map(|(scan, outline)| {
+                let file =
+                    outline.cover.as_ref().filter(|it| it.has_preview())?.sha256.parse().ok()?;
+                Some((
+                    RecordRef {
+                        owner: scan.member.clone(),
+                        record_type: ReferenceData,
+                        id: scan.id,
+                    },
+                    file,
+                    GALLERY,
+                ))
+            });
+            let is_here = |file: &Hash| {
+                exchange.vault.file(file).is_ok_and(|it| it.is_some_and(|it| it.complete))
+            };
+            Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_here(&it.1)))
+        });
+        for key in missing.await {
+            // A reader who requests the preview gets the error.
+            let png = self.render(&key.0, key.1, GALLERY).await.unwrap_or_default();
+            self.cache(key, png).await?;
+        }
+        Ok(())
     }
 
     async fn render(
