@@ -108,7 +108,7 @@ struct RecordHit {
 ///
 /// The text may be: the beginnings of words in an operator's name (accents and case are ignored); an
 /// operator's identifier, with or without its scheme; an authorization number; a consignment's
-/// identifier; the reference of a control result; the id of a record or transaction; the digest of a
+/// identifier; the reference of a control result or scan; the id of a record or transaction; the digest of a
 /// document; or a block height. Names and records are returned only to roles that may read them, and
 /// these reads are reported to the records' owners.
 #[utoipa::path(
@@ -280,7 +280,7 @@ impl Search<'_> {
         Ok(answer.and_then(|(found, _)| found))
     }
 
-    /// Finds records by id, and control results by reference and by consignment identifier.
+    /// Finds records by id, and control results and scans by reference and by consignment identifier.
     async fn records(&mut self) -> Result<Vec<(RecordType, KeptRecord)>, ApiError> {
         let mut found = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
@@ -295,10 +295,11 @@ impl Search<'_> {
                 }
             }
         }
-        let results = RecordType::ControlResult;
-        if may_read(self.state, self.caller, results).await {
-            for terms in control_terms(self.text) {
-                found.extend(self.find(results, terms).await?.into_iter().map(|it| (results, it)));
+        for of in [RecordType::ControlResult, RecordType::ReferenceData] {
+            if may_read(self.state, self.caller, of).await {
+                for terms in record_terms(self.text) {
+                    found.extend(self.find(of, terms).await?.into_iter().map(|it| (of, it)));
+                }
             }
         }
         Ok(distinct(found, |(_, it)| (it.version.member.clone(), it.version.id)))
@@ -369,8 +370,8 @@ fn equivalent((scheme, identifier): &(Scheme, String)) -> Option<(Scheme, String
     Some((other, other.normalize_lenient(&text).ok()?))
 }
 
-/// Returns the alternative search terms of a control result.
-fn control_terms(text: &str) -> Vec<Terms> {
+/// Returns the alternative search terms of a control result or scan.
+fn record_terms(text: &str) -> Vec<Terms> {
     let mut all = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
         all.push_mut(Terms::default()).reference(&reference);

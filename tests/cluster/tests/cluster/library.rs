@@ -57,6 +57,9 @@ async fn a_partner_views_images_until_they_are_erased() {
     network.pool(TYPE, &[1, 2]).await;
     scans(&partner, 1).await;
     assert!(partner.library_report(None).await.unwrap().unshared.is_empty());
+    let reference = partner.scans(&ScanQuery::default()).await.unwrap().scans.remove(0).reference;
+    let found = get(&network, "officer", &format!("search?q={}", reference.unwrap())).await;
+    assert_eq!(found.json::<Value>().await.unwrap()["records"][0]["id"], *id);
     for _rendered_then_cached in 0..2 {
         let preview = get(&network, "officer", &thumbnail).await.bytes().await.unwrap();
         let preview = image::load_from_memory_with_format(&preview, ImageFormat::Png).unwrap();
