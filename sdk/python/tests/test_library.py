@@ -160,7 +160,10 @@ def connection(network: Network, node: int = URUGUAY) -> list[str]:
 
 @pytest.fixture(name="build")
 def build_command(network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Build:
-    def build(output: str, *options: str, node: int = URUGUAY, name: str = "set") -> Built:
+    def build(
+        output: str, *options: str, node: int = URUGUAY, name: str = "set", clean: bool = True
+    ) -> Built:
+        options += ("--unannotated",) * clean
         capsys.readouterr()
         status = main(
             ["build", str(tmp_path / name), "--format", output, *options, *connection(network, node)]
@@ -242,6 +245,12 @@ def test_a_coco_set_has_the_consensus_and_says_what_is_left_out(network: Network
     ((_, (x, y, width, height)),) = shapes[tiff["sha256"]]
     with PIL.Image.open(built.directory / tiff["file"]) as loaded:
         assert loaded.point(lambda it: 255 * (it == 255)).getbbox() == (x, y, x + width, y + height)
+
+
+def test_a_scan_that_nobody_annotated_is_no_negative_by_default(build: Build) -> None:
+    built = build("coco", clean=False)
+    assert ("clean", 0, "not-annotated") in built.left_out
+    assert "--unannotated" in built.out
 
 
 def test_a_yolo_set_equals_the_export_of_each_record(
@@ -422,7 +431,14 @@ def test_an_interrupted_build_resumes(network: Network, build: Build, tmp_path: 
         (signal.SIGKILL, "manifest", -signal.SIGKILL),
     ):
         command = [sys.executable, "-c", INTERRUPTED, str(sent.value), name]
-        command += ["build", str(tmp_path / "set"), "--format", "yolo", *connection(network)]
+        command += [
+            "build",
+            str(tmp_path / "set"),
+            "--format",
+            "yolo",
+            "--unannotated",
+            *connection(network),
+        ]
         environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
         done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
         assert (done.returncode, "Traceback" in done.stderr) == (status, False), done.stderr

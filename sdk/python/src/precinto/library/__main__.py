@@ -74,6 +74,11 @@ def _parser() -> argparse.ArgumentParser:
     )
     add("--boxes", action="store_true", help="write the box around each polygon instead of the polygon")
     add("--unreviewed", action="store_true", help="include scans that only one person annotated")
+    add(
+        "--unannotated",
+        action="store_true",
+        help="include scans without annotations as empty, if their record states no irregularity",
+    )
     add("--research", action="store_true", help="include records whose licence allows only research")
     add(
         "--wait",

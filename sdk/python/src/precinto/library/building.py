@@ -43,6 +43,7 @@ def build(client: Client, asked: Namespace) -> Summary:
             validation=asked.validation,
             research=asked.research,
             unreviewed=asked.unreviewed,
+            unannotated=asked.unannotated,
             terms=cache(client.library.terms),
             spool=spool,
         )

@@ -30,6 +30,7 @@ class Selection:
     validation: Decimal
     research: bool
     unreviewed: bool
+    unannotated: bool
     terms: Callable[[str], AgreedTerms]
     """Returns the terms of an agreement."""
     spool: Spool
@@ -74,6 +75,11 @@ class Selection:
                     raise LeftOutError(Reason.UNSETTLED, "the annotators disagree; adjudicate the scan")
                 if not by_image[position]:
                     _check_negative(record, document)
+                    # Such an image can still show harmless objects that have a label, such as pallets.
+                    if scan.review.state is ReviewState.NONE and not self.unannotated:
+                        raise LeftOutError(
+                            Reason.NOT_ANNOTATED, "nobody annotated the scan; see --unannotated"
+                        )
                 entry.views.append(self._view(position, images[position], by_image[position]))
             except LeftOutError as error:
                 entry.leave_out(error, position)

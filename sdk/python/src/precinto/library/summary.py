@@ -24,7 +24,7 @@ _EXPLANATIONS = {
     Reason.OTHER_TAXONOMY: "labelled with another table; see --table",
     Reason.UNREVIEWED: "one annotator and no review; --unreviewed includes them",
     Reason.UNSETTLED: "an object awaits adjudication",
-    Reason.NOT_ANNOTATED: "no annotation, and not known to be free of irregularities",
+    Reason.NOT_ANNOTATED: "no annotation; --unannotated includes those without irregularities",
     Reason.IMAGE_WITHHELD: "the agreement withholds the image",
     Reason.UNSUPPORTED_FORMAT: "neither PNG nor TIFF",
     Reason.UNKNOWN_LABEL: "a label is not in this version of the table; see --table-version",
