@@ -12,6 +12,7 @@ import { NotFound, Page } from "../ui/layout";
 import { useMembers } from "../ui/marks";
 import { Account } from "./Account";
 import { messages } from "./messages";
+import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
 
@@ -94,7 +95,7 @@ export function Frame(): ReactElement {
             {!current ? (
               <NotFound />
             ) : allowed(current) ? (
-              <current.page />
+              <SectionPage section={current} />
             ) : (
               <Page title={t("refused")}>
                 <ErrorNote error={new ApiError("role-required")} />

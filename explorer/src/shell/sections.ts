@@ -1,12 +1,12 @@
 /** The sections of the navigation. Each is loaded on first use, and routes everything below its path. */
-import { type ComponentType, lazy } from "react";
+import type { ComponentType } from "react";
 import type { Role, Session } from "../api/session";
 import type { messages } from "./messages";
 
 export interface Section {
   name: keyof typeof messages;
   path: string;
-  page: ComponentType;
+  load: () => Promise<{ default: ComponentType }>;
   /** The roles that may use the section; every role if absent. */
   roles?: Role[];
 }
@@ -15,21 +15,21 @@ const READERS: Role[] = ["inspector", "officer", "supervisor", "analyst", "audit
 const IMAGE_READERS: Role[] = ["annotator", "officer", "supervisor", "analyst", "auditor"];
 
 export const SECTIONS: Section[] = [
-  { name: "today", path: "/", page: lazy(() => import("../pages/today")) },
-  { name: "operators", path: "/operators", page: lazy(() => import("../pages/operators")) },
-  { name: "controls", path: "/controls", page: lazy(() => import("../pages/controls")), roles: READERS },
-  { name: "analytics", path: "/analytics", page: lazy(() => import("../pages/analytics")), roles: READERS },
-  { name: "images", path: "/images", page: lazy(() => import("../pages/images")), roles: IMAGE_READERS },
-  { name: "sharing", path: "/sharing", page: lazy(() => import("../pages/sharing")) },
-  { name: "documents", path: "/documents", page: lazy(() => import("../pages/documents")) },
-  { name: "tables", path: "/tables", page: lazy(() => import("../pages/tables")) },
-  { name: "ledger", path: "/ledger", page: lazy(() => import("../pages/ledger")) },
-  { name: "governance", path: "/governance", page: lazy(() => import("../pages/governance")) },
-  { name: "audit", path: "/audit", page: lazy(() => import("../pages/audit")) },
-  { name: "admin", path: "/admin", page: lazy(() => import("../pages/admin")), roles: ["admin"] },
+  { name: "today", path: "/", load: () => import("../pages/today") },
+  { name: "operators", path: "/operators", load: () => import("../pages/operators") },
+  { name: "controls", path: "/controls", load: () => import("../pages/controls"), roles: READERS },
+  { name: "analytics", path: "/analytics", load: () => import("../pages/analytics"), roles: READERS },
+  { name: "images", path: "/images", load: () => import("../pages/images"), roles: IMAGE_READERS },
+  { name: "sharing", path: "/sharing", load: () => import("../pages/sharing") },
+  { name: "documents", path: "/documents", load: () => import("../pages/documents") },
+  { name: "tables", path: "/tables", load: () => import("../pages/tables") },
+  { name: "ledger", path: "/ledger", load: () => import("../pages/ledger") },
+  { name: "governance", path: "/governance", load: () => import("../pages/governance") },
+  { name: "audit", path: "/audit", load: () => import("../pages/audit") },
+  { name: "admin", path: "/admin", load: () => import("../pages/admin"), roles: ["admin"] },
 ];
 
-export const SEARCH: Section = { name: "search", path: "/search", page: lazy(() => import("../pages/search")) };
+export const SEARCH: Section = { name: "search", path: "/search", load: () => import("../pages/search") };
 
 /** Returns the address of a record's page, if the record has one that the account may open. */
 export function recordPath(
