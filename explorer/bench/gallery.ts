@@ -59,34 +59,46 @@ async function fileScans(page: Page, image: Buffer, prefix: string): Promise<voi
   );
 }
 
-/** Returns the milliseconds since the start of the navigation, so the application's own start is included. */
-async function visit(page: Page, path: string): Promise<number> {
-  await page.goto(path, { waitUntil: "commit" });
-  const loaded = await page.waitForFunction(
+/** Returns the page's clock when all previews are loaded. */
+async function loaded(page: Page): Promise<number> {
+  const time = await page.waitForFunction(
     (scans) =>
       [...document.images].filter((it) => it.complete && it.naturalWidth > 0).length === scans && performance.now(),
     SCANS,
     { polling: 10 },
   );
-  return Number(await loaded.jsonValue());
+  return Number(await time.jsonValue());
+}
+
+/** Opens the gallery as a link within the running explorer does. */
+async function follow(page: Page, path: string): Promise<number> {
+  const began = await page.evaluate((path) => (history.pushState(null, "", path), performance.now()), path);
+  return (await loaded(page)) - began;
+}
+
+/** Loads the whole application again. The page's clock starts with the navigation. */
+async function reload(page: Page): Promise<number> {
+  await page.reload({ waitUntil: "commit" });
+  return loaded(page);
 }
 
 story("a gallery page of 50 previews", async ({ open }) => {
   const image = picture();
-  const times = {
-    "first visit, directly after the filing": [],
-    "first visit, 15 s later": [],
-    "repeated visit": [],
-  } as Record<string, number[]>;
-  const [direct, later, repeated] = Object.values(times);
+  const [direct, later, reloaded]: number[][] = [[], [], []];
   for (let round = 0; round < Number(ROUNDS); round++)
-    for (const visits of [[direct, repeated], [later]]) {
-      const [page, prefix] = [await open(MEMBER, "annotator", "/favicon.svg", { viewport }), `BENCH-${unique()}`];
+    for (const first of [direct, later]) {
+      const [page, prefix] = [await open(MEMBER, "annotator", "/", { viewport }), `BENCH-${unique()}`];
       await fileScans(page, image, prefix);
-      if (visits[0] === later) await page.waitForTimeout(15_000);
-      for (const list of visits) list.push(await visit(page, `/images?reference=${prefix}`));
+      if (first === later) await page.waitForTimeout(15_000);
+      first.push(await follow(page, `/images?reference=${prefix}`));
+      if (first === later) reloaded.push(await reload(page));
       await page.context().close();
     }
+  const times = {
+    "first visit, 15 s after the filing": later,
+    "first visit, directly after the filing": direct,
+    "reload of the whole application": reloaded,
+  };
   console.log(
     `| 50 previews of 16-bit PNG files, ${IMAGE}, ${Math.round(image.length / 1000)} KB each | median ms | slowest ms | under 1 s |`,
   );
