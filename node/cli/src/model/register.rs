@@ -124,8 +124,10 @@ impl Register {
         let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
         let faults = &checked.results.first().context("the node returned no result")?.faults;
         if faults.iter().any(|it| it.pointer == "/classifier" && it.code == "unknown-field") {
-            let message = "this network's model registry does not accept image classifiers yet";
-            let hint = "the members must install a contract `models` that has the schema model/2";
+            let message =
+                "the node files model cards under the schema model/1, which has no classifiers";
+            let hint =
+                "upgrade the node; if a table schema-model is in force, publish model/2 in it";
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
         let path = self.directory.join(CARD);
