@@ -408,7 +408,7 @@ def test_an_undelivered_file_fails_the_build_until_it_comes(network: Network, bu
 
 
 INTERRUPTED = """
-import os, sys
+import os, signal, sys
 from precinto.library.__main__ import main
 
 def interrupt(event, arguments):
@@ -416,6 +416,8 @@ def interrupt(event, arguments):
         sent.append(True)
         os.kill(os.getpid(), int(sys.argv[1]))
 
+# A background job inherits an ignored SIGINT.
+signal.signal(signal.SIGINT, signal.default_int_handler)
 sent = []
 sys.addaudithook(interrupt)
 sys.exit(main(sys.argv[3:]))
