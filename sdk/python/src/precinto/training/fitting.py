@@ -43,12 +43,14 @@ def fit_head(features: Floats, truth: Flags) -> Head:
     mean, spread = features.mean(axis=0), features.std(axis=0)
     # The floor keeps a feature that hardly varies in training from dominating on other images.
     spread += 0.1 * spread.mean() + 1e-3
+    # This scaling equals the regularization parameter, whose name differs between releases of scikit-learn.
+    spread /= _INVERSE_PENALTY**0.5
     scaled = features - mean
     scaled /= spread
     weight = np.zeros((truth.shape[1], features.shape[1]), np.float32)
     bias = np.zeros(truth.shape[1], np.float32)
     for label in np.flatnonzero(learnable(truth)):
-        regression = LogisticRegression(C=_INVERSE_PENALTY, class_weight="balanced", max_iter=2000)
+        regression = LogisticRegression(class_weight="balanced", max_iter=2000)
         regression.fit(scaled, truth[:, label])
         weight[label] = regression.coef_[0] / spread
         bias[label] = regression.intercept_[0] - weight[label] @ mean
