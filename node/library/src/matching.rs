@@ -9,8 +9,8 @@ use crate::shape::{Budget, Shape};
 /// The IoU from which two shapes mark the same object: one half, less a margin for rounding.
 const SAME_OBJECT: f64 = 0.5 - 1e-9;
 
-/// Steps for one document, about a second of work: enough for 5,000 boxes, or for several hundred
-/// pairs of polygons with 100 corners.
+/// Steps for one document: enough for 5,000 boxes, or for several hundred pairs of polygons with 100
+/// corners.
 const STEPS: usize = 100_000_000;
 
 /// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
