@@ -5,12 +5,12 @@
 #   QUICK=1                      a short form that shows that it works; docs/BENCHMARKS.md stays as it is
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh
+scripts/setup.sh chaos
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-quick=() given=20000 pooled=100000
-if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) given=500 pooled=4000; fi
+quick=() links=() given=20000 pooled=100000
+if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) links=(--round-trip-ms 50 --mbit 20 --seconds 2) given=500 pooled=4000; fi
 sizes="${BENCH_SIZES:-10000 100000}"
 [ ${#quick[@]} -eq 0 ] || sizes=2000
 
@@ -37,6 +37,8 @@ if [ -d benches/steps ]; then
   cargo bench --workspace --bench '*' -- "${quick[@]}"
 fi
 load network "${quick[@]}" --out "$results/network.json"
+# This measurement needs user namespaces. The other tables do not depend on it.
+load links "${links[@]}" --out "$results/links.json" || echo "bench: slow links were NOT measured" >&2
 load import --rows "$((pooled * 10))" --out "$results/import.json"
 load exchange --records "$given" --out "$results/exchange.json"
 load analytics --results "$pooled" --out "$results/analytics.json"

@@ -24,6 +24,7 @@ mod failover;
 mod growth;
 mod import;
 mod keys;
+mod links;
 mod lists;
 mod machine;
 mod network;
@@ -100,6 +101,10 @@ enum Command {
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]
         records: u32,
     },
+    /// Measure commit latency, throughput and elections over slow links between network namespaces
+    Links(links::LinkArgs),
+    /// Kill the leader under load; `network` includes this measurement
+    Failover,
     /// One workload
     Point(PointArgs),
 }
@@ -197,6 +202,14 @@ async fn main() -> anyhow::Result<()> {
         }
         Command::Explorer { records } => {
             serde_json::to_value(explorer::measure(*records as usize).await?)?
+        }
+        Command::Links(args) => serde_json::to_value(links::measure(args).await?)?,
+        Command::Failover => {
+            let mut bench = Bench::start(None).await?;
+            bench.fill(Extent::new(false).records).await?;
+            let failover = failover::measure(&mut bench).await?;
+            say(format_args!("{failover:.1?}"))?;
+            serde_json::to_value(failover)?
         }
         Command::Point(args) => {
             let bench =

@@ -53,7 +53,8 @@ impl Bench {
         Self::boot(network).await
     }
 
-    async fn boot(mut network: Network) -> Bench {
+    /// Starts the voters of `network`, and enrols an officer of each voter's member.
+    pub(crate) async fn boot(mut network: Network) -> Bench {
         for voter in VOTERS {
             network.boot(voter);
         }

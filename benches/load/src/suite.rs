@@ -15,7 +15,7 @@ pub(crate) struct Extent {
     /// How long each workload goes on.
     pub(crate) seconds: f64,
     /// Records that can be asked for.
-    records: u64,
+    pub(crate) records: u64,
     /// Rows of a list.
     rows: usize,
     /// Control results filed at once.

@@ -36,6 +36,22 @@ pub fn renew(document: &str, render: impl Fn(&str) -> Option<String>) -> anyhow:
     Ok(renewed + rest)
 }
 
+/// Returns the document with only the table `name` renewed.
+///
+/// # Errors
+/// If the document has no such table, or as [`renew`].
+pub fn renew_one(
+    document: &str,
+    name: &str,
+    render: impl Fn(&str) -> Option<String>,
+) -> anyhow::Result<String> {
+    let begin = document.find(&format!("{BEGIN}{name}{END}"));
+    let (before, marked) = document.split_at(begin.with_context(|| format!("no table {name:?}"))?);
+    let next = marked[BEGIN.len()..].find(BEGIN).map_or(marked.len(), |at| at + BEGIN.len());
+    let (table, after) = marked.split_at(next);
+    Ok(format!("{before}{}{after}", renew(table, render)?))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -51,6 +67,14 @@ mod tests {
         assert_eq!(renewed, expected);
         let again = renew(&renewed, |name| Some(format!("table {name}"))).unwrap();
         assert_eq!(again, renewed);
+    }
+
+    #[test]
+    fn renewing_one_table_leaves_the_others() {
+        let renewed = |name| renew_one(DOCUMENT, name, |_| Some("new".into()));
+        assert_eq!(renewed("x").unwrap(), DOCUMENT.replace("old", "\nnew\n"));
+        assert_eq!(renewed("y").unwrap(), DOCUMENT.replace("--><!--", "-->\n\nnew\n\n<!--"));
+        assert!(renewed("z").is_err());
     }
 
     #[test]

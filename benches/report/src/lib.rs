@@ -16,6 +16,7 @@ pub mod document;
 pub mod explorer;
 pub mod import;
 pub mod library;
+pub mod links;
 pub mod results;
 pub mod steps;
 pub mod tables;

@@ -25,6 +25,9 @@ struct Args {
     /// Where the renewed document goes; in its own place if not given
     #[arg(long)]
     to: Option<PathBuf>,
+    /// Renew only the table with this marker name, and leave the others unchanged
+    #[arg(long)]
+    only: Option<String>,
 }
 
 fn main() -> anyhow::Result<()> {
@@ -32,7 +35,10 @@ fn main() -> anyhow::Result<()> {
     let results = read(&args.results, &args.criterion)?;
     let text = fs::read_to_string(&args.document)
         .with_context(|| format!("cannot read {}", args.document.display()))?;
-    let renewed = document::renew(&text, |name| results.table(name))?;
+    let renewed = match &args.only {
+        Some(only) => document::renew_one(&text, only, |name| results.table(name))?,
+        None => document::renew(&text, |name| results.table(name))?,
+    };
     let to = args.to.unwrap_or(args.document);
     fs::write(&to, renewed).with_context(|| format!("cannot write {}", to.display()))
 }
@@ -47,6 +53,8 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
         match name {
             "machine.json" => results.machine = Some(parse(&path)?),
             "network.json" => results.network = Some(parse(&path)?),
+            "failover.json" => results.failover = Some(parse(&path)?),
+            "links.json" => results.links = Some(parse(&path)?),
             "import.json" => results.imports = Some(parse(&path)?),
             "exchange.json" => results.exchange = Some(parse(&path)?),
             "analytics.json" => results.analytics = Some(parse(&path)?),

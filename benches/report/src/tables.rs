@@ -6,8 +6,8 @@ use crate::{
     analytics::Analytics,
     explorer::Explorer,
     results::{
-        Arrival, At, Done, Exchange, GrowthRun, Keys, Kind, Latency, Lists, Machine, NetworkRun,
-        NodeCost, Point,
+        Arrival, At, Done, Exchange, Failover, GrowthRun, Keys, Kind, Latency, Lists, Machine,
+        NetworkRun, NodeCost, Point,
     },
     steps::Step,
     targets::{self, whole},
@@ -28,6 +28,10 @@ pub struct Results {
     pub steps: Vec<Step>,
     /// Networks of three voters.
     pub network: Option<NetworkRun>,
+    /// A separate failover run, which takes precedence over the one in `network`.
+    pub failover: Option<Failover>,
+    /// Networks with slow links.
+    pub links: Option<crate::links::SlowLinks>,
     /// Dry runs of large imports.
     pub imports: Option<crate::import::Imports>,
     /// What partners are given.
@@ -58,7 +62,11 @@ impl Results {
             "threads" => network(|run| threads(&run.points)),
             "endorsement" => network(|run| points(&run.endorsement, |_| true)),
             "attestation" => network(|run| points(&run.attestation, |_| true)),
-            "failover" => network(failover),
+            "failover" => match &self.failover {
+                Some(run) => failover(run),
+                None => network(|run| failover(&run.failover)),
+            },
+            "links" => self.links.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table()),
             "import" => self.imports.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table()),
             "lists" => network(|run| lists(&run.lists)),
             "records" => network(|run| lists(&run.records)),
@@ -276,8 +284,7 @@ fn threads(points: &[Point]) -> String {
     format!("{clients} clients at {at}, {rate} a second; us per transaction:\n\n{}", table.finish())
 }
 
-fn failover(run: &NetworkRun) -> String {
-    let failover = &run.failover;
+fn failover(failover: &Failover) -> String {
     let mut table = Table::new(&["", "p50 ms", "p99 ms", "p99.9 ms", "max ms"]);
     let mut row = |name: &str, of: &Latency| {
         table.row([name.to_owned()].into_iter().chain(latency(of)));
@@ -402,7 +409,7 @@ mod tests {
             tables += 1;
             assert!(name.contains(MISSING), "{name}");
         }
-        assert_eq!(tables, 20, "a table is missing from the document");
+        assert_eq!(tables, 21, "a table is missing from the document");
     }
 
     #[test]

@@ -6,7 +6,7 @@ use precinto_cluster_tests::{NODES, VOTERS};
 
 use crate::{
     dice::Dice,
-    links::{Fate, Rule},
+    links::{Fate, Rule, SlowLink},
 };
 
 /// Faults of a round.
@@ -37,7 +37,7 @@ pub enum Fault {
     FullDisk(Target),
     /// Its clock is so many milliseconds off.
     ClockOff(Target, i64),
-    /// Packets between nodes are lost, late or doubled.
+    /// Packets between nodes are lost, late or doubled, or pass a slow link.
     Links(Vec<Rule>),
 }
 
@@ -115,7 +115,7 @@ fn links(dice: &mut Dice) -> Vec<Rule> {
     let count = dice.within(1..=2) as usize;
     let some = dice.some(&NODES, count);
     let rest: Vec<u64> = NODES.into_iter().filter(|node| !some.contains(node)).collect();
-    match dice.within(0..=5) {
+    match dice.within(0..=6) {
         // A split.
         0 | 1 => vec![rule(&some, &rest, Fate::Cut), rule(&rest, &some, Fate::Cut)],
         // They hear, and are not heard; or the reverse.
@@ -126,6 +126,7 @@ fn links(dice: &mut Dice) -> Vec<Rule> {
             let pair = dice.some(&VOTERS, 2);
             vec![rule(&pair, &pair, Fate::Cut)]
         }
+        5 => vec![rule(&NODES, &NODES, Fate::Slow(SlowLink::INTERNATIONAL))],
         _ => {
             let delay = dice.millis(5..=150);
             let jitter = dice.millis(0..=100);
@@ -196,6 +197,15 @@ mod tests {
         assert_eq!(kinds(ALL), 6);
         assert_eq!(kinds(Kinds { links: false, disks: true }), 5);
         assert_eq!(kinds(Kinds { links: false, disks: false }), 4);
+    }
+
+    #[test]
+    fn the_slow_link_is_drawn() {
+        let is_slow = |rule: &Rule| rule.fate == Fate::Slow(SlowLink::INTERNATIONAL);
+        assert!(many(ALL).iter().any(|planned| match &planned.fault {
+            Fault::Links(rules) => rules.iter().any(is_slow),
+            _ => false,
+        }));
     }
 
     #[test]

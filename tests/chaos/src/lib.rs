@@ -7,7 +7,8 @@
 //! healed, and must be: all nodes are ready, clients are served again, every transaction gets a final
 //! status. What clients were told is compared with the ledger, which is the same at all nodes; each
 //! register's history must be linearizable; and what the stopped nodes have on their disks must be
-//! whole. Then the nodes start again, and the next round begins.
+//! whole. Then the nodes start again, and the next round begins. [`slow`] is a fixed scenario without
+//! random faults: a bulk import over slow links.
 //!
 //! # Invariants
 //! * A seed and the means of the machine decide what is done and when, and who writes what. Nothing
@@ -28,6 +29,7 @@ mod ledger;
 pub mod links;
 mod pool;
 pub mod site;
+pub mod slow;
 pub mod told;
 mod trial;
 

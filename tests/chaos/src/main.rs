@@ -1,12 +1,14 @@
 //! `precinto-chaos`: rounds of faults, until one finds something.
 
 use std::{
+    path::PathBuf,
     process::ExitCode,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use clap::Parser;
-use precinto_chaos::{Trial, inside, say, site::Means};
+use precinto_chaos::{Trial, inside, say, site::Means, slow};
+use precinto_cluster_tests::Program;
 
 /// Rounds on one network. Its ledger would fill the disks of more, and a failure is repeated from the
 /// beginning of its network.
@@ -26,10 +28,22 @@ struct Options {
     /// During how many seconds of a round faults begin.
     #[arg(long, default_value_t = 8)]
     seconds: u64,
+    /// Run the fixed scenario instead of rounds: import 1,000 records at 200 ms round trip and 2 Mbit/s.
+    #[arg(long, conflicts_with_all = ["rounds", "seed", "seconds"])]
+    slow_link: bool,
+    /// Binary that the nodes run. The default is the one beside this program.
+    #[arg(long)]
+    binary: Option<PathBuf>,
 }
 
 fn main() -> ExitCode {
     let mut options = Options::parse();
+    if let Some(binary) = &options.binary
+        && let Err(error) = Program::choose(binary)
+    {
+        say(format_args!("cannot use {}: {error}", binary.display()));
+        return ExitCode::FAILURE;
+    }
     let runtime = tokio::runtime::Runtime::new().expect("threads can be started");
     let _in_runtime = runtime.enter();
     let (means, reason) = match inside::enter() {
@@ -40,10 +54,14 @@ fn main() -> ExitCode {
         }
     };
     if let Some(reason) = reason {
-        precinto_cluster_tests::skip(
-            "chaos::links_and_disks",
-            &format!("namespaces are not allowed ({reason})"),
-        );
+        let test = if options.slow_link { "chaos::slow_link" } else { "chaos::links_and_disks" };
+        precinto_cluster_tests::skip(test, &format!("namespaces are not allowed ({reason})"));
+    }
+    if options.slow_link {
+        if let Some(links) = &means.links {
+            runtime.block_on(slow::check(links));
+        }
+        return ExitCode::SUCCESS;
     }
     let seed = *options.seed.get_or_insert_with(clock_seed);
     runtime.block_on(run(&options, seed, &means));

@@ -2,9 +2,14 @@
 
 use std::{
     ffi::{OsStr, OsString},
+    io,
     path::{Path, PathBuf},
     process::Command,
+    sync::OnceLock,
 };
+
+/// The binary that [`Program::choose`] selected.
+static CHOSEN: OnceLock<PathBuf> = OnceLock::new();
 
 /// The built `precinto`.
 #[derive(Debug)]
@@ -13,9 +18,18 @@ pub struct Program {
 }
 
 impl Program {
-    /// The program of the same build as the running test.
+    /// Selects the binary for all networks that this process creates from now on.
+    ///
+    /// # Errors
+    /// If the file does not exist, or a binary was already selected.
+    pub fn choose(path: &Path) -> io::Result<()> {
+        let chosen = CHOSEN.set(path.canonicalize()?);
+        chosen.map_err(|_| io::Error::other("a binary was already selected"))
+    }
+
+    /// Returns the selected binary, or else that of the same build as the running test.
     pub(crate) fn find() -> Program {
-        let path = build_directory().join("precinto");
+        let path = CHOSEN.get().cloned().unwrap_or_else(|| build_directory().join("precinto"));
         assert!(
             path.exists(),
             "there is no {}: build it with `cargo build --workspace --bins` (make test does)",

@@ -6,7 +6,7 @@ use std::{
     ffi::OsString,
     fs::File,
     io::{self, Read, Write},
-    net::Ipv4Addr,
+    net::{Ipv4Addr, UdpSocket},
     os::{
         fd::{AsFd, AsRawFd},
         unix::fs::OpenOptionsExt,
@@ -18,7 +18,7 @@ use std::{
 use rustix::{
     fs::OFlags,
     ioctl::{self, Setter, opcode},
-    thread::{UnshareFlags, unshare_unsafe},
+    thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space, unshare_unsafe},
 };
 use tokio::io::unix::AsyncFd;
 
@@ -57,6 +57,16 @@ impl Namespace {
         };
         // Namespaces are of threads, and this one would never find back.
         thread::spawn(make).join().expect("making a namespace does not panic")
+    }
+
+    /// Opens a UDP socket in the namespace.
+    pub(super) fn bind(&self, address: Ipv4Addr) -> io::Result<UdpSocket> {
+        let bind = || -> io::Result<UdpSocket> {
+            move_into_link_name_space(self.0.as_fd(), Some(LinkNameSpaceType::Network))?;
+            UdpSocket::bind((address, 0))
+        };
+        // A socket stays in its namespace after the thread has ended.
+        thread::scope(|scope| scope.spawn(bind).join()).expect("binding a socket does not panic")
     }
 
     /// The command whose last arguments are run in it.

@@ -8,13 +8,28 @@
 
 mod cable;
 mod switch;
+mod wan;
 
-use std::{collections::BTreeMap, ffi::OsString, io, net::Ipv4Addr, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    ffi::OsString,
+    io,
+    net::Ipv4Addr,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use crate::dice::Dice;
 use cable::{Cable, Namespace};
 use switch::Switch;
 pub use switch::{Fate, Rule};
+pub use wan::SlowLink;
+
+/// Payload of each packet of [`Links::echo`].
+pub const ECHO_BYTES: usize = 1_400;
+
+/// Longest wait for a packet of [`Links::echo`].
+const ECHO_WITHIN: Duration = Duration::from_secs(10);
 
 /// Number of the clients' own cable, which no rule is about.
 const CLIENTS: u64 = 254;
@@ -58,7 +73,31 @@ impl Links {
         self.namespaces[&node].command()
     }
 
-    /// Packets that were sent so far, and those of them that a rule lost.
+    /// Sends UDP packets from one node's namespace to another's, and one byte back. Returns the elapsed time. Blocks
+    /// the calling thread, so the switch must run on other threads.
+    ///
+    /// # Errors
+    /// If a packet is lost.
+    pub fn echo(&self, from: u64, to: u64, packets: usize) -> io::Result<Duration> {
+        let sender = self.namespaces[&from].bind(address(from))?;
+        let receiver = self.namespaces[&to].bind(address(to))?;
+        for (socket, peer) in [(&sender, &receiver), (&receiver, &sender)] {
+            socket.connect(peer.local_addr()?)?;
+            socket.set_read_timeout(Some(ECHO_WITHIN))?;
+        }
+        let (began, mut buffer) = (Instant::now(), [0; ECHO_BYTES]);
+        for _ in 0..packets {
+            sender.send(&buffer)?;
+        }
+        for _ in 0..packets {
+            receiver.recv(&mut buffer)?;
+        }
+        receiver.send(&[0])?;
+        sender.recv(&mut buffer)?;
+        Ok(began.elapsed())
+    }
+
+    /// Packets that were sent so far, and those of them that a rule or a full queue lost.
     pub fn packets(&self) -> (u64, u64) {
         self.switch.packets()
     }

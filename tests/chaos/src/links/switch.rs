@@ -11,9 +11,15 @@ use std::{
     time::Duration,
 };
 
-use tokio::{sync::Semaphore, time::sleep};
+use tokio::{
+    sync::{Notify, Semaphore},
+    time::{Instant, sleep, timeout_at},
+};
 
-use super::cable::Cable;
+use super::{
+    cable::Cable,
+    wan::{SlowLink, Wan},
+};
 use crate::dice::Dice;
 
 /// More than a packet of a cable, which is of 1500 bytes.
@@ -38,6 +44,8 @@ pub enum Fate {
         /// Chance that one arrives twice, per mille.
         twice: u64,
     },
+    /// Packets pass a wide-area link, with its delay, rate and queues.
+    Slow(SlowLink),
 }
 
 /// What becomes of packets from some nodes to some others.
@@ -56,6 +64,7 @@ impl fmt::Display for Rule {
         let Rule { from, to, fate } = self;
         match fate {
             Fate::Cut => write!(f, "{from:?} to {to:?} cut"),
+            Fate::Slow(link) => write!(f, "{from:?} to {to:?} slow ({link})"),
             Fate::Poor { delay, jitter, lost, twice } => write!(
                 f,
                 "{from:?} to {to:?} {delay:?} late and up to {jitter:?} more, {lost} of 1000 lost, {twice} twice"
@@ -70,6 +79,9 @@ pub(super) struct Switch {
     number: fn(Ipv4Addr) -> u64,
     rules: Mutex<Rules>,
     on_the_way: Arc<Semaphore>,
+    wan: Mutex<Wan>,
+    /// Signals that a packet has entered `wan`.
+    queued: Notify,
     packets: AtomicU64,
     lost: AtomicU64,
 }
@@ -93,12 +105,15 @@ impl Switch {
             number,
             rules,
             on_the_way,
+            wan: Mutex::default(),
+            queued: Notify::new(),
             packets: AtomicU64::new(0),
             lost: AtomicU64::new(0),
         });
         for &from in switch.cables.keys() {
             tokio::spawn(switch.clone().carry(from));
         }
+        tokio::spawn(switch.clone().drain_wan());
         switch
     }
 
@@ -107,13 +122,36 @@ impl Switch {
         self.rules().in_force = rules;
     }
 
-    /// Packets that came so far, and those of them that a rule lost.
+    /// Packets that came so far, and those of them that a rule or a full queue lost.
     pub(super) fn packets(&self) -> (u64, u64) {
-        (self.packets.load(Ordering::Relaxed), self.lost.load(Ordering::Relaxed))
+        let lost = self.lost.load(Ordering::Relaxed) + self.wan().dropped;
+        (self.packets.load(Ordering::Relaxed), lost)
     }
 
     fn rules(&self) -> MutexGuard<'_, Rules> {
         self.rules.lock().expect("nothing panics while it holds the rules")
+    }
+
+    fn wan(&self) -> MutexGuard<'_, Wan> {
+        self.wan.lock().expect("the model does not panic")
+    }
+
+    /// Delivers the packets of slow links. One task delivers all of them, which preserves their order.
+    async fn drain_wan(self: Arc<Self>) {
+        loop {
+            let arrived = self.wan().receive(Instant::now());
+            if let Some(packet) = arrived {
+                let to = destination(&packet).expect("`carry` has checked the header");
+                self.cables[&to].send(&packet);
+                continue;
+            }
+            let due = self.wan().next_due();
+            match due {
+                // The timeout and a new packet both mean that the model needs another look.
+                Some(due) => timeout_at(due, self.queued.notified()).await.unwrap_or(()),
+                None => self.queued.notified().await,
+            }
+        }
     }
 
     async fn carry(self: Arc<Self>, from: Ipv4Addr) {
@@ -123,11 +161,19 @@ impl Switch {
             let Some(to) = destination(packet).filter(|to| self.cables.contains_key(to)) else {
                 continue;
             };
-            let arrivals = self.rules().arrivals((self.number)(from), (self.number)(to));
+            let (sender, receiver) = ((self.number)(from), (self.number)(to));
+            let arrivals = self.rules().arrivals(sender, receiver);
+            let slow = self.rules().slow_link(sender, receiver);
             self.packets.fetch_add(1, Ordering::Relaxed);
             self.lost.fetch_add(u64::from(arrivals.is_empty()), Ordering::Relaxed);
             for delay in arrivals {
-                self.deliver(to, packet, delay);
+                match slow {
+                    Some(link) => {
+                        self.wan().send(Instant::now(), link, (sender, receiver), delay, packet);
+                        self.queued.notify_one();
+                    }
+                    None => self.deliver(to, packet, delay),
+                }
             }
         }
     }
@@ -147,6 +193,14 @@ impl Switch {
 }
 
 impl Rules {
+    /// Returns the first slow link that a rule puts between two nodes.
+    fn slow_link(&self, from: u64, to: u64) -> Option<SlowLink> {
+        self.in_force.iter().find_map(|rule| match rule.fate {
+            Fate::Slow(link) if rule.from.contains(&from) && rule.to.contains(&to) => Some(link),
+            _ => None,
+        })
+    }
+
     /// After which times a packet arrives: never, once, or more often.
     fn arrivals(&mut self, from: u64, to: u64) -> Vec<Duration> {
         let mut arrivals = vec![Duration::ZERO];
@@ -154,7 +208,11 @@ impl Rules {
             if !rule.from.contains(&from) || !rule.to.contains(&to) {
                 continue;
             }
-            let Fate::Poor { delay, jitter, lost, twice } = rule.fate else { return Vec::new() };
+            let (delay, jitter, lost, twice) = match rule.fate {
+                Fate::Cut => return Vec::new(),
+                Fate::Slow(_) => continue,
+                Fate::Poor { delay, jitter, lost, twice } => (delay, jitter, lost, twice),
+            };
             if self.dice.per_mille(twice) {
                 arrivals.push(arrivals[0]);
             }
