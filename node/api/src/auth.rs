@@ -23,6 +23,9 @@ use crate::{
 /// Header that marks a request which must not extend a session's idle time.
 const BACKGROUND: &str = "precinto-background";
 
+/// Headers with which a reverse proxy names its client.
+const PROXY_HEADERS: [&str; 3] = ["x-forwarded-for", "forwarded", "x-real-ip"];
+
 /// The logged-in account of a request.
 #[derive(Clone)]
 pub(crate) struct Caller(Login);
@@ -99,14 +102,15 @@ pub(crate) async fn require_account(
 }
 
 /// Lets a request for `/metrics` pass: an auditor's, or one from this machine where the node's
-/// configuration says so.
+/// configuration says so. A request that a proxy on this machine forwarded is not local.
 pub(crate) async fn require_metrics_access(
     State(state): State<AppState>,
     request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
     let local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
-    if !(local && state.metrics_open_on_loopback) {
+    let proxied = PROXY_HEADERS.iter().any(|name| request.headers().contains_key(*name));
+    if proxied || !(local && state.metrics_open_on_loopback) {
         log_in(&state, &request)?.require(Role::Auditor)?;
     }
     Ok(next.run(request).await)
