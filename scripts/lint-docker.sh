@@ -49,7 +49,7 @@ for package in $(instructions | sed '1,/^FROM debian/d' | grep -o 'apt-get insta
   fi
 done
 
-for needed in '^USER ' '^HEALTHCHECK ' '^STOPSIGNAL SIGTERM'; do
+for needed in '^USER ' '^HEALTHCHECK ' '^STOPSIGNAL SIGTERM' ' ca-certificates ' '^ENV PRECINTO_HEALTH=.*/livez$'; do
   instructions | sed '1,/^FROM debian/d' | grep -Eq "$needed" || complain "the image lacks $needed"
 done
 [ "$failed" -eq 0 ] && echo "lint-docker: $FILE is consistent with the repository"

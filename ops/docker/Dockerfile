@@ -1,6 +1,6 @@
 # A node of Precinto on Debian 12. Build it from the root of the repository:
-#   docker build --file ops/docker/Dockerfile --tag precinto .
-# Run it with the node's directory (precinto network init) as a volume owned by user 10001:
+#   docker build --file ops/docker/Dockerfile --build-arg PRECINTO_COMMIT="$(git rev-parse --short HEAD)" --tag precinto .
+# Run it with the network directory (precinto network init) as a volume owned by user 10001:
 #   docker run --volume /srv/precinto:/network --publish 7701:7701 precinto /network/nodes/1
 FROM rust:1.95-slim-bookworm AS build
 # scripts/env.sh is for bash.
@@ -10,6 +10,7 @@ WORKDIR /precinto
 COPY scripts scripts
 RUN scripts/setup.sh
 COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml ./
+COPY .cargo .cargo
 COPY sdk sdk
 COPY node node
 COPY contracts contracts
@@ -20,25 +21,33 @@ COPY docs docs
 COPY schemas schemas
 COPY network-configs network-configs
 ENV CARGO_TARGET_DIR=/build
+# The commit that `precinto --version` names; the build context has no .git.
+ARG PRECINTO_COMMIT
+# The binary embeds the contracts and the explorer, so they are built first.
 RUN scripts/build-contracts.sh \
  && scripts/build-explorer.sh \
  && . scripts/env.sh \
  && cargo build --release --locked --package precinto
 
 FROM debian:bookworm-slim
-# The library that the program is linked with, and what HEALTHCHECK uses: see scripts/lint-docker.sh.
+# The binary links RocksDB and verifies outbound HTTPS with the CA certificates. HEALTHCHECK uses curl.
+# A new named volume takes the owner of its mount point; ops/compose mounts volumes below /volumes.
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends librocksdb7.8 curl \
+ && apt-get install --yes --no-install-recommends librocksdb7.8 ca-certificates curl \
  && rm -rf /var/lib/apt/lists/* \
- && useradd --system --uid 10001 --home-dir /network --shell /usr/sbin/nologin precinto
+ && useradd --system --uid 10001 --home-dir /network --shell /usr/sbin/nologin precinto \
+ && install -d -o 10001 -g 10001 -m 0700 /network /volumes/1 /volumes/2 /volumes/3
 COPY --from=build /build/release/precinto /usr/local/bin/precinto
 COPY --from=build /build/contracts /usr/local/share/precinto/contracts
 COPY --from=build /precinto/network-configs /usr/local/share/precinto/network-configs
 USER 10001:10001
 WORKDIR /network
-# Where this node's interface answers; the same as `api` in its node.toml.
-ENV PRECINTO_HEALTH=http://127.0.0.1:8701/readyz
-HEALTHCHECK --interval=15s --timeout=5s --start-period=30s CMD curl --fail --silent --show-error "$PRECINTO_HEALTH"
+# The port must match `api` in node.toml. The check is for liveness: a restart cannot repair a lost quorum.
+# The second attempt reaches a node with TLS, whose certificate does not name 127.0.0.1; it sends no credentials.
+ENV PRECINTO_HEALTH=http://127.0.0.1:8701/livez
+HEALTHCHECK --interval=15s --timeout=5s --start-period=60s \
+  CMD curl --fail --silent --noproxy '*' --max-time 2 "$PRECINTO_HEALTH" \
+   || curl --fail --silent --show-error --noproxy '*' --max-time 2 --insecure "https:${PRECINTO_HEALTH#*:}"
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["precinto", "--log-format", "json", "node", "run"]
 CMD ["/network/nodes/1"]
