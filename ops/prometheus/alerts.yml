@@ -1,13 +1,20 @@
-# Alert rules for a Precinto node; docs/METRICS.md says what to do about each.
-# Scrape every node with its own instance label:
-#   scrape_configs:
-#     - job_name: precinto
-#       scrape_interval: 15s
-#       authorization: {credentials_file: /etc/prometheus/precinto-auditor.token}
-#       static_configs: [{targets: ["127.0.0.1:8701"]}]
+# Alert rules for a Precinto node. docs/METRICS.md and docs/OPERATIONS.md say what to do about each.
+# prometheus.yml shows how to scrape the nodes; `promtool test rules alerts.test.yml` tests the rules.
 groups:
   - name: precinto
     rules:
+      # These series exist for ten minutes after an event. increase() alone misses an event before the first scrape
+      # (second term), and one after a restart that brings the counter back to its old value (third term).
+      - record: precinto:alarms:recent
+        expr: >-
+          increase(precinto_alarms_total[10m]) > 0
+          or (precinto_alarms_total > 0 unless last_over_time(precinto_alarms_total[1d] offset 10m))
+          or (precinto_alarms_total > 0 and on (job, instance) time() - process_start_time_seconds < 600)
+      - record: precinto:void_transactions:recent
+        expr: >-
+          increase(precinto_transactions_total{outcome="void"}[10m]) > 0
+          or (precinto_transactions_total{outcome="void"} > 0 unless last_over_time(precinto_transactions_total{outcome="void"}[1d] offset 10m))
+          or (precinto_transactions_total{outcome="void"} > 0 and on (job, instance) time() - process_start_time_seconds < 600)
       - alert: PrecintoDown
         expr: up{job="precinto"} == 0
         for: 1m
@@ -19,7 +26,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has no leader: no majority of voters is reachable"}
       - alert: PrecintoHistoryContradicted
-        expr: increase(precinto_alarms_total{kind=~"contradiction|split"}[10m]) > 0
+        expr: precinto:alarms:recent{kind=~"contradiction|split"}
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }}: members signed different histories; compare the evidence"}
       - alert: PrecintoMisconduct
@@ -27,7 +34,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "node {{ $labels.node }} of {{ $labels.member }} has proven misconduct: see the evidence on {{ $labels.instance }}"}
       - alert: PrecintoBlockRefused
-        expr: increase(precinto_alarms_total{kind=~"block|stalled"}[10m]) > 0
+        expr: precinto:alarms:recent{kind=~"block|stalled"}
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: a leader's block was refused; the leader's clock or software is faulty"}
       - alert: PrecintoModuleMissing
@@ -83,11 +90,15 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: the store {{ $labels.store }} stalls writes"}
       - alert: PrecintoVoidTransactions
-        expr: increase(precinto_transactions_total{outcome="void"}[10m]) > 0
+        expr: precinto:void_transactions:recent
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: the leader ordered invalid transactions"}
       - alert: PrecintoServerErrors
-        expr: sum by (instance) (rate(precinto_http_requests_total{status="500"}[5m])) > 0
+        expr: >-
+          sum by (instance) (
+            rate(precinto_http_requests_total{status="500"}[5m]) > 0
+            or (precinto_http_requests_total{status="500"} unless last_over_time(precinto_http_requests_total{status="500"}[1d] offset 5m))
+          )
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} returns HTTP 500 errors; see its log"}
@@ -106,6 +117,47 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: the leader changes often"}
       - alert: PrecintoVaultDamaged
-        expr: precinto_vault_defects > 0 or increase(precinto_alarms_total{kind="vault"}[10m]) > 0
+        expr: precinto_vault_defects > 0 or precinto:alarms:recent{kind="vault"}
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }}: the vault is missing own records, is damaged or cannot be wiped; run precinto fsck"}
+      - alert: PrecintoTwoBlocks
+        expr: precinto:alarms:recent{kind="two-blocks"}
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }}: received two different blocks for one log position; check the evidence"}
+      - alert: PrecintoPeerMessageDropped
+        expr: precinto:alarms:recent{kind=~"raft-message|bad-checkpoint|checkpoint-within-block|malformed-gossip"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: dropped an invalid message ({{ $labels.kind }}); the log names the peer"}
+      - alert: PrecintoSnapshotRefused
+        expr: precinto:alarms:recent{kind="snapshot"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a peer offered an invalid snapshot; the log names the peer"}
+      - alert: PrecintoSnapshotFailed
+        expr: precinto:alarms:recent{kind="no-snapshot"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: failed to create the snapshot that a peer needs; see the log"}
+      - alert: PrecintoRecordRefused
+        expr: precinto:alarms:recent{kind="record"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: refused a partner's record; the log names the partner and the cause"}
+      - alert: PrecintoQuotaReached
+        expr: precinto:alarms:recent{kind="quota"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a member reached its hourly fetch limit; the log names the member"}
+      - alert: PrecintoAccessReport
+        expr: precinto:alarms:recent{kind="reading"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a partner's access report is missing or shows unusually many reads"}
+      - alert: PrecintoCertificateExpires
+        expr: precinto_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: the TLS certificate expires within 14 days"}
+      - alert: PrecintoCertificateExpired
+        expr: precinto_tls_certificate_expiry_seconds < time()
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }}: the TLS certificate has expired"}
+      - alert: PrecintoCertificateUnusable
+        expr: precinto_tls_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: the TLS certificate or key on disk is unusable; see the log"}

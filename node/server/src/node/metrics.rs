@@ -19,8 +19,9 @@ use self::{
     register::Registrar, storage::StorageMetrics,
 };
 
-/// Kinds of alarms, there from the start so that the first one is seen as an increase.
-const ALARMS: [&str; 17] = [
+/// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
+/// Each needs a rule in `ops/prometheus/alerts.yml`.
+const ALARMS: [&str; 19] = [
     "raft-message",
     "block",
     "two-blocks",
@@ -32,6 +33,8 @@ const ALARMS: [&str; 17] = [
     "split",
     "missing-module",
     "bad-checkpoint",
+    "checkpoint-within-block",
+    "malformed-gossip",
     "disk-full",
     "clock",
     "record",

@@ -1,4 +1,4 @@
-//! What operators are given: the table of metrics, the dashboard, the alerts, the unit.
+//! What operators are given: the table of metrics, the dashboard, the alerts, the unit, the Compose file.
 
 use std::{
     collections::BTreeSet,
@@ -53,7 +53,9 @@ fn the_table_of_metrics_names_what_the_sources_register() {
     let sources = sources::all();
     let metrics = sources.iter().filter(|source| {
         let path = source.path.to_string_lossy();
-        path.starts_with("node/server/src/node/metrics") || path == "node/api/src/metrics.rs"
+        path.starts_with("node/server/src/node/metrics")
+            || path == "node/api/src/metrics.rs"
+            || path == "node/api/src/tls.rs"
     });
     let mut registered = BTreeSet::new();
     for source in metrics {
@@ -97,27 +99,81 @@ fn every_alert_has_a_severity_a_summary_and_metrics_that_exist() {
     let text = read("ops/prometheus/alerts.yml");
     let rules: Vec<&str> = text.split("- alert: ").skip(1).collect();
     assert!(rules.len() > 10);
-    let mut samples = BTreeSet::new();
+    let tests = read("ops/prometheus/alerts.test.yml");
     for rule in rules {
         for needed in ["expr: ", "labels: {severity: ", "annotations: {summary: "] {
             assert!(rule.contains(needed), "{needed} in {rule}");
         }
-        let expression = rule.lines().find_map(|line| line.trim().strip_prefix("expr: "));
-        samples.extend(metrics_in(expression.expect("an expression")));
+        let name = rule.lines().next().expect("a name");
+        assert!(tests.contains(&format!("alertname=\"{name}\"")), "no unit test fires {name}");
     }
-    assert_documented("alerts.yml", &samples);
-    let rules = root().join("ops/prometheus/alerts.yml");
-    run_where_there("promtool", Command::new("promtool").args(["check", "rules"]).arg(rules));
+    assert_documented("alerts.yml", &metrics_in(&text));
+    for arguments in [["check", "config", "prometheus.yml"], ["test", "rules", "alerts.test.yml"]] {
+        let mut command = Command::new("promtool");
+        command.args(arguments).current_dir(root().join("ops/prometheus"));
+        run_where_there("promtool", &mut command);
+    }
+}
+
+/// Returns the string literals that directly follow `prefix` in `text`.
+fn literals_after<'a>(text: &'a str, prefix: &'a str) -> impl Iterator<Item = &'a str> {
+    text.split(prefix).skip(1).filter_map(|rest| rest.strip_prefix('"')?.split('"').next())
+}
+
+#[test]
+fn every_alarm_kind_starts_at_zero_and_has_an_alert() {
+    let metrics = read("node/server/src/node/metrics.rs");
+    let (_, list) = metrics.split_once("const ALARMS").expect("the list of alarm kinds");
+    let (list, _) = list.split_once("];").expect("the end of the list");
+    let kinds: BTreeSet<&str> = list.split('"').skip(1).step_by(2).collect();
+
+    let mut raised = BTreeSet::new();
+    for source in sources::all() {
+        if !source.path.starts_with("node/server") && !source.path.starts_with("node/core") {
+            continue;
+        }
+        for (_, line) in source.product_lines() {
+            let arm = line.contains("Alarm::").then_some("=> (");
+            let calls = ["alarms.with_label_values(&[", "self.alarm(", "self.dropped("];
+            for prefix in calls.into_iter().chain(arm) {
+                raised.extend(literals_after(line, prefix).map(str::to_owned));
+            }
+        }
+    }
+    assert_eq!(raised.iter().map(String::as_str).collect::<BTreeSet<_>>(), kinds);
+
+    let rules = read("ops/prometheus/alerts.yml");
+    let matchers = literals_after(&rules, "{kind=").chain(literals_after(&rules, "{kind=~"));
+    let mut alerted: BTreeSet<&str> = matchers.flat_map(|it| it.split('|')).collect();
+    // These alarms are lasting conditions, so their alerts follow a gauge.
+    for (kind, expression) in [
+        ("misconduct", "precinto_misconduct > 0"),
+        ("disk-full", "precinto_disk_full == 1"),
+        ("clock", "precinto_clock_off == 1"),
+    ] {
+        assert!(rules.contains(expression), "no rule for {kind}");
+        alerted.insert(kind);
+    }
+    assert_eq!(alerted, kinds);
+}
+
+#[test]
+fn the_compose_file_is_valid() {
+    let mut command = Command::new("docker-compose");
+    command.args(["config", "--quiet"]).current_dir(root().join("ops/compose"));
+    run_where_there("docker-compose", &mut command);
 }
 
 #[test]
 fn the_unit_is_one_that_systemd_takes_and_calls_hardened() {
     let unit = read("ops/systemd/precinto@.service");
+    let families = unit.lines().find_map(|line| line.strip_prefix("RestrictAddressFamilies="));
+    assert!(families.is_some_and(|it| it.contains("AF_NETLINK")), "0.0.0.0 needs netlink");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("systemd");
     fs::create_dir_all(&folder).expect("cargo's folder is ours");
     // The program need not be installed here.
     let file: PathBuf = folder.join("precinto@1.service");
-    fs::write(&file, unit.replace("/usr/local/bin/precinto", "/bin/true")).expect("a file");
+    fs::write(&file, unit.replace("/usr/bin/precinto", "/bin/true")).expect("a file");
     let verify = |arguments: &[&str]| {
         let mut command = Command::new("systemd-analyze");
         command.args(arguments).arg(&file);

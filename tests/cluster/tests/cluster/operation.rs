@@ -1,8 +1,8 @@
 //! What those who run a node see of it.
 
-use std::{collections::BTreeSet, fs, path::Path, time::Duration};
+use std::{collections::BTreeSet, env, fs, path::Path, process::Command, time::Duration};
 
-use precinto_cluster_tests::{Author, Load, NODES, Network, Node, VOTERS, eventually};
+use precinto_cluster_tests::{Author, Load, NODES, Network, Node, VOTERS, built, eventually};
 use serde_json::{Value, json};
 
 /// Every crate of ours says all it has to say.
@@ -119,7 +119,11 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
     let mut load = Load::start(author, vec![network.client(VOTERS[0])]);
     load.goes_on(10).await;
     load.finish().await;
-    let documented = documented();
+    let voids = r#"precinto_transactions_total{outcome="void"}"#;
+    assert_eq!(network.node(1).metrics().await.get(voids), Some(0.0));
+    let mut documented = documented();
+    // These nodes serve plain HTTP.
+    documented.retain(|name| !name.starts_with("precinto_tls_"));
     eventually("every documented metric is exported", WITHIN, async || {
         let mut exported = BTreeSet::new();
         // Some are the leader's alone, and any voter may lead by now.
@@ -144,5 +148,34 @@ async fn the_configuration_in_force_is_explained() {
     assert!(text.contains("reserve_mib = 256  # default"), "{text}");
     for secret in secrets(directory) {
         assert!(!text.contains(&secret));
+    }
+}
+
+#[test]
+fn the_compose_network_is_created_once_with_separate_keys_in_each_volume() {
+    let volumes = tempfile::tempdir().unwrap();
+    let nodes = [("1", "uy-dna"), ("2", "br-rfb"), ("3", "pe-sunat")];
+    for (node, _) in nodes {
+        fs::create_dir(volumes.path().join(node)).unwrap();
+    }
+    let binary = built("precinto");
+    let binaries = Path::new(binary.get_program()).parent().unwrap();
+    let init = || {
+        let mut command = Command::new("sh");
+        command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../ops/compose"));
+        command.env("PATH", format!("{}:{}", binaries.display(), env::var("PATH").unwrap()));
+        let done = command.args(["init.sh", "network.toml"]).arg(volumes.path()).output().unwrap();
+        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+        nodes.map(|(node, _)| fs::read(volumes.path().join(node).join("genesis.cbor")).unwrap())
+    };
+    let genesis = init();
+    assert!(genesis.iter().all(|it| *it == genesis[0]));
+    assert_eq!(init(), genesis);
+    for (node, member) in nodes {
+        for (directory, only) in [("nodes", node), ("members", member)] {
+            let entries = fs::read_dir(volumes.path().join(node).join(directory)).unwrap();
+            let names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
+            assert_eq!(names, [only]);
+        }
     }
 }

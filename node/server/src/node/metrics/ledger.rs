@@ -18,6 +18,9 @@ const INTERVAL_SECONDS: &[f64] = &[0.002, 0.005, 0.01, 0.025, 0.1, 0.5, 1.0, 10.
 const BYTES: &[f64] =
     &[512.0, 2048.0, 8192.0, 32_768.0, 131_072.0, 262_144.0, 524_288.0, 1_048_576.0];
 
+/// Exported as zero from the start, so that Prometheus sees the first of each as an increase.
+const OUTCOMES: [&str; 5] = ["committed", "rejected", "void", "expired", "duplicate"];
+
 pub(in crate::node) struct LedgerMetrics {
     transactions: IntCounterVec,
     blocks: IntCounter,
@@ -32,12 +35,16 @@ pub(in crate::node) struct LedgerMetrics {
 
 impl LedgerMetrics {
     pub(super) fn register(to: &Registrar<'_>) -> Result<LedgerMetrics> {
+        let transactions = to.counters(
+            "precinto_transactions_total",
+            "Items of executed blocks, by outcome.",
+            &["outcome"],
+        )?;
+        for outcome in OUTCOMES {
+            transactions.with_label_values(&[outcome]);
+        }
         Ok(LedgerMetrics {
-            transactions: to.counters(
-                "precinto_transactions_total",
-                "Items of executed blocks, by outcome.",
-                &["outcome"],
-            )?,
+            transactions,
             blocks: to.counter("precinto_blocks_total", "Blocks executed since startup.")?,
             block_seconds: to.histogram(
                 "precinto_block_seconds",
