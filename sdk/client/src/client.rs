@@ -15,7 +15,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     error::{ClientError, Problem},
-    proxy,
+    proxy, tls,
     types::{
         BlockDetail, BlocksAnswer, ChannelsAnswer, CheckpointsAnswer, ContractsAnswer, Integrity,
         ItemAnswer, MembersAnswer, NodeStatus, NodesAnswer, QueryAnswer, Readiness, SubmitAnswer,
@@ -80,12 +80,16 @@ impl Client {
         if base.cannot_be_a_base() || !base.has_host() {
             return Err(ClientError::BaseUrl(base_url.into()));
         }
-        // Whoever was first chose the same.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let http =
-            reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT);
-        let http = if proxy::is_local(&base) { http.no_proxy() } else { http }.build()?;
+        let http = http_client(&base, None)?;
         Ok(Client { http, base, authorization: None, accept_irregular_rfc: false })
+    }
+
+    /// Returns a client that trusts only the CA certificates in `pem`, instead of the system's.
+    ///
+    /// # Errors
+    /// If `pem` has no certificate, or an invalid one. Nothing is sent.
+    pub fn with_ca(self, pem: &[u8]) -> Result<Client, ClientError> {
+        Ok(Client { http: http_client(&self.base, Some(pem))?, ..self })
     }
 
     /// Submits a transaction; with `wait`, answers once its status is final or the time is up.
@@ -344,6 +348,15 @@ impl Client {
     ) -> Result<T, ClientError> {
         answer(request).await
     }
+}
+
+fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client> {
+    let builder = || {
+        let http =
+            reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT);
+        if proxy::is_local(base) { http.no_proxy() } else { http }
+    };
+    tls::build(builder, ca)
 }
 
 /// Lets the node collect endorsements before it submits.

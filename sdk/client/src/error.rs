@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use precinto_protocol::transaction::TransactionId;
 
-use crate::types::text::as_optional_text;
+use crate::{proxy, tls, types::text::as_optional_text};
 
 /// The problem document (RFC 9457) of a node's answer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
@@ -42,8 +42,8 @@ pub enum ClientError {
     /// The token has characters that a header cannot carry.
     #[error("the token contains invalid characters")]
     Token,
-    /// The node could not be reached, or the connection broke.
-    #[error("no response from the node{}: {}", crate::proxy::through(.0.url()), .0)]
+    /// The node could not be reached, TLS failed ([`ClientError::is_tls`]), or the connection broke.
+    #[error("{}", describe(.0))]
     Transport(#[from] reqwest::Error),
     /// The node refused, with a reason.
     #[error(transparent)]
@@ -62,6 +62,16 @@ pub enum ClientError {
     /// An event stream sent a message larger than any event.
     #[error("a message of the event stream is too large")]
     MessageTooLarge,
+}
+
+fn describe(error: &reqwest::Error) -> String {
+    match tls::failure(error) {
+        Some(failure) if error.is_builder() => failure,
+        Some(failure) => {
+            format!("{failure} (check the address; Client::with_ca sets a private CA)")
+        }
+        None => format!("no response from the node{}: {error}", proxy::through(error.url())),
+    }
 }
 
 /// Pause before a repetition where the node names none: an election takes about as long.
@@ -83,7 +93,7 @@ impl ClientError {
     /// What to do about it: whether to send the same request again, and when.
     pub fn retry(&self) -> Retry {
         match self {
-            ClientError::Transport(error) if error.is_builder() => Retry::Never,
+            ClientError::Transport(error) if error.is_builder() || self.is_tls() => Retry::Never,
             // Nothing was sent.
             ClientError::Transport(error) if error.is_connect() => Retry::After(RETRY_PAUSE),
             // A body that breaks off is a "decode" error to reqwest, which decodes nothing else here.
@@ -111,15 +121,24 @@ impl ClientError {
         self.retry() != Retry::Never
     }
 
+    /// Whether the TLS configuration is the cause: the node's certificate was refused, the node does not use TLS, or
+    /// the CA certificates are invalid. The request was not sent, and a retry cannot help.
+    pub fn is_tls(&self) -> bool {
+        matches!(self, ClientError::Transport(error) if tls::failure(error).is_some())
+    }
+
     /// Describes a transport error by its root cause, such as "connection refused", and names the proxy if one was used.
     /// Other errors are described as by `Display`.
     pub fn summary(&self) -> String {
         let ClientError::Transport(error) = self else { return self.to_string() };
+        if let Some(failure) = tls::failure(error) {
+            return failure;
+        }
         let mut cause: &dyn std::error::Error = error;
         while let Some(source) = cause.source() {
             cause = source;
         }
-        format!("no response from the node{}: {cause}", crate::proxy::through(error.url()))
+        format!("no response from the node{}: {cause}", proxy::through(error.url()))
     }
 
     /// The node's code, if it gave one.

@@ -35,6 +35,7 @@ mod sse;
 mod tables;
 mod tags;
 mod tlog;
+mod tls;
 pub mod types;
 mod users;
 mod webhooks;

@@ -87,8 +87,20 @@ impl Webhooks {
         node: Arc<dyn NodePort>,
         records: Arc<dyn RecordsPort>,
     ) -> Result<Webhooks, WebhooksError> {
-        let (store, client, running) =
-            (Arc::new(Store::open(file)?), Outbound::new()?, Mutex::default());
+        Self::open_with(file, node, records, Outbound::new()?)
+    }
+
+    /// Opens the webhooks as [`Webhooks::open`] does, and delivers with `client`.
+    ///
+    /// # Errors
+    /// If the file is damaged or may be read by others.
+    pub fn open_with(
+        file: &Path,
+        node: Arc<dyn NodePort>,
+        records: Arc<dyn RecordsPort>,
+        client: Outbound,
+    ) -> Result<Webhooks, WebhooksError> {
+        let (store, running) = (Arc::new(Store::open(file)?), Mutex::default());
         let webhooks = Webhooks { node, records, client, store, running };
         for mut webhook in webhooks.store.all() {
             // A delivery whose end is not stored had a single event.

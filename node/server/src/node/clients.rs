@@ -7,7 +7,7 @@
 use std::{net::SocketAddr, num::NonZero, thread, time::Duration};
 
 use anyhow::Context;
-use precinto_api::Router;
+use precinto_api::{Router, Tls};
 use tokio::{
     net::TcpListener,
     runtime::{Builder, Runtime},
@@ -43,6 +43,7 @@ impl Clients {
     /// and who watches it may end what waits.
     pub(super) async fn serve(
         address: SocketAddr,
+        tls: Option<Tls>,
         router: Router,
         stop: watch::Sender<bool>,
     ) -> anyhow::Result<Clients> {
@@ -66,7 +67,7 @@ impl Clients {
             // A dropped sender means the node is gone: stop, too.
             let _ = stopping.wait_for(|stop| *stop).await;
         };
-        let server = runtime.spawn(precinto_api::serve(listener, router, stopped));
+        let server = runtime.spawn(precinto_api::serve_with(listener, tls, router, stopped));
         Ok(Clients { runtime, server, stop })
     }
 

@@ -108,6 +108,7 @@ impl Rounds {
         tlog: &Arc<Tlog>,
         config: &NodeConfig,
         time: IntGauge,
+        http: Outbound,
     ) -> anyhow::Result<Rounds> {
         if let Some(witnessed) = &*tlog.witnessed.borrow() {
             time.set(witnessed.time_s as i64);
@@ -115,7 +116,7 @@ impl Rounds {
         Ok(Rounds {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
-            http: Outbound::new()?,
+            http,
             file: config.witnessed.clone(),
             time,
         })

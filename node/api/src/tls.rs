@@ -1,0 +1,241 @@
+//! The HTTP server's certificate and key, which are reloaded while the node runs.
+
+use std::{
+    fmt::Display,
+    fs::File,
+    io::Read as _,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use der::{
+    AnyRef, Decode, SliceReader, Tag, Tagged,
+    asn1::{GeneralizedTime, UtcTime},
+};
+use prometheus::{IntGauge, Registry};
+use rustls::{
+    ServerConfig,
+    crypto::ring,
+    pki_types::{
+        CertificateDer, PrivateKeyDer,
+        pem::{self, PemObject},
+    },
+};
+use sha2::{Digest, Sha256};
+use tokio::{task::spawn_blocking, time::sleep};
+use tokio_rustls::TlsAcceptor;
+use zeroize::Zeroizing;
+
+use crate::clock::now_ms;
+
+/// Time between two reads of the certificate and key files.
+const RELOAD_EVERY: Duration = Duration::from_secs(2);
+
+/// Size limit of each file.
+const MAX_FILE_BYTES: u64 = 1 << 20;
+
+/// Paths of the server's certificate and key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TlsFiles {
+    /// PEM certificate chain, starting with the server's own certificate.
+    pub certificate: PathBuf,
+    /// Unencrypted PEM private key: RSA, ECDSA (P-256, P-384) or Ed25519.
+    pub key: PathBuf,
+}
+
+/// A certificate or key file that cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("failed to load the TLS file {}: {cause}", .path.display())]
+pub struct TlsError {
+    path: PathBuf,
+    cause: String,
+}
+
+impl TlsError {
+    fn new(path: &Path, cause: impl Display) -> TlsError {
+        TlsError { path: path.to_owned(), cause: cause.to_string() }
+    }
+}
+
+/// The TLS identity of the HTTP server. Clones share the loaded certificate.
+#[derive(Clone)]
+pub struct Tls {
+    files: TlsFiles,
+    current: Arc<Mutex<Identity>>,
+    expiry: IntGauge,
+    reload_failed: IntGauge,
+}
+
+impl Tls {
+    /// Loads the certificate and key.
+    ///
+    /// # Errors
+    /// If a file is unreadable or invalid, or the key does not match the certificate.
+    pub fn open(files: TlsFiles) -> Result<Tls, TlsError> {
+        let identity = Contents::read(&files)?.parse(&files)?;
+        let gauge = |name: &str, help: &str| IntGauge::new(name, help).expect("the name is valid");
+        let expiry = gauge(
+            "precinto_tls_certificate_expiry_seconds",
+            "Unix time at which the TLS certificate in use expires.",
+        );
+        let reload_failed = gauge(
+            "precinto_tls_reload_failed",
+            "1 while the TLS certificate and key on disk are unusable.",
+        );
+        expiry.set(identity.expiry_s);
+        Ok(Tls { files, current: Arc::new(Mutex::new(identity)), expiry, reload_failed })
+    }
+
+    /// Registers the metrics whose names begin with `precinto_tls_`.
+    ///
+    /// # Errors
+    /// If they are registered already.
+    pub fn register(&self, registry: &Registry) -> prometheus::Result<()> {
+        registry.register(Box::new(self.expiry.clone()))?;
+        registry.register(Box::new(self.reload_failed.clone()))
+    }
+
+    /// Returns the acceptor for a new connection.
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        self.current().acceptor.clone()
+    }
+
+    /// Reloads the files periodically, until the future is dropped. Each failure is logged once.
+    pub(crate) async fn keep_current(self) {
+        let mut reported = None;
+        loop {
+            sleep(RELOAD_EVERY).await;
+            let tls = self.clone();
+            // The task is cancelled only when the runtime shuts down.
+            let Ok(result) = spawn_blocking(move || tls.reload()).await else { return };
+            let failure = result.err();
+            self.reload_failed.set(i64::from(failure.is_some()));
+            if let Some(error) = failure.as_ref().filter(|_| failure != reported) {
+                tracing::warn!(%error, "failed to reload the TLS certificate; the previous one stays in use");
+            }
+            reported = failure;
+        }
+    }
+
+    /// Compares contents, because modification times do not reveal a replaced symbolic link.
+    fn reload(&self) -> Result<(), TlsError> {
+        let contents = Contents::read(&self.files)?;
+        if contents.digest() != self.current().digest {
+            let identity = contents.parse(&self.files)?;
+            let expiry_s = identity.expiry_s;
+            *self.current() = identity;
+            self.expiry.set(expiry_s);
+            tracing::info!(expiry_s, "reloaded the TLS certificate");
+        }
+        Ok(())
+    }
+
+    fn current(&self) -> MutexGuard<'_, Identity> {
+        // The value is replaced in one step, so a panic cannot leave it incomplete.
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A certificate with its matching key.
+struct Identity {
+    acceptor: TlsAcceptor,
+    /// [`Contents::digest`] of the files that it was loaded from.
+    digest: [u8; 32],
+    /// The certificate's `notAfter`, as Unix time.
+    expiry_s: i64,
+}
+
+/// The bytes of both files.
+struct Contents {
+    certificate: Zeroizing<Vec<u8>>,
+    key: Zeroizing<Vec<u8>>,
+}
+
+impl Contents {
+    fn read(files: &TlsFiles) -> Result<Contents, TlsError> {
+        Ok(Contents { certificate: read(&files.certificate)?, key: read(&files.key)? })
+    }
+
+    fn digest(&self) -> [u8; 32] {
+        let mut hasher = Sha256::new();
+        hasher.update(Sha256::digest(self.certificate.as_slice()));
+        hasher.update(self.key.as_slice());
+        hasher.finalize().into()
+    }
+
+    fn parse(&self, files: &TlsFiles) -> Result<Identity, TlsError> {
+        let bad_certificate = |cause: &str| TlsError::new(&files.certificate, cause);
+        let bad_key = |cause: &str| TlsError::new(&files.key, cause);
+        let damaged = "the PEM data is incomplete or damaged";
+
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&self.certificate).collect();
+        let chain = chain.map_err(|_| bad_certificate(damaged))?;
+        let own = chain.first().ok_or_else(|| bad_certificate("it contains no PEM certificate"))?;
+        let expiry = not_after(own)
+            .map_err(|_| bad_certificate("the first certificate is not X.509 version 3"))?;
+
+        let contains = |mark: &[u8]| self.key.windows(mark.len()).any(|it| it == mark);
+        if contains(b"BEGIN ENCRYPTED") || contains(b"4,ENCRYPTED") {
+            return Err(bad_key("the key is encrypted; decrypt it with `openssl pkey`"));
+        }
+        let key = PrivateKeyDer::from_pem_slice(&self.key).map_err(|error| match error {
+            pem::Error::NoItemsFound => bad_key("it contains no PEM private key"),
+            _ => bad_key(damaged),
+        })?;
+
+        let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+            .with_safe_default_protocol_versions()
+            .expect("ring supports TLS 1.2 and 1.3")
+            .with_no_client_auth()
+            .with_single_cert(chain, key)
+            .map_err(|error| match error {
+                rustls::Error::InconsistentKeys(_) => bad_key(&format!(
+                    "the key does not match the first certificate in {}",
+                    files.certificate.display()
+                )),
+                rustls::Error::InvalidCertificate(cause) => {
+                    bad_certificate(&format!("the first certificate is invalid: {cause}"))
+                }
+                _ => bad_key("the key is not RSA (2048 to 4096 bits), P-256, P-384 or Ed25519"),
+            })?;
+        config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        if expiry.as_secs() < now_ms() / 1000 {
+            tracing::warn!(file = %files.certificate.display(), "the TLS certificate has expired");
+        }
+        Ok(Identity {
+            acceptor: TlsAcceptor::from(Arc::new(config)),
+            digest: self.digest(),
+            expiry_s: i64::try_from(expiry.as_secs()).unwrap_or(i64::MAX),
+        })
+    }
+}
+
+fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, TlsError> {
+    let mut bytes = Zeroizing::new(Vec::new());
+    let size = File::open(path)
+        .and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
+        .map_err(|error| TlsError::new(path, error))?;
+    if size as u64 > MAX_FILE_BYTES {
+        return Err(TlsError::new(path, "the file is larger than 1 MiB"));
+    }
+    Ok(bytes)
+}
+
+/// Returns the end of a version 3 certificate's validity (RFC 5280, section 4.1), as Unix time.
+fn not_after(certificate: &[u8]) -> der::Result<Duration> {
+    fn field(sequence: AnyRef<'_>, index: usize) -> der::Result<AnyRef<'_>> {
+        let mut fields = SliceReader::new(sequence.value())?;
+        for _ in 0..index {
+            AnyRef::decode(&mut fields)?;
+        }
+        AnyRef::decode(&mut fields)
+    }
+    let to_be_signed = field(AnyRef::from_der(certificate)?, 0)?;
+    // Version, serial number, signature algorithm and issuer precede the validity.
+    let time = field(field(to_be_signed, 4)?, 1)?;
+    Ok(match time.tag() {
+        Tag::UtcTime => time.decode_as::<UtcTime>()?.to_unix_duration(),
+        _ => time.decode_as::<GeneralizedTime>()?.to_unix_duration(),
+    })
+}

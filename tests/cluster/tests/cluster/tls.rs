@@ -1,0 +1,52 @@
+//! TLS in a real node and in the CLI, on a system without CA certificates.
+
+use std::{fs::OpenOptions, io::Write, process::Command, time::Duration};
+
+use precinto_cluster_tests::Network;
+use tokio::time::{sleep, timeout};
+
+const NO_SYSTEM_CA: [(&str, &str); 2] =
+    [("SSL_CERT_FILE", "/nonexistent"), ("SSL_CERT_DIR", "/nonexistent")];
+
+#[tokio::test]
+async fn nodes_and_the_cli_work_without_the_systems_ca_certificates() {
+    let mut network = Network::make().await;
+    let directory = network.node(1).directory().to_owned();
+    let arguments = "req -x509 -newkey rsa:2048 -nodes -subj /CN=node -keyout tls.key -out tls.pem \
+                     -addext basicConstraints=CA:FALSE -addext";
+    let mut openssl = Command::new("openssl");
+    openssl.args(arguments.split(' ')).arg(format!("subjectAltName=IP:{}", network.address()));
+    assert!(openssl.current_dir(&directory).output().unwrap().status.success());
+    let mut config = OpenOptions::new().append(true).open(directory.join("node.toml")).unwrap();
+    config.write_all(b"\n[tls]\ncertificate = \"tls.pem\"\nkey = \"tls.key\"\n").unwrap();
+    network.set_environment(&NO_SYSTEM_CA);
+    for id in [1, 2, 3] {
+        network.boot(id);
+    }
+    network.ready(&[2, 3]).await;
+
+    let status = |node: &str, options: &[&str]| {
+        let mut command = network.program().command(["--dir"]);
+        command.arg(network.directory()).args(["status", "--at", node]).args(options);
+        let output = command.envs(NO_SYSTEM_CA).env_remove("PRECINTO_CA_FILE").output().unwrap();
+        (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
+    };
+    let (exit, errors) = status("2", &[]);
+    assert_eq!(exit, Some(0), "{errors}");
+
+    let ca = directory.join("tls.pem");
+    let started = async {
+        loop {
+            match status("1", &["--ca-file", ca.to_str().unwrap()]) {
+                (Some(3), _) => sleep(Duration::from_millis(100)).await,
+                result => return result,
+            }
+        }
+    };
+    let (exit, errors) = timeout(Duration::from_secs(60), started).await.unwrap();
+    assert_eq!(exit, Some(0), "{errors}");
+
+    let (exit, errors) = status("1", &[]);
+    assert_eq!(exit, Some(1), "{errors}");
+    assert!(errors.contains("no CA certificates") && errors.contains("--ca-file"), "{errors}");
+}
