@@ -30,12 +30,13 @@ def main() -> int:
     )
     parser.add_argument("--node", required=True, metavar="URL", help="address of the administration's node")
     parser.add_argument("--token-file", required=True, type=Path, help="file with the account's token")
+    parser.add_argument("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
     parser.add_argument("--once", action="store_true", help="run one pass, then exit")
     asked = parser.parse_args()
     for name in ("in", "filed", "refused", "out"):
         (asked.folder / name).mkdir(parents=True, exist_ok=True)
     given = read_given(asked.folder / "out")
-    with Client.from_token_file(asked.node, asked.token_file) as client:
+    with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
         while True:
             began = time.monotonic()
             try:

@@ -280,6 +280,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
     parser.add_argument("--node", required=True, help="address of a node: http://127.0.0.1:8701")
     parser.add_argument("--token-file", required=True, help="file with the token of an auditor or analyst")
+    parser.add_argument("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
     parser.add_argument(
         "--database", required=True, help="connection string: postgresql:///risk?host=/run/postgresql"
     )
@@ -288,7 +289,9 @@ def main() -> int:
     # The client's connections are of no interest to who operates the mirror.
     logging.getLogger("httpx").setLevel(logging.WARNING)
     try:
-        with Client.from_token_file(arguments.node, arguments.token_file) as client:
+        with Client.from_token_file(
+            arguments.node, arguments.token_file, ca_file=arguments.ca_file
+        ) as client:
             Mirror(client, arguments.database).run()
     except (MirrorError, PrecintoError, OSError) as error:
         log.error("%s", error)

@@ -3,7 +3,7 @@
 #
 #   run.sh [NODE_DIR]     a node's directory; the first node of the development network if left out
 #
-# PRECINTO_MIRROR_DIR is where the database lives.
+# PRECINTO_MIRROR_DIR is where the database lives. PRECINTO_CA_FILE names the private CA of a node with TLS.
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 cd "$here/../.."
@@ -27,6 +27,13 @@ printf 'mirror: the database is %s; in another terminal:\n  psql "%s" -c "SELECT
   "$database" "$database"
 
 # The node's own configuration says where it answers.
-api="$(sed -n 's/^api = "\(.*\)"$/\1/p' "$node/node.toml")"
+url="$("$python" -c '
+import sys, tomllib
+node = tomllib.load(sys.stdin.buffer)
+if node.get("tls", {}).get("certificate"):
+    print(node.get("public_url") or "https://" + node["api"])
+else:
+    print("http://" + node["api"])
+' <"$node/node.toml")"
 PYTHONPATH="sdk/python/src" "$python" "$here/precinto_mirror.py" \
-  --node "http://$api" --token-file "$node/tokens/auditor" --database "$database"
+  --node "$url" --token-file "$node/tokens/auditor" --database "$database"

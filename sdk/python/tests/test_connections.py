@@ -51,7 +51,7 @@ def serving(tls=None):
 @pytest.fixture(name="https")
 def server_with_a_private_authority(tmp_path, monkeypatch):
     """The URL of a server whose self-signed certificate is `ca.pem`."""
-    for name in ("SSL_CERT_FILE", "SSL_CERT_DIR"):
+    for name in ("SSL_CERT_FILE", "SSL_CERT_DIR", "PRECINTO_CA_FILE"):
         monkeypatch.delenv(name, raising=False)
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
     name = x509.Name.from_rfc4514_string("CN=customs")
@@ -79,7 +79,10 @@ def height(url, **options):
         return client.members().height
 
 
-@pytest.mark.parametrize(("variable", "name"), [("SSL_CERT_FILE", "ca.pem"), ("SSL_CERT_DIR", "")])
+@pytest.mark.parametrize(
+    ("variable", "name"),
+    [("SSL_CERT_FILE", "ca.pem"), ("SSL_CERT_DIR", ""), ("PRECINTO_CA_FILE", "ca.pem")],
+)
 def test_the_environment_names_the_certificate_authorities(https, tmp_path, monkeypatch, variable, name):
     monkeypatch.setenv(variable, str(tmp_path / name))
     assert height(https) == 3
@@ -87,8 +90,26 @@ def test_the_environment_names_the_certificate_authorities(https, tmp_path, monk
         height(https.replace("127.0.0.1", "localhost"))
 
 
+def test_ca_file_overrides_the_environment(https, tmp_path, monkeypatch):
+    monkeypatch.setenv("PRECINTO_CA_FILE", str(tmp_path / "absent.pem"))
+    with pytest.raises(PrecintoError, match=r"PRECINTO_CA_FILE=.*absent"):
+        height(https)
+    (tmp_path / "token").write_text("t0ken")
+    with Client.from_token_file(https, tmp_path / "token", ca_file=tmp_path / "ca.pem") as client:
+        assert client.members().height == 3
+    with pytest.raises(PrecintoError, match=r"ca_file=.*key\.pem"):
+        height(https, ca_file=tmp_path / "key.pem")
+    with pytest.raises(ValueError, match="no effect"):
+        height(https, ca_file=tmp_path / "ca.pem", http=httpx.HTTPTransport())
+
+
+def test_an_event_stream_does_not_retry_an_untrusted_certificate(https):
+    with Client(https, "t0ken") as client, pytest.raises(PrecintoError, match="certificate verify failed"):
+        next(client.events())
+
+
 def test_an_untrusted_certificate_is_not_retried(https):
-    with pytest.raises(PrecintoError, match="SSL_CERT_FILE") as caught:
+    with pytest.raises(PrecintoError, match=r"ca_file.*SSL_CERT_FILE") as caught:
         height(https)
     assert (caught.value.code, caught.value.retry) == ("unreachable", Retry.NEVER)
 

@@ -46,6 +46,8 @@ class Client:
     Reads, and submissions of signed transactions, are repeated with growing pauses where that can
     help; an officer's commands only if they surely had no effect. Safe to use from several threads.
     Close it, or use it in a `with` statement.
+
+    `ca_file` (default: `PRECINTO_CA_FILE`) is a PEM file of the only certificate authorities to trust.
     """
 
     def __init__(
@@ -55,8 +57,9 @@ class Client:
         *,
         retries: Retries | None = None,
         http: httpx.BaseTransport | None = None,
+        ca_file: str | Path | None = None,
     ) -> None:
-        self._transport = Transport(base_url, token, retries=retries, http=http)
+        self._transport = Transport(base_url, token, retries=retries, http=http, ca_file=ca_file)
         self.aeo = Aeo(self._transport)
         """Authorized Economic Operators."""
         self.control_results = ControlResults(self._transport)
@@ -75,9 +78,11 @@ class Client:
         """Proposals, ballots and the channel's rules."""
 
     @classmethod
-    def from_token_file(cls, base_url: str, token_file: str | Path) -> Client:
+    def from_token_file(
+        cls, base_url: str, token_file: str | Path, *, ca_file: str | Path | None = None
+    ) -> Client:
         """A client with the token in a file (`nodes/<id>/tokens/<account>` of a network's directory)."""
-        return cls(base_url, Path(token_file).read_text(encoding="ascii").strip())
+        return cls(base_url, Path(token_file).read_text(encoding="ascii").strip(), ca_file=ca_file)
 
     def close(self) -> None:
         """Closes its connections."""

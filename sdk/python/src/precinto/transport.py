@@ -9,6 +9,7 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
@@ -58,7 +59,11 @@ class Transport:
         *,
         retries: Retries | None = None,
         http: httpx.BaseTransport | None = None,
+        ca_file: str | Path | None = None,
     ) -> None:
+        if ca_file is not None and http is not None:
+            message = "ca_file has no effect with http: pass verify= to that transport instead"
+            raise ValueError(message)
         if not token.isascii() or not token.isprintable() or " " in token:
             message = "the token contains invalid characters"
             raise ValueError(message)
@@ -66,12 +71,13 @@ class Transport:
         self.reconnect_for = RECONNECT_SECONDS if retries is None else 0.0
         """Default of `Client.events`. The caller's own `Retries` decide when a stream gives up."""
         self._route = _route(http)
+        uses_tls = http is None and httpx.URL(base_url).scheme == "https"
         self._http = httpx.Client(
             base_url=base_url,
             headers={"authorization": f"Bearer {token}"},
             timeout=httpx.Timeout(READ_SECONDS, connect=CONNECT_SECONDS),
             transport=http,
-            verify=_authorities() if http is None and httpx.URL(base_url).scheme == "https" else True,
+            verify=_authorities(ca_file) if uses_tls else True,
             # What HTTP_PROXY says must not send an administration's token elsewhere.
             trust_env=False,
         )
@@ -196,16 +202,21 @@ def _present(query: Query | None) -> dict[str, str | int]:
     return {name: value for name, value in (query or {}).items() if value is not None}
 
 
-def _authorities() -> ssl.SSLContext | bool:
-    """Returns the certificate authorities that the environment names, or `True` for those of httpx."""
-    file, folder = (os.environ.get(it) or None for it in ("SSL_CERT_FILE", "SSL_CERT_DIR"))
+def _authorities(ca_file: str | Path | None) -> ssl.SSLContext | bool:
+    """Returns the certificate authorities of `ca_file` or the environment, or `True` for those of httpx."""
+    if ca_file:
+        option, file, folder = "ca_file", str(ca_file), None
+    else:
+        option = "PRECINTO_CA_FILE" if os.environ.get("PRECINTO_CA_FILE") else "SSL_CERT_FILE"
+        file = os.environ.get(option, "")
+        folder = os.environ.get("SSL_CERT_DIR") if option == "SSL_CERT_FILE" else None
     if not file and not folder:
         return True
     try:
-        return ssl.create_default_context(cafile=file, capath=folder)
+        return ssl.create_default_context(cafile=file or None, capath=folder or None)
     except OSError as error:
-        detail = f"failed to load certificates from SSL_CERT_FILE={file}: {error}"
-        hint = "Set SSL_CERT_FILE to a PEM file of certificate authorities, or unset it."
+        detail = f"failed to load certificates from {option}={file}: {error}"
+        hint = f"Set {option} to a PEM file of certificate authorities, or unset it."
         raise PrecintoError("bad-certificate-file", detail, hint) from error
 
 
@@ -224,7 +235,13 @@ def _transport_errors(route: str) -> Iterator[None]:
     except (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout, httpx.ProxyError) as error:
         detail = f"the node cannot be reached{route}: {error}"
         if "CERTIFICATE_VERIFY_FAILED" in str(error):
-            hint = "Check the node's address. For a private certificate authority, set SSL_CERT_FILE."
+            hint = (
+                "Check the node's address. For a private certificate authority, pass ca_file (--ca-file), "
+                "or set PRECINTO_CA_FILE or SSL_CERT_FILE."
+            )
+            raise PrecintoError("unreachable", detail, hint) from error
+        if "WRONG_VERSION_NUMBER" in str(error):
+            hint = "The node does not use TLS at this address; try http://."
             raise PrecintoError("unreachable", detail, hint) from error
         raise PrecintoError("unreachable", detail, hint, retry=Retry.LATER) from error
     except httpx.TransportError as error:

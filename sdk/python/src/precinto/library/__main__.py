@@ -25,7 +25,7 @@ def main(arguments: list[str]) -> int:
     """Runs the command."""
     asked = _parser().parse_args(arguments)
     try:
-        with Client.from_token_file(asked.node, asked.token_file) as client:
+        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
             summary = build(client, asked)
     except (PrecintoError, BuildError) as error:
         print(error, file=sys.stderr)

@@ -28,7 +28,7 @@ def main(arguments: list[str]) -> int:
     try:
         if asked.command == "verify":
             return _verify(asked)
-        with Client.from_token_file(asked.node, asked.token_file) as client:
+        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
             return (run_import if asked.command == "import" else export)(client, asked)
     except (PrecintoError, ProofError, TableError) as error:
         print(error, file=sys.stderr)

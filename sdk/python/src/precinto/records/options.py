@@ -188,6 +188,7 @@ def add_node(parser: argparse.ArgumentParser) -> None:
     """Adds the options that select the node and the account."""
     parser.add_argument("--node", required=True, metavar="URL", help="address of the administration's node")
     parser.add_argument("--token-file", required=True, type=Path, help="file with the account's token")
+    parser.add_argument("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
 
 
 def _table(text: str) -> Path:
