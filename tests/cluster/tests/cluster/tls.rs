@@ -1,6 +1,6 @@
 //! TLS in a real node and in the CLI, on a system without CA certificates.
 
-use std::{fs::OpenOptions, io::Write, process::Command, time::Duration};
+use std::{process::Command, time::Duration};
 
 use precinto_cluster_tests::Network;
 use tokio::time::{sleep, timeout};
@@ -17,8 +17,8 @@ async fn nodes_and_the_cli_work_without_the_systems_ca_certificates() {
     let mut openssl = Command::new("openssl");
     openssl.args(arguments.split(' ')).arg(format!("subjectAltName=IP:{}", network.address()));
     assert!(openssl.current_dir(&directory).output().unwrap().status.success());
-    let mut config = OpenOptions::new().append(true).open(directory.join("node.toml")).unwrap();
-    config.write_all(b"\n[tls]\ncertificate = \"tls.pem\"\nkey = \"tls.key\"\n").unwrap();
+    let tls = "\n[tls]\ncertificate = \"tls.pem\"\nkey = \"tls.key\"\n";
+    network.node(1).configure("\n[tls]\n", tls);
     network.set_environment(&NO_SYSTEM_CA);
     for id in [1, 2, 3] {
         network.boot(id);
