@@ -39,6 +39,18 @@ pub const CROSS_ORIGIN: &str = "cross-origin";
 pub const ROLE_REQUIRED: &str = "role-required";
 /// Name or password is wrong.
 pub const WRONG_PASSWORD: &str = "wrong-password";
+/// Single sign-on is not configured.
+pub const SSO_DISABLED: &str = "sso-disabled";
+/// The identity provider is unreachable or misconfigured.
+pub const SSO_UNAVAILABLE: &str = "sso-unavailable";
+/// The state, code or ID token of a login is invalid.
+pub const SSO_FAILED: &str = "sso-failed";
+/// None of a person's groups maps to a role.
+pub const SSO_NO_ROLE: &str = "sso-no-role";
+/// The account of an authenticated person is disabled.
+pub const SSO_ACCOUNT_DISABLED: &str = "sso-account-disabled";
+/// The change does not apply to a single sign-on account.
+pub const ACCOUNT_INVALID: &str = "account-invalid";
 /// Too many attempts to log in failed.
 pub const TOO_MANY_ATTEMPTS: &str = "too-many-attempts";
 /// A new password breaks a rule.
@@ -186,6 +198,12 @@ const INTERFACE: &[CodeInfo] = &[
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),
     info(CROSS_ORIGIN, 403, "Cross-origin request", "Open the explorer at this node's own address. A reverse proxy must forward the Host header unchanged. Applications use a bearer token instead of the cookie."),
     info(ROLE_REQUIRED, 403, "Role required", "Ask this node's operator for the role named in the detail, or use another account."),
+    info(SSO_DISABLED, 404, "Single sign-on is not configured", "Log in with a local account, or ask the node's operator to configure `[sso]` in node.toml."),
+    info(SSO_UNAVAILABLE, 503, "Single sign-on is unavailable", "Try again later, or log in with a local account. The node's log names the cause."),
+    info(SSO_FAILED, 401, "Single sign-on failed", "Start the login again. If it keeps failing, contact an admin of this node."),
+    info(SSO_NO_ROLE, 403, "No role at this node", "Ask to be added to a group of the identity provider that has a role at this node."),
+    info(SSO_ACCOUNT_DISABLED, 403, "Account is disabled", "An admin of this node can enable the account (`precinto user enable`)."),
+    info(ACCOUNT_INVALID, 400, "Not possible for a single sign-on account", "Change groups and passwords at the identity provider. Use a local account for API tokens."),
     info(WRONG_PASSWORD, 401, "Wrong name or password", "Check the name and the password. An admin of this node can reset a password (`precinto user passwd`)."),
     info(TOO_MANY_ATTEMPTS, 429, "Too many attempts", "Wait for the time in Retry-After. Each further failure doubles that time."),
     info(WEAK_PASSWORD, 422, "Weak password", "Choose a longer password that is hard to guess, such as four random words."),

@@ -2,11 +2,23 @@
 
 use axum::http::{HeaderMap, HeaderValue, Method, header, uri::Authority};
 
-use crate::{codes, error::ApiError};
+use crate::{codes, error::ApiError, limits::SSO_ATTEMPT};
+
+const SESSION: &str = "precinto-session";
+const ATTEMPT: &str = "precinto-sso";
 
 /// Returns the session token in a request's cookies.
 pub(crate) fn token(headers: &HeaderMap) -> Option<&str> {
-    let prefix = format!("{}=", name(headers));
+    read(headers, SESSION)
+}
+
+/// Returns the cookie of a started single sign-on login.
+pub(crate) fn attempt(headers: &HeaderMap) -> Option<&str> {
+    read(headers, ATTEMPT)
+}
+
+fn read<'a>(headers: &'a HeaderMap, kind: &str) -> Option<&'a str> {
+    let prefix = format!("{}=", name(headers, kind));
     let lines = headers.get_all(header::COOKIE).into_iter();
     // Other applications on the same host may have set cookies that are not ASCII.
     let mut cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
@@ -16,13 +28,22 @@ pub(crate) fn token(headers: &HeaderMap) -> Option<&str> {
 
 /// Returns the `Set-Cookie` value that stores a session token, or that removes the cookie.
 pub(crate) fn set(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
+    write(request, SESSION, token, token.is_none().then_some(0))
+}
+
+/// Returns the `Set-Cookie` value that stores a started single sign-on login, or that removes the cookie.
+pub(crate) fn set_attempt(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
+    write(request, ATTEMPT, value, Some(value.map_or(0, |_| SSO_ATTEMPT.as_secs())))
+}
+
+fn write(request: &HeaderMap, kind: &str, value: Option<&str>, age: Option<u64>) -> HeaderValue {
     let is_https = text(request, "origin").is_some_and(|it| it.starts_with("https://"));
     let cookie = format!(
         "{}={}; HttpOnly; SameSite=Strict; Path=/{}{}",
-        name(request),
-        token.unwrap_or_default(),
+        name(request, kind),
+        value.unwrap_or_default(),
         if is_https { "; Secure" } else { "" },
-        if token.is_none() { "; Max-Age=0" } else { "" },
+        age.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default(),
     );
     HeaderValue::try_from(cookie).expect("names and tokens are printable ASCII")
 }
@@ -47,11 +68,11 @@ fn is_origin_the_host(headers: &HeaderMap) -> bool {
 }
 
 /// Returns the cookie's name. Cookies ignore ports, so the name separates the nodes of one host.
-fn name(headers: &HeaderMap) -> String {
+fn name(headers: &HeaderMap, kind: &str) -> String {
     let host = text(headers, "host").and_then(|it| it.parse::<Authority>().ok());
     match host.and_then(|it| it.port_u16()) {
-        Some(port) => format!("precinto-session-{port}"),
-        None => "precinto-session".into(),
+        Some(port) => format!("{kind}-{port}"),
+        None => kind.into(),
     }
 }
 

@@ -165,6 +165,7 @@ impl From<AccountError> for ApiError {
             AccountError::UnknownToken(_) => ApiError::new(codes::UNKNOWN_TOKEN, detail),
             AccountError::LastAdmin(_) => ApiError::new(codes::LAST_ADMIN_ACCOUNT, detail),
             AccountError::Invalid(_) => ApiError::new(codes::INVALID_FIELD, detail),
+            AccountError::NotLocal(_) => ApiError::new(codes::ACCOUNT_INVALID, detail),
             AccountError::WeakPassword(_) => ApiError::new(codes::WEAK_PASSWORD, detail),
             AccountError::WrongPassword => ApiError::new(codes::WRONG_PASSWORD, detail),
             AccountError::Throttled(wait) => {

@@ -4,7 +4,7 @@
 //! [`router`] turns a [`NodePort`] (what a node can do, implemented by the server over consensus,
 //! execution and storage) into an axum router; [`serve`] runs it on a socket. A request passes, in
 //! this order: connection limit and header timeout ([`serve`]), metrics, concurrency limit and
-//! deadline (`middleware`), the bearer token or session cookie of a local account (`auth`, `cookie`, `accounts`), strict
+//! deadline (`middleware`), the bearer token or session cookie of an account (`auth`, `cookie`, `accounts`, `sso`), strict
 //! extractors (`extract`), one handler in `routes/`, the port; an answer with records leaves a line
 //! in the audit trail first (`reading`, [`audit`]). Whatever fails on the way becomes an
 //! `ApiError` and leaves as a problem document (RFC 9457) whose code stands in [`codes`].
@@ -51,8 +51,10 @@ mod request_id;
 mod routes;
 mod search;
 mod serve;
+mod sso;
 mod state;
 mod tlog;
+mod tls;
 pub mod trust;
 mod unread;
 mod webhooks;
@@ -60,6 +62,7 @@ mod webhooks;
 /// What [`router`] makes and [`serve`] serves.
 pub use axum::Router;
 
+pub use accounts::restore::*;
 pub use accounts::{
     Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, token_digest,
 };
@@ -73,7 +76,7 @@ pub use governance::{
 };
 pub use library::LibraryPort;
 pub use metrics::{HttpMetrics, MetricsError};
-pub use outbound::Outbound;
+pub use outbound::{Outbound, OutboundError};
 pub use pages::{Pages, with_pages};
 pub use port::{
     BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
@@ -92,7 +95,9 @@ pub use search::{
     OperatorDetails, OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline,
     TransactionPage,
 };
-pub use serve::serve;
+pub use serve::{serve, serve_with};
+pub use sso::{Sso, SsoError, SsoSettings};
 pub use state::ApiConfig;
 pub use tlog::{Tile, TileKind, TlogPort};
+pub use tls::{Tls, TlsError, TlsFiles};
 pub use webhooks::{Webhooks, WebhooksError};

@@ -52,6 +52,16 @@ pub const MAX_REQUESTS: usize = 1_024;
 /// log never take the place of officers.
 pub const MAX_STRANGERS: usize = 16;
 
+/// Requests that wait for the identity provider concurrently. The count is separate from [`MAX_STRANGERS`], so that
+/// readers of the open log cannot block logins.
+pub const MAX_SSO_LOGINS: usize = 16;
+
+/// A response of the identity provider, in bytes: enough for a token with thousands of groups.
+pub const MAX_SSO_RESPONSE_BYTES: usize = 1024 * 1024;
+
+/// How long a person may take to log in at the identity provider.
+pub const SSO_ATTEMPT: Duration = Duration::from_secs(10 * 60);
+
 /// Connections held open; further ones wait in the listener's backlog.
 pub const MAX_CONNECTIONS: usize = 2_048;
 

@@ -11,6 +11,8 @@ use axum::{
     response::Response,
 };
 
+use crate::sso::CALLBACK;
+
 /// Returns a file of the explorer by its path, which has no leading slash.
 pub type Pages = fn(&str) -> Option<Cow<'static, [u8]>>;
 
@@ -37,7 +39,15 @@ pub fn with_pages(api: Router, pages: Pages) -> Router {
 async fn serve(State(pages): State<Pages>, request: Request, next: Next) -> Response {
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     match is_read.then(|| page(pages, request.uri().path(), request.headers())).flatten() {
-        Some(response) => response,
+        Some(mut response) => {
+            if request.uri().path() == CALLBACK {
+                // The query holds an authorization code, which must not reach a cache or a Referer header.
+                let headers = response.headers_mut();
+                headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+                headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
+            }
+            response
+        }
         None => next.run(request).await,
     }
 }

@@ -19,6 +19,7 @@ use crate::{
     reading::FilesRead,
     records::RecordsPort,
     search::SearchPort,
+    sso::Sso,
     tlog::TlogPort,
     webhooks::Webhooks,
 };
@@ -41,6 +42,8 @@ pub struct ApiConfig {
     pub governance: Arc<dyn GovernancePort>,
     /// Who may use it.
     pub accounts: Accounts,
+    /// Single sign-on, if it is configured. All channels of a node share it.
+    pub sso: Option<Sso>,
     /// Whom the node tells by itself.
     pub webhooks: Webhooks,
     /// Where reads are recorded.
@@ -72,6 +75,7 @@ pub(crate) struct Shared {
     pub(crate) library: Arc<dyn LibraryPort>,
     pub(crate) governance: Arc<dyn GovernancePort>,
     pub(crate) accounts: Accounts,
+    pub(crate) sso: Option<Sso>,
     pub(crate) webhooks: Webhooks,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
@@ -97,6 +101,7 @@ impl AppState {
             library: config.library,
             governance: config.governance,
             accounts: config.accounts,
+            sso: config.sso,
             webhooks: config.webhooks,
             trail: config.trail,
             files_read: FilesRead::default(),

@@ -128,7 +128,7 @@ impl Terms {
 }
 
 /// A letter without its accent.
-fn plain(letter: char) -> char {
+pub fn plain(letter: char) -> char {
     match letter {
         'á' | 'à' | 'â' | 'ã' => 'a',
         'é' | 'ê' => 'e',

@@ -9,10 +9,11 @@ use precinto_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::AccountError;
+use super::{AccountError, SsoIdentity};
+use crate::sso::Person;
 
 /// Longest name of an account or token, in bytes.
-pub(super) const MAX_NAME_BYTES: usize = 64;
+pub(crate) const MAX_NAME_BYTES: usize = 64;
 
 /// Tokens of one account: a token per program, and nobody runs more than a few.
 const MAX_TOKENS: usize = 16;
@@ -50,6 +51,9 @@ pub struct Account {
     pub(super) tokens: Vec<ApiToken>,
     #[serde(with = "hash_text")]
     pseudonym_seed: Hash,
+    /// Present if the account uses single sign-on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sso: Option<SsoIdentity>,
 }
 
 /// A long-lived bearer token of an account, for programs.
@@ -84,9 +88,30 @@ impl Account {
             password: None,
             tokens: Vec::new(),
             pseudonym_seed: Hash(random_bytes()),
+            sso: None,
         };
         account.check()?;
         Ok(account)
+    }
+
+    /// Returns a new account for a person whom the identity provider has authenticated.
+    pub(super) fn of_person(name: &str, person: &Person) -> Result<Account, AccountError> {
+        let account = Account {
+            name: name.to_owned(),
+            roles: person.roles.clone(),
+            disabled: false,
+            password: None,
+            tokens: Vec::new(),
+            pseudonym_seed: person.pseudonym_seed,
+            sso: Some(person.identity.clone()),
+        };
+        account.check()?;
+        Ok(account)
+    }
+
+    /// Whether it logs in through the identity provider.
+    pub(crate) fn uses_sso(&self) -> bool {
+        self.sso.is_some()
     }
 
     /// Its name, unique at this node.
@@ -145,16 +170,22 @@ impl Account {
         &self.tokens
     }
 
-    /// Whether it can use the role `admin` now.
+    /// Whether it can use the role `admin` now, also while the identity provider is down.
     pub(super) fn administers(&self) -> bool {
-        !self.disabled && self.roles.contains(&Role::Admin)
+        !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
     }
 
     pub(super) fn check(&self) -> Result<(), AccountError> {
         let invalid = |detail: String| Err(AccountError::Invalid(detail));
         let name = &self.name;
         check_name(name)?;
-        check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
+        if self.uses_sso() && (self.has_password() || !self.tokens.is_empty()) {
+            return Err(AccountError::NotLocal(name.clone()));
+        }
+        // A person who has left all mapped groups keeps an account without roles.
+        if !(self.uses_sso() && self.roles.is_empty()) {
+            check_roles(&self.roles).or_else(|rule| invalid(format!("account {name}: {rule}")))?;
+        }
         if self.tokens.len() > MAX_TOKENS {
             return invalid(format!(
                 "account {name}: an account can have at most {MAX_TOKENS} tokens"

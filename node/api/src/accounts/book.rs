@@ -1,11 +1,14 @@
 //! All accounts of a node, and the changes that may be made to them.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, ApiToken};
+use super::{Account, AccountError, ApiToken, SsoIdentity};
 
 /// Accounts of one node: more than any customs administration has people at one.
 const MAX_ACCOUNTS: usize = 10_000;
@@ -39,7 +42,11 @@ impl Book {
     pub(super) fn new(accounts: Vec<Account>) -> Result<Book, Vec<String>> {
         let mut problems = Vec::new();
         let mut book = Book::default();
+        let mut identities = BTreeSet::new();
         for account in accounts {
+            if account.sso.clone().is_some_and(|identity| !identities.insert(identity)) {
+                problems.push(format!("account {}: the subject is used twice", account.name));
+            }
             if let Err(error) = account.check() {
                 problems.push(error.to_string());
             }
@@ -83,6 +90,11 @@ impl Book {
     /// An account by name.
     pub(super) fn get(&self, name: &str) -> Option<&Arc<Account>> {
         self.accounts.get(name)
+    }
+
+    /// The account of a single sign-on identity.
+    pub(super) fn of_identity(&self, identity: &SsoIdentity) -> Option<&Arc<Account>> {
+        self.iter().find(|account| account.sso.as_ref() == Some(identity))
     }
 
     /// All accounts by name.
@@ -136,8 +148,6 @@ impl Book {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use precinto_protocol::identity::Role;
 
     use super::*;

@@ -1,7 +1,7 @@
 //! Local accounts: who may use this node's interface, and in which roles. Each member keeps its
 //! own; the ledger knows officers by pseudonym alone.
 //!
-//! An account is used with a session, which begins with its password, or with one of its tokens.
+//! An account is used with a session, which begins with its password or with single sign-on, or with one of its tokens.
 //! Both are bearer tokens of 256 random bits, of which the node keeps digests alone. Accounts are
 //! kept in one file that this process owns; a change is in force once it is on disk. Accounts are
 //! disabled, never deleted: their past acts must stay attributable.
@@ -10,7 +10,9 @@ mod account;
 mod book;
 mod file;
 mod password;
+pub(crate) mod restore;
 mod sessions;
+mod sso;
 mod throttle;
 
 use std::{
@@ -26,11 +28,12 @@ use precinto_protocol::{hash::Hash, identity::Role};
 use zeroize::Zeroizing;
 
 pub use account::{Account, ApiToken, token_digest};
-pub(crate) use account::{random_bytes, role_names};
+pub(crate) use account::{MAX_NAME_BYTES, random_bytes, role_names};
 use book::Book;
 use password::Hasher;
 pub use sessions::SessionLimits;
 use sessions::Sessions;
+pub(crate) use sso::SsoIdentity;
 use throttle::Throttle;
 
 use crate::clock::now_ms;
@@ -48,11 +51,16 @@ pub enum AccountError {
     #[error("the account has no token {0:?}")]
     UnknownToken(String),
     /// Nobody could manage accounts any more.
-    #[error("{0:?} is the last enabled account with the role `admin`")]
+    #[error("{0:?} is the last enabled local account with the role `admin`")]
     LastAdmin(String),
     /// A name or the roles are not as they must be.
     #[error("{0}")]
     Invalid(String),
+    /// The identity provider manages the account's credentials and roles.
+    #[error(
+        "account {0:?} uses single sign-on: it has no password or tokens, and its groups set its roles"
+    )]
+    NotLocal(String),
     /// The password breaks a rule.
     #[error("{0}")]
     WeakPassword(String),
@@ -113,6 +121,14 @@ pub(crate) struct Login {
 pub(crate) struct NewSession {
     pub(crate) token: String,
     pub(crate) login: Login,
+}
+
+impl NewSession {
+    fn begin(sessions: &mut Sessions, account: Arc<Account>) -> NewSession {
+        let (token, rest) = sessions.begin(account.name(), Instant::now());
+        let by = Credential::Session(token_digest(&token), rest);
+        NewSession { token, login: Login { roles: account.roles.clone(), account, by } }
+    }
 }
 
 /// All accounts of a node. Clones share everything.
@@ -218,9 +234,7 @@ impl Accounts {
         let book = self.0.book();
         let account = book.get(name).filter(|a| a.password.as_deref() == Some(stored.as_str()));
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
-        let (token, rest) = sessions.begin(name, Instant::now());
-        let by = Credential::Session(token_digest(&token), rest);
-        Ok(NewSession { token, login: Login { roles: account.roles.clone(), account, by } })
+        Ok(NewSession::begin(&mut sessions, account))
     }
 
     /// Ends a session.
@@ -269,6 +283,7 @@ impl Accounts {
         name: &str,
         roles: BTreeSet<Role>,
     ) -> Result<(), AccountError> {
+        self.require_local(name)?;
         self.change_one(name, None, |account| {
             account.roles = roles;
             Ok(())
@@ -296,7 +311,7 @@ impl Accounts {
         name: &str,
         password: Zeroizing<String>,
     ) -> Result<(), AccountError> {
-        self.get(name)?;
+        self.require_local(name)?;
         self.put_password(name, password, None).await
     }
 
@@ -309,6 +324,7 @@ impl Accounts {
         new: Zeroizing<String>,
     ) -> Result<(), AccountError> {
         let name = login.account.name();
+        self.require_local(name)?;
         password::check(name, &new)?;
         self.0.prove(name, old, source).await?;
         let kept = match &login.by {
@@ -341,6 +357,7 @@ impl Accounts {
         roles: BTreeSet<Role>,
         lives: Option<Duration>,
     ) -> Result<(String, ApiToken), AccountError> {
+        self.require_local(account)?;
         let lives_ms = lives.map(|lives| lives.as_millis() as u64);
         let (token, kept) = ApiToken::new(name, roles, now_ms(), lives_ms);
         self.change_one(account, None, move |account| {

@@ -45,13 +45,15 @@ impl Rule {
 enum Key {
     Account(String),
     Source(IpAddr),
+    /// Counted apart from passwords, so that a failing provider does not lock out local accounts.
+    Sso(IpAddr),
 }
 
 impl Key {
     fn rule(&self) -> Rule {
         match self {
             Key::Account(_) => ACCOUNT,
-            Key::Source(_) => SOURCE,
+            Key::Source(_) | Key::Sso(_) => SOURCE,
         }
     }
 }
@@ -76,14 +78,27 @@ impl Throttle {
         source: IpAddr,
         now: Instant,
     ) -> Result<(), Duration> {
-        let keys = keys(account, source);
+        self.count(&keys(account, source), now)
+    }
+
+    /// Begins an attempt to finish a single sign-on login.
+    pub(super) fn begin_sso(&mut self, source: IpAddr, now: Instant) -> Result<(), Duration> {
+        self.count(&[Key::Sso(network(source))], now)
+    }
+
+    /// Takes back one such attempt.
+    pub(super) fn forgive_sso(&mut self, source: IpAddr) {
+        self.forgive(&Key::Sso(network(source)));
+    }
+
+    fn count(&mut self, keys: &[Key], now: Instant) -> Result<(), Duration> {
         let wait = keys.iter().map(|key| self.wait(key, now)).max().unwrap_or_default();
         if !wait.is_zero() {
             return Err(wait);
         }
         for key in keys {
-            self.make_room(&key, now);
-            let failures = self.0.entry(key).or_insert(Failures { count: 0, last: now });
+            self.make_room(key, now);
+            let failures = self.0.entry(key.clone()).or_insert(Failures { count: 0, last: now });
             failures.count = failures.count.saturating_add(1);
             failures.last = now;
         }
@@ -95,7 +110,11 @@ impl Throttle {
     pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
         let [account, source] = keys(account, source);
         self.0.remove(&account);
-        if let Some(failures) = self.0.get_mut(&source) {
+        self.forgive(&source);
+    }
+
+    fn forgive(&mut self, key: &Key) {
+        if let Some(failures) = self.0.get_mut(key) {
             failures.count = failures.count.saturating_sub(1);
         }
     }
@@ -119,17 +138,20 @@ impl Throttle {
     }
 }
 
-fn keys(account: &str, source: IpAddr) -> [Key; 2] {
+fn network(source: IpAddr) -> IpAddr {
     // One line of IPv6 is a network of 2^64 addresses.
-    let source = match source.to_canonical() {
+    match source.to_canonical() {
         IpAddr::V6(address) => {
             IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)))
         }
         v4 => v4,
-    };
+    }
+}
+
+fn keys(account: &str, source: IpAddr) -> [Key; 2] {
     // Longer names are nobody's.
     let account = account.chars().take(super::account::MAX_NAME_BYTES).collect();
-    [Key::Account(account), Key::Source(source)]
+    [Key::Account(account), Key::Source(network(source))]
 }
 
 #[cfg(test)]

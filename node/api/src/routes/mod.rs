@@ -25,6 +25,7 @@ mod receipts;
 mod records;
 mod search;
 mod session;
+mod sso;
 mod tables;
 mod tlog;
 mod transaction_list;
@@ -237,6 +238,9 @@ fn login_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(session::log_in))
         .routes(routes!(session::log_in_with_cookie))
+        .routes(routes!(sso::show))
+        .routes(routes!(sso::start))
+        .routes(routes!(sso::finish))
 }
 
 /// Routes that decide for themselves.

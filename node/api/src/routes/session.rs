@@ -56,6 +56,8 @@ pub(crate) struct WhoAnswer {
     pseudonym: String,
     /// Kind of credentials: `session`, or `token` for an application's API token.
     by: String,
+    /// Whether the account uses single sign-on, and therefore has no password.
+    sso: bool,
     /// Latest time at which the session expires, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_ms: Option<u64>,
@@ -75,6 +77,7 @@ impl WhoAnswer {
             roles: role_list(&login.roles),
             pseudonym: hex::encode(login.account.pseudonym(&state.node.channel())),
             by: by.into(),
+            sso: login.account.uses_sso(),
             expires_ms: rest.map(|rest| now_ms() + rest.as_millis() as u64),
             idle_ms: rest.map(|_| state.accounts.idle_limit().as_millis() as u64),
         }
@@ -117,9 +120,30 @@ pub(crate) async fn log_in_with_cookie(
     ApiJson(form): ApiJson<LoginForm>,
 ) -> Result<Response, ApiError> {
     cookie::check_origin(&parts.method, &parts.headers)?;
-    let NewSession { token, login } = begin(&state, &parts, form).await?;
-    let cookie = [(header::SET_COOKIE, cookie::set(&parts.headers, Some(&token)))];
-    Ok((cookie, Json(WhoAnswer::new(&state, &login))).into_response())
+    let session = begin(&state, &parts, form).await?;
+    Ok(with_cookie(&state, &parts, session))
+}
+
+/// Returns the response that stores a new session in the browser.
+pub(super) fn with_cookie(state: &AppState, parts: &Parts, session: NewSession) -> Response {
+    let cookie = [(header::SET_COOKIE, cookie::set(&parts.headers, Some(&session.token)))];
+    (cookie, Json(WhoAnswer::new(state, &session.login))).into_response()
+}
+
+/// Records a login in the audit trail, or ends the session if that fails.
+pub(super) fn record_login(
+    state: &AppState,
+    session: NewSession,
+    act: Act,
+) -> Result<NewSession, ApiError> {
+    let (account, roles) = (session.login.account.name().to_owned(), session.login.roles.clone());
+    if let Err(unavailable) = state.trail.record(Act { account, roles, ..act }) {
+        if let Credential::Session(digest, _) = &session.login.by {
+            state.accounts.log_out(digest);
+        }
+        return Err(unavailable.into());
+    }
+    Ok(session)
 }
 
 /// Checks the password, records the attempt in the audit trail, and begins a session.
@@ -129,17 +153,7 @@ async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSe
     let attempt = state.accounts.log_in(&name, Zeroizing::new(password), source).await;
     let act = |asked| Act { asked, ..anonymous_act(parts, Kind::Account) };
     match attempt {
-        Ok(session) => {
-            let (account, roles) = (name, session.login.roles.clone());
-            let act = Act { account, roles, ..act(json!({ "source": source })) };
-            if let Err(unavailable) = state.trail.record(act) {
-                if let Credential::Session(digest, _) = &session.login.by {
-                    state.accounts.log_out(digest);
-                }
-                return Err(unavailable.into());
-            }
-            Ok(session)
-        }
+        Ok(session) => record_login(state, session, act(json!({ "source": source }))),
         Err(AccountError::WrongPassword) => {
             // What is no account's name may be a password that went into the wrong field.
             let account = if state.accounts.exists(&name) { name } else { String::new() };

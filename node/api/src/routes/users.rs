@@ -40,6 +40,8 @@ pub(crate) struct UserAnswer {
     disabled: bool,
     /// Whether the account can log in with a password.
     has_password: bool,
+    /// Whether the account uses single sign-on. Its roles then come from the identity provider's groups.
+    sso: bool,
     /// The account's API tokens.
     tokens: Vec<TokenAnswer>,
 }
@@ -76,6 +78,7 @@ impl From<&Account> for UserAnswer {
             roles: role_list(account.roles()),
             disabled: account.is_disabled(),
             has_password: account.has_password(),
+            sso: account.uses_sso(),
             tokens: account.tokens().iter().map(TokenAnswer::from).collect(),
         }
     }

@@ -42,6 +42,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/pseudonyms",
     "/v1/records/control-result/coverage",
     "/v1/session",
+    "/v1/sso",
     "/v1/status",
     "/v1/trust",
     "/v1/users",

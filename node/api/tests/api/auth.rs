@@ -10,6 +10,9 @@ use serde_json::json;
 
 use crate::support::{AUDITOR, OFFICER, api, api_with, request};
 
+/// Paths that need no account, besides the password logins.
+const OPEN: [&str; 5] = ["/livez", "/readyz", "/v1/sso", "/v1/sso/start", "/v1/sso/finish"];
+
 /// Every documented operation, with its path's parameters filled in.
 pub(crate) fn operations() -> Vec<(Method, String)> {
     let document = serde_json::to_value(precinto_api::openapi()).unwrap();
@@ -37,7 +40,7 @@ async fn nothing_but_health_answers_without_a_known_token() {
     let mut refused = 0;
     for (method, path) in operations() {
         let login = method == Method::POST && path.starts_with("/v1/session");
-        if login || ["/livez", "/readyz"].contains(&path.as_str()) {
+        if login || OPEN.contains(&path.as_str()) {
             continue;
         }
         let none = Request::builder().method(&method).uri(&path).body(Body::empty()).unwrap();

@@ -52,6 +52,11 @@ async fn pages_are_served_without_hiding_the_api() {
         assert_eq!(text("content-type").contains("javascript"), file.starts_with("assets/"));
         assert!(text("content-security-policy").starts_with("default-src 'none'; script-src"));
     }
+    let cross_site = ("sec-fetch-site", "cross-site");
+    let callback = send(&api, "GET /sso/callback?code=c&state=s", &[HTML, cross_site]).await;
+    assert_eq!(callback.body, b"index.html");
+    assert_eq!(callback.headers["referrer-policy"], "strict-origin");
+    assert_eq!(callback.headers["cache-control"], "no-store");
     let verifier = send(&api, "GET /verify.html", &[]).await;
     assert_eq!(verifier.headers["content-security-policy"], "frame-ancestors 'none'");
     for route in ["GET /v1/nothing", "GET /assets/old.js", "GET /tlog", "POST /", "POST /a"] {

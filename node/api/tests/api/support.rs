@@ -8,7 +8,7 @@ use axum::{
     http::{HeaderMap, Method, Request, StatusCode, header},
 };
 use precinto_api::{
-    Accounts, ApiConfig, FurtherChannels, HttpMetrics, SessionLimits, Webhooks,
+    Accounts, ApiConfig, FurtherChannels, HttpMetrics, SessionLimits, Sso, Webhooks,
     audit::{Trail, TrailWriter},
     router, token_digest,
 };
@@ -84,20 +84,25 @@ pub(crate) fn unaudited_api(open: bool) -> Api {
         account("adam", "admin", ADMIN),
     ];
     std::fs::write(&users, json!({ "version": 1, "accounts": accounts }).to_string()).unwrap();
-    start(Arc::new(FakeNode::new()), directory, open)
+    start(Arc::new(FakeNode::new()), directory, open, None)
 }
 
 /// A node that was stopped and started again.
 pub(crate) fn again(api: Api) -> Api {
+    again_with(api, None)
+}
+
+/// The same, with single sign-on as specified.
+pub(crate) fn again_with(api: Api, sso: Option<Sso>) -> Api {
     let Api { node, directory, router, writer, .. } = api;
     drop((router, writer));
-    let mut api = start(node, directory, false);
+    let mut api = start(node, directory, false, sso);
     let writer = api.writer.take().unwrap();
     std::thread::spawn(move || writer.run());
     api
 }
 
-fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
+fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) -> Api {
     let users = directory.path().join("users.json");
     let (trail, writer) = Trail::open(&directory.path().join("audit")).unwrap();
     let registry = Registry::new();
@@ -114,6 +119,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool) -> Api {
         library: keeper.clone(),
         governance: governance.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
+        sso,
         trail,
         channels: channels.subscribe(),
         trusted_proxy: None,

@@ -1,0 +1,224 @@
+//! Logging in through the member's identity provider.
+
+use axum::{
+    Json,
+    extract::State,
+    http::{header, request::Parts},
+    response::{IntoResponse, Response},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::ToSchema;
+
+use super::{
+    session::{WhoAnswer, record_login, with_cookie},
+    users::role_list,
+};
+use crate::{
+    accounts::{AccountError, NewSession},
+    audit::{Act, Kind},
+    auth::source,
+    codes, cookie,
+    error::{ApiError, Problem},
+    extract::ApiJson,
+    reading::anonymous_act,
+    sso::{Failure, Person, Sso},
+    state::AppState,
+};
+
+/// Groups that the log lists for a person without a role.
+const LOGGED_GROUPS: usize = 20;
+
+/// The node's single sign-on.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SsoAnswer {
+    /// Whether single sign-on is configured.
+    enabled: bool,
+    /// Text of the login button; null if single sign-on is off.
+    name: Option<String>,
+    /// URL at which a login must start, because the provider redirects to it; null if single sign-on is off.
+    public_url: Option<String>,
+}
+
+/// A started login.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SsoStartAnswer {
+    /// The provider's authorization URL, to which the browser navigates.
+    url: String,
+}
+
+/// Parameters of the provider's redirect.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SsoFinishForm {
+    /// The authorization code.
+    code: String,
+    /// The state of the login.
+    state: String,
+    /// The issuer, if the provider sent it (RFC 9207).
+    iss: Option<String>,
+}
+
+/// Returns whether the node offers single sign-on.
+#[utoipa::path(
+    get, path = "/v1/sso", operation_id = "show_sso", tag = "session", security(()),
+    responses(
+        (status = 200, description = "The node's single sign-on", body = SsoAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
+    let settings = state.sso.as_ref().map(Sso::settings);
+    Json(SsoAnswer {
+        enabled: settings.is_some(),
+        name: settings.map(|it| it.name.clone()),
+        public_url: settings.map(|it| it.public_url.clone()),
+    })
+}
+
+/// Starts a login through the identity provider.
+///
+/// The response sets a cookie that binds the login to this browser for 10 minutes. The request must come from the
+/// node's own origin.
+#[utoipa::path(
+    post, path = "/v1/sso/start", operation_id = "start_sso", tag = "session", security(()),
+    responses(
+        (status = 200, description = "Where the browser continues", body = SsoStartAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn start(
+    State(state): State<AppState>,
+    parts: Parts,
+) -> Result<Response, ApiError> {
+    let sso = configured(&state, &parts)?;
+    let _permit = sso.permit().ok_or(AccountError::Busy)?;
+    let (url, attempt) = sso.start().await?;
+    let cookie = [(header::SET_COOKIE, cookie::set_attempt(&parts.headers, Some(&attempt)))];
+    Ok((cookie, Json(SsoStartAnswer { url })).into_response())
+}
+
+/// Finishes a login through the identity provider, and stores the session in an HttpOnly cookie.
+///
+/// The first login creates the account, and every login replaces its roles. The request must come from the node's own
+/// origin. Failed attempts are rate limited per address.
+#[utoipa::path(
+    post, path = "/v1/sso/finish", operation_id = "finish_sso", tag = "session", security(()), request_body = SsoFinishForm,
+    responses(
+        (status = 200, description = "The account of the new session", body = WhoAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn finish(
+    State(state): State<AppState>,
+    parts: Parts,
+    ApiJson(form): ApiJson<SsoFinishForm>,
+) -> Result<Response, ApiError> {
+    let sso = configured(&state, &parts)?;
+    let _permit = sso.permit().ok_or(AccountError::Busy)?;
+    let source = source(&state, &parts.extensions, &parts.headers);
+    state.accounts.throttle_sso(source)?;
+    let asked = json!({ "source": source });
+    let mut act = Act { asked, ..anonymous_act(&parts, Kind::Account) };
+    let attempt = cookie::attempt(&parts.headers);
+    let session = match sso.finish(attempt, &form.code, &form.state, form.iss.as_deref()).await {
+        Ok(person) => {
+            state.accounts.forgive_sso(source);
+            admit(&state, sso, &person, &mut act).await
+        }
+        Err(failure) => {
+            let (Failure::Refused(cause) | Failure::Unavailable(cause)) = &failure;
+            tracing::warn!(%source, cause = cause.as_str(), "single sign-on failed");
+            Err(ApiError::from(failure))
+        }
+    };
+    match session {
+        Ok(session) => {
+            let mut response = with_cookie(&state, &parts, record_login(&state, session, act)?);
+            let removal = cookie::set_attempt(&parts.headers, None);
+            response.headers_mut().append(header::SET_COOKIE, removal);
+            Ok(response)
+        }
+        Err(error) => {
+            act.asked["refused"] = error.problem().code.into();
+            state.trail.record(act)?;
+            Err(error)
+        }
+    }
+}
+
+fn configured<'a>(state: &'a AppState, parts: &Parts) -> Result<&'a Sso, ApiError> {
+    cookie::check_origin(&parts.method, &parts.headers)?;
+    let disabled = || ApiError::new(codes::SSO_DISABLED, "this node has no identity provider");
+    state.sso.as_ref().ok_or_else(disabled)
+}
+
+/// Creates or updates the person's account and begins a session. Adds the account and the subject to `act`.
+async fn admit(
+    state: &AppState,
+    sso: &Sso,
+    person: &Person,
+    act: &mut Act,
+) -> Result<NewSession, ApiError> {
+    let disabled = || ApiError::new(codes::SSO_ACCOUNT_DISABLED, "your account is disabled");
+    act.asked["subject"] = person.identity.subject.as_str().into();
+    let change = match state.accounts.of_identity(&person.identity) {
+        Some(account) => {
+            act.account = account.name().to_owned();
+            if account.is_disabled() {
+                return Err(disabled());
+            }
+            (*account.roles() != person.roles).then_some("roles")
+        }
+        None if person.roles.is_empty() => None,
+        None => {
+            act.account = state.accounts.name_for(person);
+            Some("created")
+        }
+    };
+    if let Some(change) = change {
+        let mut line = act.clone();
+        line.asked["change"] = change.into();
+        line.asked["user"] = act.account.as_str().into();
+        line.asked["roles"] = role_list(&person.roles).into();
+        state.trail.record(line)?;
+        state.accounts.store_sso(&act.account, person).await.map_err(not_stored)?;
+    }
+    if person.roles.is_empty() {
+        return Err(no_role(sso, person));
+    }
+    state.accounts.log_in_sso(&person.identity).ok_or_else(disabled)
+}
+
+fn not_stored(error: AccountError) -> ApiError {
+    if matches!(error, AccountError::File(_)) {
+        return error.into();
+    }
+    tracing::warn!(%error, "failed to create an account for single sign-on");
+    ApiError::new(codes::SSO_UNAVAILABLE, format!("the node cannot create your account: {error}"))
+}
+
+fn no_role(sso: &Sso, person: &Person) -> ApiError {
+    let claim = &sso.settings().groups_claim;
+    let detail = match person.groups {
+        Some(_) => format!("no group in the claim {claim:?} has a role at this node"),
+        None => format!("the identity provider did not send the claim {claim:?}"),
+    };
+    let groups: Vec<_> = person.groups.iter().flatten().take(LOGGED_GROUPS).collect();
+    let subject = person.identity.subject.as_str();
+    tracing::warn!(subject, ?groups, "single sign-on refused: {detail}");
+    ApiError::new(codes::SSO_NO_ROLE, detail)
+}
+
+impl From<Failure> for ApiError {
+    fn from(failure: Failure) -> ApiError {
+        match failure {
+            Failure::Refused(cause) => ApiError::new(codes::SSO_FAILED, cause),
+            // The cause can name internal hosts.
+            Failure::Unavailable(_) => {
+                let detail = "the identity provider is unreachable or misconfigured";
+                ApiError::new(codes::SSO_UNAVAILABLE, detail)
+            }
+        }
+    }
+}

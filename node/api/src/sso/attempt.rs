@@ -1,0 +1,77 @@
+//! A started login. Its secrets are derived from the browser's cookie, so the node stores nothing.
+
+use openidconnect::{CsrfToken, Nonce, PkceCodeVerifier};
+
+use super::keyed_hash;
+use crate::{
+    accounts::{random_bytes, token_digest},
+    limits::SSO_ATTEMPT,
+};
+
+pub(super) struct Attempt {
+    pub(super) state: CsrfToken,
+    pub(super) nonce: Nonce,
+    verifier: String,
+}
+
+impl Attempt {
+    /// Returns a new attempt and its cookie value, `<Unix time in milliseconds>.<random>`.
+    pub(super) fn new(key: &[u8; 32], now_ms: u64) -> (Attempt, String) {
+        let cookie = format!("{now_ms}.{}", hex::encode(random_bytes::<32>()));
+        (Attempt::derive(key, &cookie), cookie)
+    }
+
+    /// Returns the attempt of a cookie, if `state` belongs to it and it has not expired.
+    pub(super) fn resume(
+        key: &[u8; 32],
+        cookie: Option<&str>,
+        state: &str,
+        now_ms: u64,
+    ) -> Result<Attempt, &'static str> {
+        let cookie = cookie.ok_or(
+            "the login cookie is missing: the login expired, or began in another browser or at \
+             another address than public_url",
+        )?;
+        let attempt = Attempt::derive(key, cookie);
+        // The time to compare digests reveals nothing about the state. A match also authenticates the cookie's time.
+        if token_digest(state) != token_digest(attempt.state.secret()) {
+            return Err(
+                "the state does not match this browser's latest login, or the node has restarted",
+            );
+        }
+        let began_ms = cookie.split_once('.').and_then(|(time, _)| time.parse::<u64>().ok());
+        if began_ms.is_none_or(|it| u128::from(now_ms.abs_diff(it)) > SSO_ATTEMPT.as_millis()) {
+            return Err("the login took too long and has expired");
+        }
+        Ok(attempt)
+    }
+
+    pub(super) fn verifier(&self) -> PkceCodeVerifier {
+        PkceCodeVerifier::new(self.verifier.clone())
+    }
+
+    fn derive(key: &[u8; 32], cookie: &str) -> Attempt {
+        let secret = |purpose: &str| hex::encode(keyed_hash(key, &[purpose, cookie]));
+        Attempt {
+            state: CsrfToken::new(secret("state")),
+            nonce: Nonce::new(secret("nonce")),
+            verifier: secret("verifier"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_attempt_expires_and_its_time_cannot_be_changed() {
+        let (attempt, cookie) = Attempt::new(&[1; 32], 1_000);
+        let resumes = |cookie: &str, now_ms: u64| {
+            Attempt::resume(&[1; 32], Some(cookie), attempt.state.secret(), now_ms).is_ok()
+        };
+        assert!(resumes(&cookie, 601_000));
+        assert!(!resumes(&cookie, 601_001));
+        assert!(!resumes(&cookie.replace("1000.", "2000."), 601_001));
+    }
+}
