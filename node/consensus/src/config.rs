@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use raft::ReadOnlyOption;
 
-use crate::{log::LogError, settings};
+use crate::{log::LogError, settings, timing::Timing};
 
 /// What a replica is started with.
 #[derive(Debug)]
@@ -33,6 +33,8 @@ pub struct Config {
     pub seed: u64,
     /// What is kept below the synced ledger height; the default unless there is a reason.
     pub margin: Margin,
+    /// Heartbeat interval and election timeout.
+    pub timing: Timing,
 }
 
 /// What a log keeps below the synced ledger height for followers that were away: entries, and bytes of
@@ -133,10 +135,10 @@ impl Config {
         raft::Config {
             id: self.node,
             applied,
-            heartbeat_tick: settings::HEARTBEAT_TICKS,
-            election_tick: settings::ELECTION_TICKS,
-            min_election_tick: settings::ELECTION_TICKS,
-            max_election_tick: 2 * settings::ELECTION_TICKS,
+            heartbeat_tick: self.timing.heartbeat_ticks(),
+            election_tick: self.timing.election_ticks(),
+            min_election_tick: self.timing.election_ticks(),
+            max_election_tick: 2 * self.timing.election_ticks(),
             max_size_per_msg: settings::MAX_APPEND_BYTES,
             max_inflight_msgs: settings::MAX_APPENDS_IN_FLIGHT,
             max_uncommitted_size: settings::MAX_UNCOMMITTED_BYTES as u64,
@@ -151,9 +153,9 @@ impl Config {
 
 /// Ticks without a leader after which `node` campaigns in `term`: a pure function, so that a run
 /// can be repeated.
-pub(crate) fn election_timeout(seed: u64, node: NodeId, term: u64) -> usize {
+pub(crate) fn election_timeout(timing: Timing, seed: u64, node: NodeId, term: u64) -> usize {
     let drawn = mix(seed ^ mix(node ^ mix(term)));
-    settings::ELECTION_TICKS + (drawn % settings::ELECTION_TICKS as u64) as usize
+    timing.election_ticks() + (drawn % timing.election_ticks() as u64) as usize
 }
 
 /// SplitMix64's output function: every bit of the result depends on every bit of the input.
@@ -170,11 +172,13 @@ mod tests {
 
     #[test]
     fn election_timeouts_spread_over_their_range() {
-        let drawn: BTreeSet<_> = (0..200).map(|term| election_timeout(7, 1, term)).collect();
-        assert_eq!(drawn, (10..20).collect());
+        let timing = Timing::default();
+        let drawn: BTreeSet<_> =
+            (0..200).map(|term| election_timeout(timing, 7, 1, term)).collect();
+        assert_eq!(drawn, (20..40).collect());
         assert_ne!(
-            (0..20).map(|term| election_timeout(7, 1, term)).collect::<Vec<_>>(),
-            (0..20).map(|term| election_timeout(7, 2, term)).collect::<Vec<_>>(),
+            (0..20).map(|term| election_timeout(timing, 7, 1, term)).collect::<Vec<_>>(),
+            (0..20).map(|term| election_timeout(timing, 7, 2, term)).collect::<Vec<_>>(),
         );
     }
 }

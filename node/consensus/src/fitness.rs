@@ -6,9 +6,7 @@
 
 use raft::StateRole;
 
-use crate::{
-    log::LogStore, mutated::mutated, replica::Replica, settings::ELECTION_TICKS, status::RaftRole,
-};
+use crate::{log::LogStore, mutated::mutated, replica::Replica, status::RaftRole};
 
 /// What a node is fit for, from least to most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -23,18 +21,6 @@ pub enum Fitness {
     #[default]
     Lead,
 }
-
-/// Where the election clock of a voter that must not campaign stands still: past the time in which it
-/// keeps the present leader from being voted out (`ELECTION_TICKS`), and before it campaigns itself,
-/// which [`UNFIT_ELECTION_TIMEOUT`] puts off by one tick more.
-const STANDSTILL: usize = UNFIT_ELECTION_TIMEOUT - 1;
-
-/// The longest time-out raft takes.
-pub(crate) const UNFIT_ELECTION_TIMEOUT: usize = 2 * ELECTION_TICKS - 1;
-
-/// Ticks between two attempts of an unfit leader to hand over: raft gives up on a successor that
-/// does not answer after as many.
-const HAND_OVER_EVERY: u64 = ELECTION_TICKS as u64;
 
 impl<L: LogStore> Replica<L> {
     pub(crate) fn set_fitness(&mut self, fitness: Fitness) {
@@ -65,16 +51,23 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// With every tick.
+    /// Runs at every tick. Raft gives up on a successor after an election timeout.
     pub(crate) fn keep_handing_over(&mut self) {
-        if self.ticks.is_multiple_of(HAND_OVER_EVERY) {
+        if self.ticks.is_multiple_of(self.timing.election_ticks() as u64) {
             self.hand_over_if_unfit();
         }
     }
 
-    /// Whether the election clock stands still.
+    /// The longest time-out that raft accepts.
+    pub(crate) fn unfit_election_timeout(&self) -> usize {
+        2 * self.timing.election_ticks() - 1
+    }
+
+    /// Whether the election clock stands still. For a voter that must not campaign, it stops after
+    /// the leader's lease has ended, and one tick before the voter's own campaign.
     pub(crate) fn stands_still(&self) -> bool {
         let follows = matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);
-        follows && !self.may_campaign() && self.raw.raft.election_elapsed >= STANDSTILL
+        let standstill = self.unfit_election_timeout() - 1;
+        follows && !self.may_campaign() && self.raw.raft.election_elapsed >= standstill
     }
 }

@@ -34,6 +34,9 @@ impl<L: LogStore> Replica<L> {
             self.admit(kind, &message)?;
             Ok((kind, message))
         });
+        if let Ok((kind, message)) = &admitted {
+            self.note_message(*kind, message);
+        }
         match admitted {
             Ok((kind, message)) if self.is_unfit_for(kind, &message) => {}
             Ok((MessageType::MsgAppend, message)) => self.receive_append(message),
@@ -41,7 +44,9 @@ impl<L: LogStore> Replica<L> {
             Ok((MessageType::MsgReadIndex, message)) => self.receive_read(message),
             Ok((MessageType::MsgHeartbeatResponse | MessageType::MsgAppendResponse, message)) => {
                 self.note_answer(&message);
-                self.step(message);
+                if !self.is_only_sign_of_life(&message) {
+                    self.step(message);
+                }
             }
             Ok((_, message)) => self.step(message),
             Err(reason) => {

@@ -22,6 +22,8 @@ use crate::{
 pub enum Input {
     /// [`crate::settings::TICK_MS`] have passed.
     Tick,
+    /// Bulk data moved since the last tick; fed before [`Input::Tick`]. It only delays time-outs.
+    Traffic(Traffic),
     /// Bytes from an authenticated peer.
     Message {
         /// The peer, as the transport authenticated it.
@@ -76,6 +78,15 @@ pub enum Input {
     SnapshotStaged(Applied),
     /// The offered snapshot of this index could not be fetched or is not valid.
     SnapshotFailed(u64),
+}
+
+/// The peers with which bulk data was exchanged, on any lane and whether or not a message is complete.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct Traffic {
+    /// Peers from which bulk data arrived.
+    pub received: BTreeSet<NodeId>,
+    /// Peers to which bulk data was sent.
+    pub sent: BTreeSet<NodeId>,
 }
 
 /// What the owner has to do, in any order unless said otherwise.

@@ -22,13 +22,10 @@ use crate::{
     mutated::mutated,
     replica::Replica,
     settings::{
-        ABSTAIN_TICKS, ELECTION_TICKS, EMPTY_BLOCK_AFTER_MS, MAX_PROPOSALS_IN_FLIGHT,
-        MAX_UNAPPLIED_ENTRIES, MAX_UNCOMMITTED_BYTES, STALL_TICKS,
+        EMPTY_BLOCK_AFTER_MS, MAX_PROPOSALS_IN_FLIGHT, MAX_UNAPPLIED_ENTRIES,
+        MAX_UNCOMMITTED_BYTES, SLOW_LINK_TICKS,
     },
 };
-
-/// Ticks for which a voter counts as one that answers.
-const ANSWER_TICKS: u64 = 2 * ELECTION_TICKS as u64;
 
 /// A leader whose entries are not committed although a quorum answers it.
 #[derive(Default)]
@@ -36,6 +33,8 @@ pub(crate) struct Stall {
     /// What was committed, and written here, when that changed last; and for how many ticks.
     done: u64,
     ticks: u64,
+    /// Further ticks since then that did not count because a link was slow.
+    excused: u64,
     /// Ticks left without a campaign of its own.
     abstain: u64,
     /// The tick at which each node answered last.
@@ -120,7 +119,7 @@ impl<L: LogStore> Replica<L> {
             self.stall.abstain = 0;
         }
         self.stall.abstain = self.stall.abstain.saturating_sub(1);
-        self.stall.abstain == 0 && !self.stands_still()
+        self.stall.abstain == 0 && !self.stands_still() && !self.awaits_leader()
     }
 
     /// Notes that a node answers a heartbeat or an append, and whether it has room.
@@ -136,7 +135,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Whether entries could be committed: more than half of the voters answer, and have room.
     fn a_majority_has_room(&self) -> bool {
-        let lately = |told: &u64| self.ticks - told <= ANSWER_TICKS;
+        let lately = |told: &u64| self.ticks - told <= self.timing.answer_ticks();
         let has_room = |node: &&NodeId| match **node == self.node {
             true => self.takes_entries(),
             false => {
@@ -147,12 +146,18 @@ impl<L: LogStore> Replica<L> {
         2 * voters.iter().filter(has_room).count() > voters.len()
     }
 
-    /// Steps down where nothing was committed, or nothing written here, for [`STALL_TICKS`].
+    /// Steps down where nothing was committed, or nothing written here, for six election timeouts.
     /// Check-quorum does not see this: the followers answer heartbeats, but refuse the blocks (this
     /// node's clock is wrong), or commit them while this node's disk hangs, which then executes
     /// nothing. Without it such a leader would stay for ever. Where a majority has no room it stays: another
-    /// one could commit nothing either, and could answer no read before it has.
+    /// one could commit nothing either, and could answer no read before it has. Time in which entries are in
+    /// transit over a slow link to a voter does not count, up to [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
+        let in_transit = self.raw.raft.prs().iter().any(|(node, progress)| {
+            progress.matched <= self.raw.raft.raft_log.committed
+                && self.membership.voters.contains(node)
+                && self.is_slow(*node)
+        });
         let may_commit = self.membership.voters.len() > 1 && self.a_majority_has_room();
         let raft = &mut self.raw.raft;
         let done = raft.raft_log.committed.min(raft.raft_log.persisted);
@@ -161,14 +166,19 @@ impl<L: LogStore> Replica<L> {
         if !waits || done != self.stall.done {
             self.stall.done = done;
             self.stall.ticks = 0;
+            self.stall.excused = 0;
+            return;
+        }
+        if in_transit && self.stall.excused < SLOW_LINK_TICKS {
+            self.stall.excused += 1;
             return;
         }
         self.stall.ticks += 1;
-        if self.stall.ticks == STALL_TICKS {
+        if self.stall.ticks == self.timing.stall_ticks() {
             let term = raft.term;
             raft.become_follower(term, INVALID_ID);
             self.stall.ticks = 0;
-            self.stall.abstain = ABSTAIN_TICKS;
+            self.stall.abstain = self.timing.abstain_ticks();
             self.output.alarms.push(Alarm::Stalled { uncommitted });
         }
     }

@@ -43,6 +43,7 @@ mod fitness;
 mod inbound;
 mod io;
 mod leader;
+mod links;
 mod log;
 mod membership;
 mod mutated;
@@ -53,6 +54,7 @@ pub mod settings;
 mod snapshot;
 mod status;
 mod tail;
+mod timing;
 mod wire;
 
 pub use chain::{Applied, BlockRefusal};
@@ -60,9 +62,10 @@ pub use config::{Config, Margin, StartError};
 pub use fitness::Fitness;
 pub use io::{
     Alarm, Committed, Input, Leadership, Output, ReadOutcome, ReturnReason, Returned,
-    SnapshotOffer, SnapshotSource,
+    SnapshotOffer, SnapshotSource, Traffic,
 };
 pub use log::{HardState, LogEntry, LogError, LogStore, SnapshotMark, WriteTask};
 pub use replica::Replica;
 pub use status::{PeerStatus, RaftRole, Status};
+pub use timing::{Timing, TimingError};
 pub use wire::MessageRefusal;

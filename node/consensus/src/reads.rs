@@ -10,7 +10,7 @@ use crate::{
     log::LogStore,
     mutated::mutated,
     replica::Replica,
-    settings::{MAX_READ_ROUNDS, MAX_READS, READ_TIMEOUT_TICKS},
+    settings::{MAX_READ_ROUNDS, MAX_READS, SLOW_LINK_TICKS},
     wire::READ_CONTEXT_BYTES,
 };
 
@@ -172,7 +172,8 @@ impl<L: LogStore> Replica<L> {
 
     /// Gives up rounds nobody answered.
     pub(crate) fn expire_reads(&mut self) {
-        if let Some(tick) = self.ticks.checked_sub(READ_TIMEOUT_TICKS) {
+        let extra = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
+        if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra) {
             let reads = self.reads.take_rounds_since(tick);
             self.answer(reads, false);
         }

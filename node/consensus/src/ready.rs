@@ -136,13 +136,15 @@ impl<L: LogStore> Replica<L> {
         self.send(messages);
     }
 
-    fn send(&mut self, mut messages: Vec<Message>) {
+    pub(crate) fn send(&mut self, mut messages: Vec<Message>) {
+        messages.retain(|message| !self.repeats_probe(message));
         for message in &mut messages {
             match message.msg_type() {
                 MessageType::MsgSnapshot => {
                     let mark = message.get_snapshot().get_metadata().index;
                     self.snapshots.offered_to(message.to, mark, self.ticks);
                 }
+                MessageType::MsgHeartbeat => self.mark_heartbeat(message),
                 // Raft leaves this field alone there; the leader hears by it who has no room.
                 MessageType::MsgHeartbeatResponse => message.reject = !self.takes_entries(),
                 _ => {}

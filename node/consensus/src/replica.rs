@@ -20,9 +20,10 @@ use crate::{
     chain::{Applied, Chain, Link},
     config::{Config, Margin, StartError, election_timeout},
     deliver::Delivery,
-    fitness::{Fitness, UNFIT_ELECTION_TIMEOUT},
+    fitness::Fitness,
     io::{Input, Leadership, Output, ReturnReason, Returned},
     leader::Stall,
+    links::Links,
     log::{HardState, LogStore, SnapshotMark},
     membership::{change_in, conf_state},
     mutated::mutated,
@@ -31,6 +32,7 @@ use crate::{
     settings::{MAX_COMMITTED_BYTES_PER_READY, MAX_TRANSACTION_BYTES, RETURN_MARGINS},
     snapshot::Snapshots,
     tail::TailedLog,
+    timing::Timing,
 };
 
 /// One node's part in ordering. See the crate's documentation.
@@ -65,9 +67,11 @@ pub struct Replica<L: LogStore> {
     pub(crate) forwarded: ForwardedRounds,
 
     // Time, as the inputs tell it.
+    pub(crate) timing: Timing,
     pub(crate) now_ms: u64,
     pub(crate) ticks: u64,
     pub(crate) stall: Stall,
+    pub(crate) links: Links,
     pub(crate) fitness: Fitness,
     pub(crate) transfers: usize,
 
@@ -125,9 +129,11 @@ impl<L: LogStore> Replica<L> {
             forwarded: ForwardedRounds::default(),
             queue: Queue::default(),
             reads: Reads::new(config.node, config.seed),
+            timing: config.timing,
             now_ms: 0,
             ticks: 0,
             stall: Stall::default(),
+            links: Links::new(),
             fitness: Fitness::default(),
             transfers: 0,
             refused_messages: 0,
@@ -145,6 +151,7 @@ impl<L: LogStore> Replica<L> {
         self.now_ms = now_ms;
         match input {
             Input::Tick => self.tick(),
+            Input::Traffic(traffic) => self.note_traffic(&traffic),
             Input::Message { from, bytes } => self.receive(from, &bytes),
             Input::Submit(transaction) => self.submit(transaction),
             Input::Read(read) => self.read(read),
@@ -159,7 +166,10 @@ impl<L: LogStore> Replica<L> {
             Input::Protocol(version) => self.protocol = version,
             Input::Fitness(fitness) => self.set_fitness(fitness),
             Input::TransferLeadership => self.transfer_leadership(),
-            Input::Unreachable(node) => self.raw.report_unreachable(node),
+            Input::Unreachable(node) => {
+                self.links.remove(&node);
+                self.raw.report_unreachable(node);
+            }
             Input::Synced(index) => self.compact(index),
             Input::SnapshotReady(source) => self.raw.mut_store().set_source(source),
             Input::SnapshotDelivered { node, complete } => self.delivered(node, complete),
@@ -202,6 +212,7 @@ impl<L: LogStore> Replica<L> {
 
     fn tick(&mut self) {
         self.ticks += 1;
+        self.keep_links_alive();
         if self.may_tick() {
             self.raw.tick();
         }
@@ -215,12 +226,13 @@ impl<L: LogStore> Replica<L> {
     /// Must follow every call that may change raft's state.
     pub(crate) fn after_step(&mut self) {
         let may_campaign = self.may_campaign();
+        let longest = self.unfit_election_timeout();
         let raft = &mut self.raw.raft;
         // raft-rs draws a new timeout from the system's randomness whenever its role changes; the
         // value is read at the next tick at the earliest.
         let timeout = match may_campaign {
-            true => election_timeout(self.seed, self.node, raft.term),
-            false => UNFIT_ELECTION_TIMEOUT,
+            true => election_timeout(self.timing, self.seed, self.node, raft.term),
+            false => longest,
         };
         raft.set_randomized_election_timeout(timeout);
         // A new leader appends an empty entry by itself.

@@ -6,19 +6,17 @@ use precinto_protocol::limits::MAX_BLOCK_BYTES;
 /// Milliseconds between two [`crate::Input::Tick`]s, from a monotonic source.
 pub const TICK_MS: u64 = 50;
 
-/// Ticks between heartbeats (100 ms).
-pub const HEARTBEAT_TICKS: usize = 2;
-
-/// Least ticks without a leader before an election (500 ms); the drawn value lies in
-/// `ELECTION_TICKS..2 * ELECTION_TICKS`.
-pub const ELECTION_TICKS: usize = 10;
+/// Longest time for which a slow link puts off an election, a leader's resignation or the failure
+/// of a read round (30 s): a node whose Raft thread hangs may still send bulk data.
+pub const SLOW_LINK_TICKS: u64 = 30_000 / TICK_MS;
 
 /// Entries of one append message, in bytes (a larger single entry goes alone): a lost message
 /// costs little, and a heartbeat behind it does not wait long.
-pub const MAX_APPEND_BYTES: u64 = 512 * 1024;
+pub const MAX_APPEND_BYTES: u64 = 256 * 1024;
 
-/// Append messages under way to one follower.
-pub const MAX_APPENDS_IN_FLIGHT: usize = 128;
+/// Append messages under way to one follower. Together they fit the network's queue, whose
+/// overflow would make the leader send them all again.
+pub const MAX_APPENDS_IN_FLIGHT: usize = 64;
 
 /// Uncommitted bytes a leader holds before it stops proposing.
 pub const MAX_UNCOMMITTED_BYTES: usize = 16 * 1024 * 1024;
@@ -88,18 +86,8 @@ pub const MAX_READS: usize = 16_384;
 /// Read rounds under way; later reads wait for the next round and share it.
 pub const MAX_READ_ROUNDS: usize = 8;
 
-/// Ticks after which an unanswered read round fails (2 s): raft drops some silently.
-pub const READ_TIMEOUT_TICKS: u64 = 40;
-
 /// Forwarded reads a leader holds for its followers.
 pub const MAX_FORWARDED_READS: usize = 1_024;
-
-/// Ticks without any commit, while entries wait for one and a quorum answers and has room, after
-/// which a leader steps down (3 s): the voters refuse its blocks (a wrong clock) or its disk hangs.
-pub const STALL_TICKS: u64 = 60;
-
-/// Ticks a leader that stalled does not campaign (5 s), so that another voter wins.
-pub const ABSTAIN_TICKS: u64 = 100;
 
 /// How many times [`MARGIN_BYTES`] are kept while a follower comes back by a snapshot: what may be written
 /// while it fetches gigabytes.
@@ -111,11 +99,7 @@ pub const RETURN_TICKS: u64 = 72_000;
 /// Ticks for which they are kept once it has the whole snapshot (15 minutes): it checks it and puts it in use.
 pub const INSTALL_TICKS: u64 = 18_000;
 
-/// Ticks after which a leader offers a snapshot again to a follower that reported nothing (5 s).
-/// An offer repeated while it is being downloaded is ignored there.
-pub const SNAPSHOT_RETRY_TICKS: u64 = 100;
-
-/// How far a peer's term may lie above ours. An election takes half a second: this many are a
+/// How far a peer's term may lie above ours. An election takes about a second: this many are a
 /// lifetime, more is garbage that would bring terms near overflow.
 pub const MAX_TERM_JUMP: u64 = 1 << 32;
 

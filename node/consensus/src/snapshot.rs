@@ -21,7 +21,7 @@ use crate::{
     log::{LogStore, SnapshotMark},
     membership::{conf_state, membership_of},
     replica::Replica,
-    settings::{INSTALL_TICKS, RETURN_TICKS, SNAPSHOT_RETRY_TICKS},
+    settings::{INSTALL_TICKS, RETURN_TICKS},
 };
 
 /// Snapshots on their way, in and out.
@@ -187,7 +187,7 @@ impl<L: LogStore> Replica<L> {
                 sending.insert(node, since);
             }
         }
-        let overdue = |since: &u64| self.ticks - since >= SNAPSHOT_RETRY_TICKS;
+        let overdue = |since: &u64| self.ticks - since >= self.timing.snapshot_retry_ticks();
         let late: Vec<_> =
             sending.iter().filter(|(_, since)| overdue(since)).map(|s| *s.0).collect();
         self.snapshots.sending = sending;

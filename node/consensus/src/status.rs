@@ -8,7 +8,6 @@ use raft::StateRole;
 use crate::{
     log::LogStore,
     replica::{Replica, node_id},
-    settings::ELECTION_TICKS,
 };
 
 /// What a replica is in its present term.
@@ -99,7 +98,7 @@ impl<L: LogStore> Replica<L> {
     /// a leader that went silent; here it does after twice the time a voter would take. A voter
     /// that must not campaign forgets it where its election clock stands still.
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        let silent = self.raw.raft.election_elapsed >= 2 * ELECTION_TICKS;
+        let silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
         let forgotten = (silent && self.role() == RaftRole::Learner) || self.stands_still();
         node_id(self.raw.raft.leader_id).filter(|_| !forgotten)
     }

@@ -169,6 +169,11 @@ impl Intake {
         }
     }
 
+    /// Delays resends, because transactions are slow in transit.
+    pub fn postpone(&self, by: Duration) {
+        self.pending.postpone(by);
+    }
+
     /// These did not get where they were sent: they are due at once.
     pub fn unsend(&self, ids: impl IntoIterator<Item = TransactionId>) {
         self.pending.unsend(ids);

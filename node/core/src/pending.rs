@@ -203,6 +203,13 @@ impl Pending {
         }
     }
 
+    /// Delays the resend of every transaction that was sent. A new term still makes it due.
+    pub fn postpone(&self, by: Duration) {
+        for (_, at) in self.state().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
+            *at += by;
+        }
+    }
+
     /// The leader put these off: they are due again after [`PUT_OFF`].
     pub fn put_off(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
         let early = now.checked_sub(RESEND_AFTER - PUT_OFF);

@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    error::Error,
     net::{SocketAddr, TcpListener},
     sync::Arc,
     time::Duration,
@@ -108,8 +109,13 @@ impl Driver {
         if address.port() != 0 {
             TcpListener::bind(address).map_err(|error| failed(error.to_string()))?;
         }
-        let listener =
-            self.swarm.listen_on(multiaddr(address)).map_err(|error| failed(error.to_string()))?;
+        let listener = self.swarm.listen_on(multiaddr(address)).map_err(|error| {
+            let hint = match address.ip().is_unspecified() {
+                true => " (on Linux, listening on all interfaces also needs AF_NETLINK sockets)",
+                false => "",
+            };
+            failed(causes(&error) + hint)
+        })?;
         loop {
             match self.swarm.select_next_some().await {
                 SwarmEvent::NewListenAddr { listener_id, address: bound }
@@ -124,7 +130,11 @@ impl Driver {
                 SwarmEvent::ListenerClosed { listener_id, reason, .. }
                     if listener_id == listener =>
                 {
-                    return Err(failed(format!("{reason:?}")));
+                    let cause = reason.err().map(|error| causes(&error));
+                    return Err(failed(cause.unwrap_or_else(|| "the listener closed".into())));
+                }
+                SwarmEvent::ListenerError { listener_id, error } if listener_id == listener => {
+                    return Err(failed(causes(&error)));
                 }
                 other => self.on_swarm_event(other),
             }
@@ -225,7 +235,7 @@ impl Driver {
                 self.incoming_failed(peer_id, &error, &send_back_addr);
             }
             SwarmEvent::ListenerError { error, .. } => {
-                tracing::error!("the peer listener failed: {error}");
+                tracing::error!("the peer listener failed: {}", causes(&error));
             }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
                 tracing::error!(?addresses, ?reason, "the peer listener closed");
@@ -389,6 +399,20 @@ impl Driver {
     }
 }
 
+/// Joins the messages of an error and its sources. Some of libp2p's errors display nothing.
+fn causes(error: &(dyn Error + 'static)) -> String {
+    let mut texts: Vec<String> = Vec::new();
+    let mut next = Some(error);
+    while let Some(error) = next {
+        let text = error.to_string();
+        if !text.is_empty() && !texts.iter().any(|earlier| earlier.contains(&text)) {
+            texts.push(text);
+        }
+        next = error.source();
+    }
+    if texts.is_empty() { format!("{error:?}") } else { texts.join(": ") }
+}
+
 /// Takes no more frames for the peer and says so if it was connected.
 fn disconnected(shared: &Shared, peer: &PeerState) {
     if peer.disconnected() {
@@ -412,4 +436,15 @@ async fn resolve(names: Vec<String>) -> Vec<Multiaddr> {
 
 fn multiaddr(address: SocketAddr) -> Multiaddr {
     Multiaddr::from(address.ip()).with(Protocol::Tcp(address.port()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cause_of_a_transport_error_is_reported() {
+        let error = libp2p::TransportError::Other(std::io::Error::other("family not supported"));
+        assert_eq!(causes(&error), "family not supported");
+    }
 }

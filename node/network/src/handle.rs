@@ -1,12 +1,12 @@
 //! The way in: starting the network, and the handle to use it.
 
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use precinto_protocol::identity::NodeId;
 use tokio::{
     sync::{mpsc, oneshot},
-    time::timeout,
+    time::{Instant, timeout},
 };
 
 use crate::{
@@ -25,6 +25,12 @@ use crate::{
 /// Commands to the driver that wait; callers wait too when it is full.
 const COMMANDS: usize = 16;
 
+/// Longest extension of a request's deadline: the largest reply takes this long at 280 kbit/s.
+const MAX_EXTENSION: Duration = Duration::from_secs(120);
+
+/// Step by which a deadline is extended.
+const EXTENSION_STEP: Duration = Duration::from_millis(250);
+
 /// Starts networks.
 pub struct Network;
 
@@ -42,7 +48,7 @@ impl Network {
         let (senders, inbox) = inbox();
         let shared = Arc::new(Shared::new(config.hello, senders));
         let (commands, receiver) = mpsc::channel(COMMANDS);
-        let swarm = swarm::build(&config.identity)?;
+        let swarm = swarm::build(&config.identity, Arc::clone(&shared))?;
         let mut driver = Driver::new(swarm, Arc::clone(&shared), receiver);
         driver.set_peers(peers);
         let mut listen_addresses = Vec::with_capacity(config.listen.len());
@@ -80,7 +86,9 @@ impl NetworkHandle {
         peer.send(lane.into(), Outgoing { envelope: None, body: bytes.into() })
     }
 
-    /// Asks a node and waits for its answer, at most `deadline`. Dropping the future gives up.
+    /// Asks a node and waits for its answer for `deadline`, and for up to two more minutes while
+    /// bulk data is in transit to or from the node: the request or the answer may be part of that
+    /// data, or wait behind it. Dropping the future gives up.
     ///
     /// # Errors
     /// [`RequestError`]; see [`RequestError::outcome_unknown`].
@@ -96,12 +104,29 @@ impl NetworkHandle {
         let mut ticket = peer.lane(lane).pending.register()?;
         let envelope = Some(Envelope { kind: Kind::Request, id: ticket.id });
         peer.send(lane, Outgoing { envelope, body: body.into() })?;
-        match timeout(deadline, &mut ticket.answer).await {
-            Ok(Ok(answer)) => answer,
-            // The table the ticket is in lives as long as the peer does.
-            Ok(Err(_)) => Err(RequestError::ConnectionLost),
-            Err(_) => Err(RequestError::Timeout),
+        let (give_up, mut wait) = (Instant::now() + deadline + MAX_EXTENSION, deadline);
+        loop {
+            match timeout(wait, &mut ticket.answer).await {
+                Ok(Ok(answer)) => return answer,
+                // The table the ticket is in lives as long as the peer does.
+                Ok(Err(_)) => return Err(RequestError::ConnectionLost),
+                Err(_) if peer.meter.is_busy() && Instant::now() < give_up => wait = EXTENSION_STEP,
+                Err(_) => return Err(RequestError::Timeout),
+            }
         }
+    }
+
+    /// Returns the peers from which bulk data arrived within the last `period`, counted as the
+    /// bytes arrive. Heartbeats, keep-alives and ordinary gossip are too small to count.
+    pub fn bulk_received(&self, period: Duration) -> BTreeSet<NodeId> {
+        let peers = self.shared.peers().into_iter();
+        peers.filter(|peer| peer.meter.received.had_bulk(period)).map(|peer| peer.node).collect()
+    }
+
+    /// Returns the peers to whose sockets bulk data was written within the last `period`.
+    pub fn bulk_sent(&self, period: Duration) -> BTreeSet<NodeId> {
+        let peers = self.shared.peers().into_iter();
+        peers.filter(|peer| peer.meter.sent.had_bulk(period)).map(|peer| peer.node).collect()
     }
 
     /// Makes `peers` the allow-list, as membership changes: connections of others are closed, new

@@ -22,6 +22,7 @@
 //!   ([`SendError::QueueFull`]); a full inbox stops reading that lane from that peer, and no
 //!   other lane; a request that finds no room is refused, not held.
 //! * A connection that carries nothing for [`SILENCE`] is taken for lost and given up.
+//! * Time-outs are extended, within a bound, while bulk data is in transit to or from the peer.
 //!
 //! # What this crate must never depend on
 //! Consensus, storage, execution or the API: bodies are bytes, and who is a peer is told by the
@@ -38,6 +39,7 @@ mod hello;
 mod inbox;
 mod lane;
 mod link;
+mod meter;
 mod peer;
 mod pulse;
 mod queue;

@@ -112,8 +112,9 @@ impl Link {
         self.connections.send_modify(|live| live.push(connection));
         let (inbound, stream) = oneshot::channel();
         let (peer, driver) = (self.state.id, driver.clone());
+        let state = Arc::clone(&self.state);
         let listener = tokio::spawn(async move {
-            pulse::listen(stream).await;
+            pulse::listen(stream, &state.meter).await;
             // A driver that is gone takes every connection with it.
             let _ = driver.send(Signal::Silent { peer, connection }).await;
         });

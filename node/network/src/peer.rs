@@ -13,6 +13,7 @@ use crate::{
     hello::{Hello, Refusal, StorageId},
     inbox::{InboxSenders, PeerEvent},
     lane::Lane,
+    meter::Meter,
     queue::{Outgoing, SendError, SendQueue},
     requests::Pending,
     stats::{LaneStats, NetworkStats, PeerStatus},
@@ -79,6 +80,7 @@ struct Link {
 pub(crate) struct PeerState {
     pub(crate) node: NodeId,
     pub(crate) id: PeerId,
+    pub(crate) meter: Meter,
     lanes: [LaneState; Lane::COUNT],
     link: Mutex<Link>,
 }
@@ -98,7 +100,7 @@ impl PeerState {
             storage_id,
             engine_differs: false,
         };
-        PeerState { node, id, lanes, link: Mutex::new(link) }
+        PeerState { node, id, meter: Meter::default(), lanes, link: Mutex::new(link) }
     }
 
     pub(crate) fn lane(&self, lane: Lane) -> &LaneState {

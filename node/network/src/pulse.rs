@@ -13,12 +13,18 @@ use tokio::{
     time::{sleep, timeout},
 };
 
+use crate::meter::Meter;
+
 /// Time between two beats: many fit into [`SILENCE`].
 const BEAT: Duration = Duration::from_secs(1);
 
 /// How long a connection may carry no beat before it counts as lost. Above any pause of a healthy
-/// process and of a slow link full of bulk; TCP alone takes a quarter of an hour.
+/// process; TCP alone takes a quarter of an hour.
 pub const SILENCE: Duration = Duration::from_secs(10);
+
+/// Periods of [`SILENCE`] for which a beat may wait behind bulk data from the peer. The bound is
+/// needed because that data may be arriving on another connection.
+const BUSY_PERIODS: u32 = 6;
 
 /// Beats until the stream breaks.
 pub(crate) async fn beat(mut stream: Stream) {
@@ -29,10 +35,17 @@ pub(crate) async fn beat(mut stream: Stream) {
 
 /// Listens to the stream on which the peer beats; returns when it falls silent, breaks, or never
 /// comes.
-pub(crate) async fn listen(stream: oneshot::Receiver<Stream>) {
+pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
     let Ok(Ok(mut stream)) = timeout(SILENCE, stream).await else {
         return;
     };
     let mut beats = [0; 64];
-    while let Ok(Ok(1..)) = timeout(SILENCE, stream.read(&mut beats)).await {}
+    let mut missed = 0;
+    while missed < BUSY_PERIODS {
+        match timeout(SILENCE, stream.read(&mut beats)).await {
+            Ok(Ok(1..)) => missed = 0,
+            Err(_) if meter.received.had_bulk(SILENCE / 2) => missed += 1,
+            _ => return,
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! The libp2p stack: TCP, noise, yamux, the allow-list, connection limits, and our streams.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use libp2p::{
     Swarm, SwarmBuilder,
@@ -16,6 +16,8 @@ use precinto_protocol::keys::SigningKey;
 use crate::{
     config::NetworkError,
     lane::Lane,
+    meter::MeteredNoise,
+    peer::Shared,
     streams::{self, StreamEvent},
 };
 
@@ -27,7 +29,7 @@ const MAX_CONNECTIONS_PER_PEER: u32 = 4;
 const MAX_PENDING_INCOMING: u32 = 64;
 
 /// TCP and handshakes together; a slow link needs some round trips.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Streams on one connection: each lane and the pulse in both directions, with room for streams
 /// that are being replaced.
@@ -43,7 +45,10 @@ pub(crate) struct Behaviour {
 }
 
 /// Builds the stack for a network identity.
-pub(crate) fn build(identity: &SigningKey) -> Result<Swarm<Behaviour>, NetworkError> {
+pub(crate) fn build(
+    identity: &SigningKey,
+    shared: Arc<Shared>,
+) -> Result<Swarm<Behaviour>, NetworkError> {
     let keypair = Keypair::ed25519_from_bytes(&mut *identity.seed())
         .expect("any 32 bytes are an Ed25519 private key (RFC 8032)");
     let limits = ConnectionLimits::default()
@@ -54,9 +59,11 @@ pub(crate) fn build(identity: &SigningKey) -> Result<Swarm<Behaviour>, NetworkEr
         config.set_max_num_streams(MAX_STREAMS);
         config
     };
+    let security =
+        |keypair: &Keypair| noise::Config::new(keypair).map(|noise| MeteredNoise { noise, shared });
     let Ok(builder) = SwarmBuilder::with_existing_identity(keypair)
         .with_tokio()
-        .with_tcp(tcp::Config::default(), noise::Config::new, multiplexer)
+        .with_tcp(tcp::Config::default(), security, multiplexer)
         .map_err(|error| NetworkError::Encryption(error.to_string()))?
         .with_behaviour(|_| Behaviour {
             allowed: allow_block_list::Behaviour::default(),

@@ -1,6 +1,6 @@
 //! What a seed decides about a world.
 
-use precinto_consensus::Margin;
+use precinto_consensus::{Margin, Timing};
 use precinto_protocol::limits::{GOVERNED_VERSION, PROTOCOL_VERSION};
 
 use crate::random::Random;
@@ -126,6 +126,8 @@ impl FaultKind {
 pub struct Parameters {
     /// The changes of the configuration.
     pub scenario: Scenario,
+    /// Whether nodes use the default timing and report bulk traffic at random moments.
+    pub busy_links: bool,
     /// Protocol version of the genesis.
     pub protocol: u32,
     /// Whether members upgrade a contract, whose module each node must obtain.
@@ -177,6 +179,14 @@ impl Parameters {
         Margin { entries: self.keep_entries, bytes: self.keep_entries * TYPICAL_BLOCK_BYTES }
     }
 
+    /// Returns the nodes' timing. Short time-outs put more elections into a run.
+    pub(crate) fn timing(&self) -> Timing {
+        match self.busy_links {
+            true => Timing::default(),
+            false => Timing::from_millis(100, 500).expect("a valid timing"),
+        }
+    }
+
     /// Whether members propose and vote.
     pub(crate) fn is_governed(&self) -> bool {
         self.scenario != Scenario::Plain
@@ -186,6 +196,7 @@ impl Parameters {
     pub(crate) fn draw(seed: u64, random: &mut Random) -> Parameters {
         let mut parameters =
             Parameters { scenario: Scenario::of(seed), ..Parameters::plain(random) };
+        parameters.busy_links = seed > LAST_PLAIN_SEED && seed.is_multiple_of(15);
         if parameters.is_governed() {
             let recovers = parameters.scenario == Scenario::Recovery;
             let activates = !recovers && random.chance(250);
@@ -207,6 +218,7 @@ impl Parameters {
         let faults = FaultKind::ALL.into_iter().filter(|_| random.chance(500)).collect();
         Parameters {
             scenario: Scenario::Plain,
+            busy_links: false,
             protocol: PROTOCOL_VERSION,
             upgrades: false,
             voters: sizes[random.below(sizes.len() as u64) as usize],

@@ -5,4 +5,5 @@ mod cluster;
 mod pressure;
 mod random;
 mod scenarios;
+mod slow_links;
 mod start;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use precinto_network::{Lane, PeerEvent, Request, RequestError, RequestLane, SendError};
+use precinto_network::{FrameLane, Lane, PeerEvent, Request, RequestError, RequestLane, SendError};
 
 use crate::support::{Node, pair, soon, until};
 
@@ -47,6 +47,21 @@ async fn a_deadline_leaves_the_outcome_unknown_and_a_late_answer_is_counted() {
     assert!(RequestError::Timeout.outcome_unknown());
     held.respond.respond("too late").expect("connected");
     until(|| one.lane(2, Lane::Request).late_responses == 1).await;
+}
+
+#[tokio::test]
+async fn a_deadline_is_extended_while_the_peer_delivers_bulk_data() {
+    let (mut one, mut two) = pair().await;
+    two.handle.send(1, FrameLane::Raft, vec![0; 64 * 1024]).expect("connected");
+    one.raft().await;
+    assert!(one.handle.bulk_received(LONG).contains(&2) && two.handle.bulk_sent(LONG).contains(&1));
+    let asking = one.handle.request(2, RequestLane::Request, "slow", SHORT);
+    let (answer, sent) = tokio::join!(asking, async {
+        let held = request(&mut two).await;
+        tokio::time::sleep(5 * SHORT).await;
+        held.respond.respond("late")
+    });
+    assert_eq!((answer, sent), (Ok(Bytes::from("late")), Ok(())));
 }
 
 #[tokio::test]

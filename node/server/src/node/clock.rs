@@ -16,7 +16,7 @@ use futures::future::join_all;
 use minicbor::{Decode, Encode};
 use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::{halt::Halt, messages::PeerRequest, metrics::Metrics, roster::Registered};
 
@@ -37,9 +37,12 @@ pub(super) fn wall_clock_ms() -> u64 {
     now_ms
 }
 
-/// How long an answer may take. Its age is at most half of this wrong, a small part of
-/// [`MAX_OFFSET_MS`].
+/// How long an answer may take on an idle link.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+
+/// Longest round trip that is used. On a busy link all the delay may be in one direction, which
+/// falsifies the offset by half of this, a small part of [`MAX_OFFSET_MS`].
+const MAX_ROUND_TRIP: Duration = Duration::from_secs(4);
 
 /// The answer to [`PeerRequest::Clock`].
 #[derive(Debug, Clone, Copy, Encode, Decode)]
@@ -104,7 +107,8 @@ impl Clocks {
     async fn ask(&self, peer: NodeId) -> Option<i64> {
         let (started, now_ms) = (Instant::now(), wall_clock_ms());
         let body = cbor::encode(&PeerRequest::Clock);
-        let answer = self.network.request(peer, RequestLane::Request, body, ANSWER_WITHIN).await;
+        let answer = self.network.request(peer, RequestLane::Request, body, ANSWER_WITHIN);
+        let answer = timeout(MAX_ROUND_TRIP, answer).await.ok()?;
         let answer: ClockAnswer = cbor::decode(&answer.ok()?).ok()?;
         let half_way_ms = started.elapsed().as_millis() as u64 / 2;
         Some(ahead(now_ms.saturating_add(half_way_ms), answer.now_ms))

@@ -110,7 +110,7 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
 
 #[cfg(test)]
 mod tests {
-    use precinto_consensus::{Config, LogEntry, Margin, Replica};
+    use precinto_consensus::{Config, LogEntry, Margin, Replica, Timing};
     use precinto_core::LogPort;
     use precinto_protocol::{
         block::Origin,
@@ -145,6 +145,7 @@ mod tests {
             origin: Origin { channel: Hash::ZERO, epoch: 0 },
             seed: 1,
             margin: Margin { entries: 8, ..Margin::default() },
+            timing: Timing::default(),
         };
         let nothing =
             precinto_consensus::Applied { index: 0, term: 0, content: Hash::ZERO, time_ms: 0 };

@@ -7,7 +7,7 @@ use std::{
 };
 
 use precinto_consensus::{
-    Alarm, BlockRefusal, Committed, MessageRefusal, Output, Returned, WriteTask,
+    Alarm, BlockRefusal, Committed, MessageRefusal, Output, Returned, Traffic, WriteTask,
 };
 use precinto_core::{LedgerCell, evidence};
 use precinto_network::{FrameLane, NetworkHandle};
@@ -50,6 +50,13 @@ const ALARM_PAUSE: Duration = Duration::from_secs(10);
 impl Outlet for NodeOutlet {
     fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool {
         self.network.send(to, FrameLane::Raft, bytes).is_ok()
+    }
+
+    fn traffic(&self, period: Duration) -> Traffic {
+        Traffic {
+            received: self.network.bulk_received(period),
+            sent: self.network.bulk_sent(period),
+        }
     }
 
     fn write(&mut self, task: WriteTask) {

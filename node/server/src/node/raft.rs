@@ -3,13 +3,15 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
         mpsc,
     },
     time::{Duration, Instant},
 };
 
-use precinto_consensus::{Committed, Input, Output, Replica, Status, WriteTask, settings::TICK_MS};
+use precinto_consensus::{
+    Committed, Input, Output, Replica, Status, Traffic, WriteTask, settings::TICK_MS,
+};
 use precinto_core::LogPort;
 use precinto_protocol::identity::NodeId;
 use tokio::{
@@ -33,6 +35,9 @@ const MAX_TICKS_BEHIND: u32 = 3;
 /// Pause before a read asks for a leader again: short against an election.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
+/// Longest extension of a wait while a link is slow; clients' requests time out soon after.
+const SLOW_LINK_EXTENSION: Duration = Duration::from_secs(20);
+
 /// What the raft thread is asked.
 enum Event {
     Own(Input),
@@ -47,6 +52,7 @@ pub(super) struct RaftHandle {
     events: mpsc::Sender<Event>,
     waiting: Arc<AtomicUsize>,
     status: watch::Receiver<Arc<Status>>,
+    slow_link: Arc<AtomicBool>,
 }
 
 /// The raft thread has too much to do.
@@ -67,7 +73,7 @@ impl RaftHandle {
     }
 
     /// Completes with `true` once this node's ledger reflects everything that was committed before
-    /// the call; with `false` if no leader confirmed that within `limit`.
+    /// the call; with `false` if no leader confirmed that [`within`](Self::within) `limit`.
     pub(super) async fn read_barrier(&self, limit: Duration) -> bool {
         let confirmed = async {
             loop {
@@ -82,7 +88,28 @@ impl RaftHandle {
                 }
             }
         };
-        timeout(limit, confirmed).await.unwrap_or(false)
+        self.within(limit, confirmed).await.unwrap_or(false)
+    }
+
+    /// Waits for something that depends on replication: for `limit`, and for up to
+    /// [`SLOW_LINK_EXTENSION`] longer while a link is slow.
+    pub(super) async fn within<F: Future>(&self, limit: Duration, future: F) -> Option<F::Output> {
+        let mut future = std::pin::pin!(future);
+        let (give_up, mut wait) = (Instant::now() + limit + SLOW_LINK_EXTENSION, limit);
+        loop {
+            match timeout(wait, &mut future).await {
+                Ok(output) => return Some(output),
+                Err(_) if self.has_slow_link() && Instant::now() < give_up => {
+                    wait = ASK_AGAIN_AFTER
+                }
+                Err(_) => return None,
+            }
+        }
+    }
+
+    /// Whether Raft messages to or from a peer wait behind bulk data, as of the last step.
+    pub(super) fn has_slow_link(&self) -> bool {
+        self.slow_link.load(Ordering::Relaxed)
     }
 
     fn admit(&self) -> Result<(), Busy> {
@@ -114,6 +141,8 @@ impl RaftHandle {
 pub(super) trait Outlet: Send + 'static {
     /// Sends a message to a peer, or drops it; `false` if it was dropped.
     fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool;
+    /// Returns the peers with which bulk data was exchanged within the last `period`.
+    fn traffic(&self, period: Duration) -> Traffic;
     /// Hands a task to the log writer.
     fn write(&mut self, task: WriteTask);
     /// Hands an entry to the apply thread.
@@ -128,8 +157,10 @@ pub(super) fn channel(replica: &Replica<LogPort>) -> (RaftHandle, RaftInbox) {
     let (events, inbox) = mpsc::channel();
     let (publish, status) = watch::channel(Arc::new(replica.status()));
     let waiting = Arc::new(AtomicUsize::new(0));
-    let handle = RaftHandle { events, waiting: waiting.clone(), status };
-    (handle, RaftInbox { inbox, waiting, publish })
+    let slow_link = Arc::new(AtomicBool::new(false));
+    let handle =
+        RaftHandle { events, waiting: waiting.clone(), status, slow_link: slow_link.clone() };
+    (handle, RaftInbox { inbox, waiting, publish, slow_link })
 }
 
 /// The receiving end of a [`RaftHandle`].
@@ -137,6 +168,7 @@ pub(super) struct RaftInbox {
     inbox: mpsc::Receiver<Event>,
     waiting: Arc<AtomicUsize>,
     publish: watch::Sender<Arc<Status>>,
+    slow_link: Arc<AtomicBool>,
 }
 
 impl RaftInbox {
@@ -197,6 +229,8 @@ impl<O: Outlet> Driver<O> {
             if now < self.next_tick {
                 return;
             }
+            let traffic = self.outlet.traffic(tick + (now - self.next_tick));
+            self.replica.feed(wall_clock_ms(), Input::Traffic(traffic));
             self.replica.feed(wall_clock_ms(), Input::Tick);
             self.next_tick += tick;
         }
@@ -248,6 +282,7 @@ impl<O: Outlet> Driver<O> {
             }
         }
         self.outlet.rest(output);
+        self.inbox.slow_link.store(self.replica.has_slow_link(), Ordering::Relaxed);
         let status = self.replica.status();
         self.inbox.publish.send_if_modified(|current| {
             let changed = **current != status;

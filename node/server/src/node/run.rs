@@ -397,7 +397,7 @@ impl Shared {
         Ok(Endorser::new(
             self.present(),
             (key, config.endorsement.clone()),
-            self.heights.clone(),
+            (self.heights.clone(), self.raft.clone()),
             self.halt.clone(),
             self.metrics.clone(),
         ))

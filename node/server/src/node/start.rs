@@ -84,6 +84,7 @@ pub(super) fn replica_config(
         origin,
         seed: u64::from_be_bytes(keyfile::random()),
         margin,
+        timing: config.timing,
     })
 }
 

@@ -29,6 +29,10 @@ const FORWARD_WITHIN: Duration = Duration::from_secs(2);
 /// How often unfinished transactions are looked at.
 const RESEND_EVERY: Duration = Duration::from_millis(250);
 
+/// Part of each [`RESEND_EVERY`] that does not count toward a resend while a link is slow, so that
+/// resends come ten times later: the first copy is probably still in transit.
+const POSTPONE_BY: Duration = Duration::from_millis(225);
+
 /// Why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SubmitError {
@@ -148,6 +152,9 @@ impl Submitter {
         loop {
             timer.tick().await;
             self.inner.waiters.forget_abandoned();
+            if self.inner.raft.has_slow_link() {
+                self.inner.intake.postpone(POSTPONE_BY);
+            }
             self.send(Due::All);
         }
     }

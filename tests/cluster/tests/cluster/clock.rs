@@ -8,8 +8,8 @@ use precinto_cluster_tests::{
 
 const HOUR_MS: i64 = 3_600_000;
 
-/// Clocks are compared every two seconds; a leader whose blocks are refused already takes three
-/// more to give up, and the others half a second to elect another.
+/// Clocks are compared every two seconds; a leader whose blocks are refused already takes six
+/// more to give up, and the others a second or two to elect another.
 const GIVEN_UP_WITHIN: Duration = Duration::from_secs(20);
 
 /// How far ledger time may be from the true time while somebody's clock is wrong: voters refuse

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use precinto_consensus::{Applied, Committed, Config, Input, Margin, Output, Replica};
+use precinto_consensus::{Applied, Committed, Config, Input, Margin, Output, Replica, Timing};
 use precinto_core::{LogPort, log::Gathered};
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace, Origin},
@@ -62,6 +62,7 @@ impl World {
             origin: ORIGIN,
             seed: 1,
             margin: Margin { entries: 2, ..Margin::default() },
+            timing: Timing::from_millis(100, 500).expect("a valid timing"),
         };
         let applied = Applied { index: 0, term: 0, content: Hash::ZERO, time_ms: START_MS };
         let replica =

@@ -28,7 +28,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_consensus::{Config, Input, Replica, settings::TICK_MS};
+use precinto_consensus::{Config, Input, Replica, Traffic, settings::TICK_MS};
 use precinto_core::{
     LedgerCell, LogPort, StatePort,
     apply::Applier,
@@ -154,6 +154,7 @@ impl Process {
             origin: stage.channel.origin,
             seed: stage.random.next(),
             margin: stage.parameters.margin(),
+            timing: stage.parameters.timing(),
         };
         let replica = Replica::new(config, LogPort(raft_log.clone()), applied(&head))?;
         let channel = stage.channel.origin.channel;
@@ -229,6 +230,11 @@ impl Process {
                 // Quartz is not the same everywhere.
                 let delay = stage.random.between(49 * MS, 51 * MS);
                 self.wake(delay, Wake::Tick, stage);
+                if stage.parameters.busy_links && stage.random.chance(10) {
+                    let peers = self.nodes.iter().map(|node| node.id);
+                    let received = peers.filter(|_| stage.random.chance(500)).collect();
+                    self.feed(Input::Traffic(Traffic { received, ..Traffic::default() }), stage);
+                }
                 self.feed(Input::Tick, stage);
             }
             Wake::HandOn => return self.hand_on(stage),

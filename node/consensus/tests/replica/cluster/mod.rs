@@ -43,7 +43,7 @@ pub(crate) struct Cluster {
     /// What is lost, and what is kept back until [`Cluster::deliver_late`].
     pub(crate) lost: Vec<Route>,
     pub(crate) kept: Vec<Route>,
-    late: Vec<Packet>,
+    pub(crate) late: Vec<Packet>,
     /// Messages that are delivered, and once more by [`Cluster::replay`].
     pub(crate) copied: Vec<Route>,
     copies: Vec<Packet>,

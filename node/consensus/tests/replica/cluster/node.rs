@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use precinto_consensus::{
     Alarm, Applied, Committed, Config, Input, Margin, Output, ReadOutcome, Replica, Returned,
-    SnapshotSource, StartError, Status, settings::TICK_MS,
+    SnapshotSource, StartError, Status, Timing, settings::TICK_MS,
 };
 use precinto_protocol::{
     block::{Block, Origin},
@@ -23,6 +23,11 @@ pub(crate) fn origin() -> Origin {
     Origin { channel: tagged("test", &[]), epoch: 0 }
 }
 
+/// The timing in whose ticks the scenarios are written.
+fn short_timing() -> Timing {
+    Timing::from_millis(100, 500).expect("a valid timing")
+}
+
 pub(crate) fn config(node: NodeId, group: &Group, seed: u64) -> Config {
     Config {
         node,
@@ -33,6 +38,7 @@ pub(crate) fn config(node: NodeId, group: &Group, seed: u64) -> Config {
         origin: origin(),
         seed,
         margin: Margin { entries: 4, ..Margin::default() },
+        timing: short_timing(),
     }
 }
 
@@ -69,6 +75,8 @@ pub(crate) struct Node {
     pub(crate) inbox: VecDeque<Input>,
     pub(crate) now_ms: u64,
     runs: u64,
+    /// Takes effect at the next start.
+    pub(crate) timing: Timing,
     // Faults the scenario asks for.
     pub(crate) hold_disk: bool,
     pub(crate) hold_apply: bool,
@@ -104,6 +112,7 @@ impl Node {
             inbox: VecDeque::new(),
             now_ms: GENESIS_MS,
             runs: 0,
+            timing: short_timing(),
             hold_disk: false,
             hold_apply: false,
             hold_owner: false,
@@ -122,6 +131,7 @@ impl Node {
         self.runs += 1;
         let mut config = config(self.id, &self.group, self.runs);
         config.contacts = self.contacts.clone();
+        config.timing = self.timing;
         self.replica = Some(Replica::new(config, self.disk.clone(), self.applied())?);
         Ok(())
     }

@@ -10,7 +10,7 @@ use futures::{StreamExt, future::join_all, stream};
 use minicbor::bytes::ByteVec;
 use precinto_core::StatePort;
 use precinto_execution::{Proposal, Registry, Simulation, SimulationError, ViewError};
-use precinto_network::{NetworkHandle, RequestLane};
+use precinto_network::{NetworkHandle, RequestError, RequestLane};
 use precinto_protocol::{
     cbor,
     identity::{KeyId, MemberId, NodeId},
@@ -37,6 +37,9 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// How long is asked at all. A client waits longer, so it learns who did not answer.
 const COLLECT_WITHIN: Duration = Duration::from_secs(9);
+
+/// Time beyond [`COLLECT_WITHIN`] for requests over a link that is busy with bulk data.
+const BUSY_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
 /// Requests under way to one node for one collection: enough to keep it busy.
 const REQUESTS_AT_ONCE: usize = 2;
@@ -234,7 +237,10 @@ impl Collector {
             let body = cbor::encode(&PeerRequest::Endorse(request));
             let network = &self.parts.network;
             let within = ANSWER_WITHIN.min(until.saturating_duration_since(Instant::now()));
-            let answer = network.request(node, RequestLane::Request, body, within).await;
+            let answer = network.request(node, RequestLane::Request, body, within);
+            let left = (until + BUSY_LINK_EXTENSION).saturating_duration_since(Instant::now());
+            let answer = tokio::time::timeout(left, answer).await;
+            let answer = answer.unwrap_or(Err(RequestError::Timeout));
             let answer = answer.map_err(|error| error.to_string())?;
             cbor::decode(&answer).map_err(|error| {
                 tracing::warn!(node, %error, "malformed reply to an endorsement request");

@@ -8,10 +8,7 @@ use precinto_protocol::{
     keys::SigningKey,
     transaction::{Endorsement, endorsement_digest},
 };
-use tokio::{
-    sync::{Semaphore, watch},
-    time::timeout,
-};
+use tokio::sync::{Semaphore, watch};
 
 use super::{Present, Rules};
 use crate::node::{
@@ -19,6 +16,7 @@ use crate::node::{
     messages::{EndorseAnswer, EndorseRequest},
     metrics::Metrics,
     owner,
+    raft::RaftHandle,
 };
 
 /// Transactions in one request: at most as many calls run before the asker hears anything.
@@ -41,6 +39,7 @@ pub(in crate::node) struct Endorser {
     key: Arc<SigningKey>,
     rules: Rules,
     heights: watch::Receiver<u64>,
+    raft: RaftHandle,
     halt: Halt,
     places: Arc<Semaphore>,
     metrics: Arc<Metrics>,
@@ -51,12 +50,12 @@ impl Endorser {
     pub(in crate::node) fn new(
         present: Present,
         (key, rules): (SigningKey, Rules),
-        heights: watch::Receiver<u64>,
+        (heights, raft): (watch::Receiver<u64>, RaftHandle),
         halt: Halt,
         metrics: Arc<Metrics>,
     ) -> Endorser {
         let (key, places) = (Arc::new(key), Arc::new(Semaphore::new(PLACES)));
-        Endorser { present, key, rules, heights, halt, places, metrics }
+        Endorser { present, key, rules, heights, raft, halt, places, metrics }
     }
 
     /// Places to simulate in, shared with the collector of this node.
@@ -76,12 +75,12 @@ impl Endorser {
             return None;
         }
         let mut heights = self.heights.clone();
-        let ready = timeout(READY_WITHIN, async {
+        let ready = self.raft.within(READY_WITHIN, async {
             // What the asker's officer has just seen committed must be known here, too.
             heights.wait_for(|executed| *executed >= height).await.ok()?;
             self.places.clone().acquire_owned().await.ok()
         });
-        let place = ready.await.ok()??;
+        let place = ready.await??;
         let endorser = self.clone();
         let work = move || {
             let _place = place;

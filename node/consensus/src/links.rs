@@ -1,0 +1,189 @@
+//! Slow links: distinguishes a peer whose messages wait behind bulk data from one that is gone.
+//!
+//! All traffic between two nodes shares one TCP connection, so a heartbeat can wait for seconds
+//! in a socket buffer or a router. A link is *slow* when bulk data arrives from a peer whose Raft
+//! messages are overdue. Only the receiver sees that, so it informs the sender: a follower with
+//! unsolicited heartbeat responses (keep-alives), a leader with a mark on its heartbeats.
+//!
+//! While a link is slow, the follower's election clock stops, and the leader counts the follower
+//! as active, for at most [`SLOW_LINK_TICKS`] after the peer's last message. Bulk data exchanged
+//! with other peers can fill the same physical link, and has that effect for a short time.
+//!
+//! Only liveness depends on this module. A keep-alive has no context, so it confirms no read.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::identity::NodeId;
+use raft::{
+    ProgressState, StateRole,
+    eraftpb::{Message, MessageType},
+};
+
+use crate::{io::Traffic, log::LogStore, replica::Replica, settings::SLOW_LINK_TICKS};
+
+/// Value of `reject_hint` that marks a heartbeat as sent over a slow link, or a heartbeat response
+/// as a keep-alive. Raft and earlier releases ignore that field in both.
+const SLOW: u64 = 1;
+
+/// Bytes of entries from which a repeated probe is worth withholding.
+const LARGE_PROBE_BYTES: usize = 16 * 1024;
+
+/// The links to the leader or to the followers, by peer.
+pub(crate) type Links = BTreeMap<NodeId, PeerLink>;
+
+/// The state of the link to one peer. Times are ticks.
+#[derive(Default)]
+pub(crate) struct PeerLink {
+    /// Arrival of the peer's last replication message.
+    heard: u64,
+    /// End of the time for which the link is slow by this node's observation.
+    observed_until: u64,
+    /// End of the time for which the link is slow by the peer's report.
+    reported_until: u64,
+    /// End of the time for which traffic with other peers explains this peer's silence.
+    shared_until: u64,
+    /// Term and preceding index of the last large probe, and when it was sent.
+    probe: Option<((u64, u64), u64)>,
+}
+
+impl PeerLink {
+    fn is_slow(&self, now: u64) -> bool {
+        now < self.observed_until.max(self.reported_until) && now - self.heard <= SLOW_LINK_TICKS
+    }
+
+    fn excuses_silence(&self, now: u64) -> bool {
+        self.is_slow(now) || now < self.shared_until
+    }
+}
+
+impl<L: LogStore> Replica<L> {
+    /// Whether Raft messages to or from a peer currently wait behind bulk data. Commits and reads
+    /// then take longer, and repeating a request only adds to the queue.
+    pub fn has_slow_link(&self) -> bool {
+        self.links.keys().any(|peer| self.is_slow(*peer))
+    }
+
+    pub(crate) fn is_slow(&self, peer: NodeId) -> bool {
+        self.links.get(&peer).is_some_and(|link| link.is_slow(self.ticks))
+    }
+
+    pub(crate) fn note_traffic(&mut self, traffic: &Traffic) {
+        let (now, grace) = (self.ticks, self.timing.grace_ticks());
+        let overdue = self.timing.overdue_ticks();
+        let raft = &self.raw.raft;
+        for (peer, link) in &mut self.links {
+            let is_expected = raft.state == StateRole::Leader || raft.leader_id == *peer;
+            if !is_expected || now - link.heard < overdue {
+                continue;
+            }
+            if traffic.received.contains(peer) {
+                link.observed_until = now + grace;
+            }
+            if traffic.received.iter().chain(&traffic.sent).any(|other| other != peer) {
+                link.shared_until = link.heard + grace;
+            }
+        }
+    }
+
+    /// Records an admitted message.
+    pub(crate) fn note_message(&mut self, kind: MessageType, message: &Message) {
+        match kind {
+            MessageType::MsgHeartbeat
+            | MessageType::MsgHeartbeatResponse
+            | MessageType::MsgAppend
+            | MessageType::MsgAppendResponse
+            | MessageType::MsgSnapshot => {
+                let link = self.links.entry(message.from).or_default();
+                link.heard = self.ticks;
+                let is_beat =
+                    matches!(kind, MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse);
+                if is_beat && message.reject_hint == SLOW {
+                    link.reported_until = self.ticks + self.timing.grace_ticks();
+                }
+            }
+            // A candidate neither leads nor follows, whatever else it sends.
+            MessageType::MsgRequestPreVote | MessageType::MsgRequestVote => {
+                self.links.remove(&message.from);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a response only shows that the follower is alive. Raft takes every heartbeat
+    /// response as a reason to send more entries, beyond the limit of appends in flight.
+    pub(crate) fn is_only_sign_of_life(&self, response: &Message) -> bool {
+        let raft = &self.raw.raft;
+        let is_full = raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
+        response.msg_type() == MessageType::MsgHeartbeatResponse
+            && response.term == raft.term
+            && response.context.is_empty()
+            && self.is_slow(response.from)
+            && (response.reject_hint == SLOW || is_full)
+    }
+
+    /// Whether this node follows a leader whose silence the link explains.
+    pub(crate) fn awaits_leader(&self) -> bool {
+        let raft = &self.raw.raft;
+        raft.state == StateRole::Follower
+            && self.links.get(&raft.leader_id).is_some_and(|link| link.excuses_silence(self.ticks))
+    }
+
+    /// Keeps check-quorum from deposing a leader because of slow links. Runs at every tick.
+    pub(crate) fn keep_links_alive(&mut self) {
+        let now = self.ticks;
+        let raft = &mut self.raw.raft;
+        if raft.state == StateRole::Leader {
+            for (peer, _) in self.links.iter().filter(|(_, link)| link.excuses_silence(now)) {
+                if let Some(progress) = raft.mut_prs().get_mut(*peer) {
+                    progress.recent_active = true;
+                }
+            }
+            return;
+        }
+        let (leader, term) = (raft.leader_id, raft.term);
+        let Some(link) = self.links.get(&leader) else { return };
+        // `note_traffic` ran before this tick was counted, so the first keep-alive is due one tick later.
+        let silent = now - link.heard;
+        let is_due = silent > 1 && (silent - 1).is_multiple_of(self.timing.overdue_ticks());
+        // The leader's own report is no reason: each node would keep the other's report alive.
+        let is_observed = now < link.observed_until.max(link.shared_until);
+        if is_due && is_observed && self.awaits_leader() && self.term_is_on_disk() {
+            self.send(vec![Message {
+                msg_type: MessageType::MsgHeartbeatResponse as i32,
+                from: self.node,
+                to: leader,
+                term,
+                reject_hint: SLOW,
+                ..Message::default()
+            }]);
+        }
+    }
+
+    /// Marks a heartbeat if the follower's messages arrive late.
+    pub(crate) fn mark_heartbeat(&self, heartbeat: &mut Message) {
+        if self.links.get(&heartbeat.to).is_some_and(|link| self.ticks < link.observed_until) {
+            heartbeat.reject_hint = SLOW;
+        }
+    }
+
+    /// Whether a message repeats a large probe that is probably still in transit. Raft repeats a
+    /// probe, such as the first append after an election, at every heartbeat response.
+    pub(crate) fn repeats_probe(&mut self, message: &Message) -> bool {
+        let progress = self.raw.raft.prs().get(message.to);
+        let probes = message.msg_type() == MessageType::MsgAppend
+            && progress.is_some_and(|progress| progress.state == ProgressState::Probe);
+        let bytes: usize = message.entries.iter().map(|entry| entry.data.len()).sum();
+        if !probes || bytes < LARGE_PROBE_BYTES {
+            return false;
+        }
+        let Some(link) = self.links.get_mut(&message.to) else { return false };
+        let (now, probe) = (self.ticks, (message.term, message.index));
+        let pause =
+            if link.is_slow(now) { SLOW_LINK_TICKS } else { self.timing.election_ticks() as u64 };
+        let repeats = link.probe.is_some_and(|(last, sent)| last == probe && now - sent < pause);
+        if !repeats {
+            link.probe = Some((probe, now));
+        }
+        repeats
+    }
+}

@@ -1,0 +1,102 @@
+//! Raft's heartbeat interval and election timeout, and the time limits that follow from them.
+
+use crate::settings::TICK_MS;
+
+/// Longest election timeout, in milliseconds.
+const MAX_ELECTION_TIMEOUT_MS: u64 = 30_000;
+
+/// Heartbeats that must fit into an election timeout, so that a few late ones cause no election.
+const MIN_HEARTBEATS: u64 = 5;
+
+/// The heartbeat interval and election timeout of one node. Nodes with different values
+/// interoperate, as long as each node's election timeout spans several heartbeats of every voter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Timing {
+    heartbeat: u64,
+    election: u64,
+}
+
+/// A heartbeat interval and an election timeout that cannot be used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "invalid Raft timing (heartbeat {heartbeat_ms} ms, election timeout {election_timeout_ms} ms): \
+     both must be positive multiples of {tick} ms, and the election timeout must be at least \
+     {least} heartbeats and at most {most} ms",
+    tick = TICK_MS,
+    least = MIN_HEARTBEATS,
+    most = MAX_ELECTION_TIMEOUT_MS
+)]
+pub struct TimingError {
+    heartbeat_ms: u64,
+    election_timeout_ms: u64,
+}
+
+impl Default for Timing {
+    fn default() -> Timing {
+        Timing { heartbeat: 100 / TICK_MS, election: 1_000 / TICK_MS }
+    }
+}
+
+impl Timing {
+    /// Checks a heartbeat interval and an election timeout. A follower campaigns after one to two
+    /// election timeouts without its leader.
+    ///
+    /// # Errors
+    /// [`TimingError`], which states the limits.
+    pub fn from_millis(heartbeat_ms: u64, election_timeout_ms: u64) -> Result<Timing, TimingError> {
+        let is_valid = heartbeat_ms.is_multiple_of(TICK_MS)
+            && election_timeout_ms.is_multiple_of(TICK_MS)
+            && (1..=election_timeout_ms / MIN_HEARTBEATS).contains(&heartbeat_ms)
+            && election_timeout_ms <= MAX_ELECTION_TIMEOUT_MS;
+        if !is_valid {
+            return Err(TimingError { heartbeat_ms, election_timeout_ms });
+        }
+        Ok(Timing { heartbeat: heartbeat_ms / TICK_MS, election: election_timeout_ms / TICK_MS })
+    }
+
+    pub(crate) fn heartbeat_ticks(self) -> usize {
+        self.heartbeat as usize
+    }
+
+    pub(crate) fn election_ticks(self) -> usize {
+        self.election as usize
+    }
+
+    /// Ticks without a message after which a peer's heartbeat or response is overdue.
+    pub(crate) fn overdue_ticks(self) -> u64 {
+        self.heartbeat + 2
+    }
+
+    /// Ticks for which a voter counts as one that responds.
+    pub(crate) fn answer_ticks(self) -> u64 {
+        2 * self.election
+    }
+
+    /// Ticks after which an unanswered read round fails: raft drops some silently.
+    pub(crate) fn read_ticks(self) -> u64 {
+        4 * self.election
+    }
+
+    /// Ticks for which a link counts as slow after the last sign of it. After a lost packet, TCP
+    /// delivers nothing for a round trip through the full queue, or for several.
+    pub(crate) fn grace_ticks(self) -> u64 {
+        4 * self.election
+    }
+
+    /// Ticks without a commit, while entries wait and a quorum responds and has free disk space,
+    /// after which a leader steps down: the voters refuse its blocks, or its disk hangs.
+    pub(crate) fn stall_ticks(self) -> u64 {
+        6 * self.election
+    }
+
+    /// Ticks for which a leader that stalled does not campaign, so that another voter wins.
+    pub(crate) fn abstain_ticks(self) -> u64 {
+        10 * self.election
+    }
+
+    /// Ticks after which a leader offers a snapshot again to a follower that reported nothing. A
+    /// follower ignores the offer while it downloads.
+    pub(crate) fn snapshot_retry_ticks(self) -> u64 {
+        10 * self.election
+    }
+}

@@ -1,0 +1,225 @@
+//! Observes the bytes of each TCP connection as they arrive and leave, below the encryption.
+//!
+//! On a slow link one frame takes seconds, and even one Noise message takes a good part of an
+//! election timeout. The bytes in between show that the peer is alive and the link is busy.
+
+use std::{
+    io,
+    pin::Pin,
+    sync::{Arc, Mutex, MutexGuard, OnceLock},
+    task::{Context, Poll, ready},
+    time::{Duration, Instant},
+};
+
+use futures::{AsyncRead, AsyncWrite, FutureExt, future::BoxFuture};
+use libp2p::{
+    PeerId,
+    core::upgrade::{InboundConnectionUpgrade, OutboundConnectionUpgrade, UpgradeInfo},
+    noise,
+};
+
+use crate::peer::{PeerState, Shared};
+
+/// Bytes within [`WINDOW`] that count as bulk data: more than heartbeats, keep-alives and gossip.
+const BULK_BYTES: usize = 2_560;
+
+/// Period over which bytes are summed.
+const WINDOW: Duration = Duration::from_millis(100);
+
+/// Time for which TCP may deliver nothing while it recovers from a loss on a congested link.
+const STALL: Duration = Duration::from_secs(4);
+
+/// Time for which written data may wait in the socket buffer and in routers.
+const DRAIN: Duration = Duration::from_secs(15);
+
+/// The traffic with one peer in one direction.
+#[derive(Default)]
+pub(crate) struct Flow(Mutex<FlowState>);
+
+#[derive(Default)]
+struct FlowState {
+    window: Option<Instant>,
+    bytes: usize,
+    last: Option<Instant>,
+    last_bulk: Option<Instant>,
+}
+
+impl Flow {
+    fn add(&self, bytes: usize, now: Instant) {
+        let mut state = self.state();
+        if state.window.is_none_or(|start| now - start >= WINDOW) {
+            state.window = Some(now);
+            state.bytes = 0;
+        }
+        state.bytes += bytes;
+        state.last = Some(now);
+        if state.bytes >= BULK_BYTES {
+            state.last_bulk = Some(now);
+        }
+    }
+
+    /// Whether bulk data passed within the last `period`.
+    pub(crate) fn had_bulk(&self, period: Duration) -> bool {
+        self.state().last_bulk.is_some_and(|at| at.elapsed() <= period)
+    }
+
+    fn had_bytes(&self, period: Duration) -> bool {
+        self.state().last.is_some_and(|at| at.elapsed() <= period)
+    }
+
+    fn state(&self) -> MutexGuard<'_, FlowState> {
+        self.0.lock().expect("no code panics while it holds this lock")
+    }
+}
+
+/// The traffic with one peer, over all its connections.
+#[derive(Default)]
+pub(crate) struct Meter {
+    pub(crate) received: Flow,
+    pub(crate) sent: Flow,
+}
+
+impl Meter {
+    /// Whether the peer is alive and a request or its reply may be waiting behind bulk data.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.received.had_bulk(STALL)
+            || (self.sent.had_bulk(DRAIN) && self.received.had_bytes(STALL))
+    }
+}
+
+/// A socket that reports to its peer's [`Meter`], once the handshake has identified the peer.
+pub(crate) struct Metered<T> {
+    socket: T,
+    shared: Arc<Shared>,
+    id: Arc<OnceLock<PeerId>>,
+    peer: Option<Arc<PeerState>>,
+}
+
+impl<T> Metered<T> {
+    fn meter(&mut self) -> Option<&Meter> {
+        if self.peer.is_none() {
+            let id = *self.id.get()?;
+            self.peer = self.shared.peers().into_iter().find(|peer| peer.id == id);
+        }
+        self.peer.as_ref().map(|peer| &peer.meter)
+    }
+}
+
+impl<T: AsyncRead + Unpin> AsyncRead for Metered<T> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut [u8],
+    ) -> Poll<io::Result<usize>> {
+        let this = self.get_mut();
+        let bytes = ready!(Pin::new(&mut this.socket).poll_read(cx, buffer))?;
+        if let Some(meter) = this.meter() {
+            meter.received.add(bytes, Instant::now());
+        }
+        Poll::Ready(Ok(bytes))
+    }
+}
+
+impl<T: AsyncWrite + Unpin> AsyncWrite for Metered<T> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let this = self.get_mut();
+        let bytes = ready!(Pin::new(&mut this.socket).poll_write(cx, buffer))?;
+        if let Some(meter) = this.meter() {
+            meter.sent.add(bytes, Instant::now());
+        }
+        Poll::Ready(Ok(bytes))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().socket).poll_flush(cx)
+    }
+
+    fn poll_close(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().socket).poll_close(cx)
+    }
+}
+
+/// The Noise handshake over a [`Metered`] socket. On the wire it is plain Noise.
+#[derive(Clone)]
+pub(crate) struct MeteredNoise {
+    pub(crate) noise: noise::Config,
+    pub(crate) shared: Arc<Shared>,
+}
+
+type Secured<T> = (PeerId, noise::Output<Metered<T>>);
+type Handshake<T> = BoxFuture<'static, Result<Secured<T>, noise::Error>>;
+
+impl MeteredNoise {
+    fn secure<T: Send + 'static>(
+        self,
+        socket: T,
+        begin: impl FnOnce(noise::Config, Metered<T>) -> Handshake<T>,
+    ) -> Handshake<T> {
+        let id = Arc::new(OnceLock::new());
+        let socket = Metered { socket, shared: self.shared, id: Arc::clone(&id), peer: None };
+        let handshake = begin(self.noise, socket);
+        async move {
+            let (peer, stream) = handshake.await?;
+            id.get_or_init(|| peer);
+            Ok((peer, stream))
+        }
+        .boxed()
+    }
+}
+
+impl UpgradeInfo for MeteredNoise {
+    type Info = <noise::Config as UpgradeInfo>::Info;
+    type InfoIter = <noise::Config as UpgradeInfo>::InfoIter;
+
+    fn protocol_info(&self) -> Self::InfoIter {
+        self.noise.protocol_info()
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> InboundConnectionUpgrade<T>
+    for MeteredNoise
+{
+    type Output = Secured<T>;
+    type Error = noise::Error;
+    type Future = Handshake<T>;
+
+    fn upgrade_inbound(self, socket: T, info: Self::Info) -> Self::Future {
+        self.secure(socket, |noise, socket| noise.upgrade_inbound(socket, info))
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> OutboundConnectionUpgrade<T>
+    for MeteredNoise
+{
+    type Output = Secured<T>;
+    type Error = noise::Error;
+    type Future = Handshake<T>;
+
+    fn upgrade_outbound(self, socket: T, info: Self::Info) -> Self::Future {
+        self.secure(socket, |noise, socket| noise.upgrade_outbound(socket, info))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(3_600);
+
+    #[test]
+    fn a_trickle_is_not_bulk_data_but_a_run_of_full_segments_is() {
+        let (flow, start) = (Flow::default(), Instant::now());
+        for step in 0..100_u32 {
+            flow.add(500, start + step * WINDOW / 2);
+        }
+        assert!(flow.had_bytes(LONG) && !flow.had_bulk(LONG));
+        for _ in 0..2 {
+            flow.add(1_400, start + 100 * WINDOW);
+        }
+        assert!(flow.had_bulk(LONG));
+    }
+}
