@@ -88,11 +88,12 @@ mkdir -p "$out_dir"
 for contract in "${CONTRACTS[@]}"; do
   # Cargo names files after the library, which has no hyphens.
   built="$build_dir/$TARGET/release/${contract//-/_}.wasm"
-  # Unchanged modules keep their time, so that what depends on them is not rebuilt.
+  # Unchanged files keep their time, so that the binary that embeds them is not rebuilt.
   cmp --silent "$built" "$out_dir/$contract.wasm" || cp "$built" "$out_dir/$contract.wasm"
   # The contract that serves tests alone is in no network and has none.
   if [ -e "contracts/$contract/manifest.toml" ]; then
-    cp "contracts/$contract/manifest.toml" "$out_dir/$contract.toml"
+    cmp --silent "contracts/$contract/manifest.toml" "$out_dir/$contract.toml" ||
+      cp "contracts/$contract/manifest.toml" "$out_dir/$contract.toml"
   fi
   printf 'build-contracts: %s.wasm, %s bytes, sha256 %s\n' "$contract" \
     "$(stat -c %s "$out_dir/$contract.wasm")" "$(sha256sum <"$out_dir/$contract.wasm" | cut -c1-16)"

@@ -4,6 +4,10 @@
 # Outside the clone, so that every clone on the machine shares the compiled dependencies.
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/precinto/target}"
 
+# The built contracts, which node/cli/build.rs embeds in the binary.
+export PRECINTO_CONTRACTS="$CARGO_TARGET_DIR/contracts"
+mkdir -p "$PRECINTO_CONTRACTS"
+
 # Programs that scripts/setup.sh installs for the checks.
 export PRECINTO_TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/tools"
 export PATH="$PATH:$PRECINTO_TOOLS/bin"
@@ -29,8 +33,10 @@ fi
 # the clone changes, what was built of our own crates is forgotten; the dependencies stay.
 precinto_clone="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$precinto_clone" ]; then
-  mkdir -p "$CARGO_TARGET_DIR"
   find "$CARGO_TARGET_DIR" -type d -path '*/.fingerprint/precinto-*' -prune -exec rm -rf {} +
   printf '%s\n' "$precinto_clone" >"$CARGO_TARGET_DIR/clone"
 fi
+
+PRECINTO_COMMIT="$("$precinto_clone/scripts/commit.sh")"
+export PRECINTO_COMMIT
 unset precinto_clone

@@ -1,10 +1,151 @@
-//! Recompiles this crate when the explorer's pages change or appear.
+//! Provides the contracts and the explorer that the binary embeds.
+//!
+//! The scripts of a checkout build both first, and name the contracts' directory in `PRECINTO_CONTRACTS`. Without that
+//! variable, as under `cargo install`, this script builds both.
 
-use std::path::Path;
+use std::{
+    env,
+    error::Error,
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+};
 
-fn main() {
-    // Cargo reruns the script on every build if a watched path is missing, so watch the nearest one that exists.
-    let candidates = ["../../explorer/dist", "../../explorer"];
-    let watched = candidates.into_iter().find(|it| Path::new(it).exists()).unwrap_or("build.rs");
-    println!("cargo::rerun-if-changed={watched}");
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+/// Sources of the contracts and of the explorer.
+const SOURCES: [&str; 10] = [
+    "contracts",
+    "explorer/build.ts",
+    "explorer/package-lock.json",
+    "explorer/public",
+    "explorer/src",
+    "schemas",
+    "sdk/contract",
+    "sdk/protocol",
+    "sdk/typescript/page",
+    "sdk/typescript/src",
+];
+
+/// Prefixes of the variables that configure the outer build. Members compare modules by hash, so none may reach the
+/// build of the contracts. `CARGO_MAKEFLAGS` stays: with it, both builds share one limit of parallel jobs.
+const OUTER_BUILD: [&str; 11] = [
+    "CARGO_BUILD_",
+    "CARGO_CFG_",
+    "CARGO_ENCODED_",
+    "CARGO_MANIFEST_",
+    "CARGO_PKG_",
+    "CARGO_PROFILE_",
+    "CARGO_TARGET_",
+    "NODE_ENV",
+    "OUT_DIR",
+    "RUSTC",
+    "RUSTFLAGS",
+];
+
+fn main() -> ExitCode {
+    match run() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run() -> Result<()> {
+    let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../..").canonicalize()?;
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    println!("cargo::rerun-if-env-changed=PRECINTO_CONTRACTS");
+    let prebuilt = env::var_os("PRECINTO_CONTRACTS").map(|dir| root.join(dir));
+    let built = prebuilt.clone().unwrap_or_else(|| out.join("target/contracts"));
+    let contracts = contract_names(&root)?;
+    let names = contracts.iter().flat_map(|it| [format!("{it}.wasm"), format!("{it}.toml")]);
+    let mut names: Vec<String> = names.collect();
+
+    if prebuilt.is_some() {
+        watch(&root.join("contracts/Cargo.toml"));
+        watch(&root.join("explorer/dist"));
+        names.iter().for_each(|name| watch(&built.join(name)));
+    } else {
+        SOURCES.iter().for_each(|source| watch(&root.join(source)));
+        build_all(&root, &out.join("target"), &contracts)?;
+        set_commit(&root);
+    }
+
+    // Clippy and rustdoc need no contracts. A release build is for installation, and must be complete.
+    let missing = names.iter().map(|name| built.join(name)).find(|file| !file.exists());
+    if env::var("PROFILE")? == "release" {
+        let page = Some(root.join("explorer/dist/index.html")).filter(|file| !file.exists());
+        if let Some(file) = missing.as_ref().or(page.as_ref()) {
+            let fix = "run scripts/build-contracts.sh and scripts/build-explorer.sh, or unset PRECINTO_CONTRACTS";
+            return Err(format!("{} does not exist: {fix}", file.display()).into());
+        }
+    }
+    if missing.is_some() {
+        names.clear();
+    }
+    let entry = |name: &String| format!("({name:?}, include_bytes!({:?})),\n", built.join(name));
+    let entries: String = names.iter().map(entry).collect();
+    Ok(fs::write(out.join("contracts.rs"), format!("&[\n{entries}]\n"))?)
+}
+
+/// Returns the contracts to embed: those with a manifest, except the examples.
+fn contract_names(root: &Path) -> Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(root.join("contracts"))? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.path().join("manifest.toml").exists() && !name.starts_with("example-") {
+            names.push(name);
+        }
+    }
+    names.sort();
+    Ok(names)
+}
+
+/// Watches a path or its nearest existing ancestor, because a missing path makes Cargo rerun this script on every build.
+fn watch(path: &Path) {
+    let existing = path.ancestors().find(|it| it.exists()).unwrap_or(path);
+    println!("cargo::rerun-if-changed={}", existing.display());
+}
+
+/// Builds the contracts in the private directory `target`, and the explorer.
+fn build_all(root: &Path, target: &Path, contracts: &[String]) -> Result<()> {
+    for tool in ["bash", "node", "npm"] {
+        Command::new(tool).arg("--version").output().map_err(|error| {
+            format!("failed to run {tool}: {error}. The build needs bash, npm and Node.js 18.19 or newer")
+        })?;
+    }
+    let scripts = [("scripts/build-contracts.sh", contracts), ("scripts/build-explorer.sh", &[])];
+    for (script, arguments) in scripts {
+        let mut command = Command::new("bash");
+        for (name, _) in env::vars_os() {
+            if OUTER_BUILD.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+                command.env_remove(name);
+            }
+        }
+        // The outer build locks its own target directory, and scripts/env.sh may delete fingerprints in a shared one.
+        command.env("CARGO_TARGET_DIR", target).current_dir(root).arg(script).args(arguments);
+        // Cargo reads this script's standard output as instructions.
+        if !command.stdout(std::io::stderr()).status()?.success() {
+            return Err(format!("{script} failed (see above)").into());
+        }
+    }
+    Ok(())
+}
+
+/// Passes the commit to `version.rs`. Sources without git take it from `PRECINTO_COMMIT`.
+fn set_commit(root: &Path) {
+    if !root.join(".git").exists() {
+        return;
+    }
+    watch(&root.join(".git/logs/HEAD"));
+    let git = Command::new("bash").arg(root.join("scripts/commit.sh")).output();
+    if let Some(git) = git.ok().filter(|it| it.status.success()) {
+        println!(
+            "cargo::rustc-env=PRECINTO_COMMIT={}",
+            String::from_utf8_lossy(&git.stdout).trim()
+        );
+    }
 }

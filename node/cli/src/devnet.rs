@@ -1,12 +1,7 @@
 //! `precinto network run`: a whole network on this machine, one process per node.
 
 use std::{
-    collections::BTreeSet,
-    fs,
-    os::unix::fs::symlink,
-    path::{Path, PathBuf},
-    process::Stdio,
-    sync::Arc,
+    collections::BTreeSet, fs, os::unix::fs::symlink, path::Path, process::Stdio, sync::Arc,
     time::Duration,
 };
 
@@ -23,6 +18,7 @@ use tokio::{
 };
 
 use super::{
+    embedded::Sources,
     output::{self, Table},
     sample::{self, logins},
     target::Target,
@@ -40,12 +36,8 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub struct RunArgs {
-    /// Network configuration file, used if the network directory does not exist yet
-    #[arg(long, default_value = "network-configs/dev.toml")]
-    config: PathBuf,
-    /// Directory with the built contract modules
-    #[arg(long)]
-    contracts: PathBuf,
+    #[command(flatten)]
+    sources: Sources,
     /// When creating the network, load synthetic operators, records, documents, tables and agreements, and create accounts
     /// whose passwords are written to samples/logins.json
     #[arg(long)]
@@ -56,12 +48,10 @@ pub struct RunArgs {
 pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     let is_new = !dir.exists();
     if is_new {
-        init::init(&args.config, &args.contracts, dir)?;
-        output::line(format_args!(
-            "Created the network from {} in {}",
-            args.config.display(),
-            dir.display()
-        ));
+        args.sources.with(|config, contracts| init::init(config, contracts, dir))?;
+        let file = args.sources.config().map(|it| it.display().to_string());
+        let source = file.unwrap_or_else(|| "the template dev".to_owned());
+        output::line(format_args!("Created the network from {source} in {}", dir.display()));
     }
     let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
     let nodes = local_nodes(dir)?;

@@ -1,8 +1,10 @@
 //! The `precinto` program.
 
+mod version;
+
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use precinto_cli::{Cli, exit};
 use precinto_server::node;
 use tokio::runtime;
@@ -16,7 +18,9 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 const WORKER_THREADS: usize = 2;
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let matches = Cli::command().version(version::text()).get_matches();
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    drop(matches);
     let json = cli.json();
     let runtime = runtime::Builder::new_multi_thread()
         .worker_threads(WORKER_THREADS)

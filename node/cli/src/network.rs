@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::Subcommand;
+use clap::{Subcommand, builder::PossibleValuesParser};
 use precinto_admin::setup::{founding::Joining, init, request::Asking};
 use precinto_client::{
     Client,
@@ -12,7 +12,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    devnet, founding,
+    devnet,
+    embedded::{self, Sources},
+    founding,
     output::{self, Table},
     target::{Target, TargetArgs},
 };
@@ -21,22 +23,18 @@ use super::{
 #[derive(Debug, Subcommand)]
 pub enum NetworkCommand {
     /// Create a whole network on this machine: genesis, keys, accounts and a directory for each node
-    Init {
-        /// Network configuration file
-        #[arg(long, default_value = "network-configs/dev.toml")]
-        config: PathBuf,
-        /// Directory with the built contract modules
-        #[arg(long)]
-        contracts: PathBuf,
+    Init(Sources),
+    /// Print a template of a network configuration file, or list the templates
+    Template {
+        /// Template to print
+        #[arg(value_parser = PossibleValuesParser::new(embedded::TEMPLATES.map(|it| it.0)))]
+        name: Option<String>,
     },
     /// Create the draft of a network that its members found together, each with its own keys
     Draft {
-        /// Network configuration file
-        #[arg(long)]
-        config: PathBuf,
-        /// Directory with the built contract modules
-        #[arg(long)]
-        contracts: PathBuf,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        sources: Sources,
         /// Draft file to create; it contains no secret
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
@@ -77,8 +75,9 @@ pub enum NetworkCommand {
 /// Runs a subcommand.
 pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match command {
-        NetworkCommand::Init { config, contracts } => {
-            let genesis = init::init(&config, &contracts, &target.dir)?;
+        NetworkCommand::Init(sources) => {
+            let genesis =
+                sources.with(|config, contracts| init::init(config, contracts, &target.dir))?;
             let (name, dir) = (&genesis.name, target.dir.display());
             let channel = genesis.hash().to_hex();
             let made = json!({ "network": name, "directory": dir.to_string(), "channel": channel });
@@ -89,8 +88,9 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
             ));
             Ok(())
         }
-        NetworkCommand::Draft { config, contracts, to } => {
-            founding::draft(&config, &contracts, &to, json)
+        NetworkCommand::Template { name } => embedded::print_template(name.as_deref(), json),
+        NetworkCommand::Draft { sources, to } => {
+            sources.with(|config, contracts| founding::draft(config, contracts, &to, json))
         }
         NetworkCommand::Join { file, joining } => {
             founding::join(&file, &joining, &target.dir, json)

@@ -42,7 +42,10 @@ impl Manifest {
         let file = modules.join(format!("{contract}.toml"));
         let place = file.display();
         let text = std::fs::read_to_string(&file).map_err(|error| {
-            vec![format!("{place}: {error}; build the contracts with `make contracts`")]
+            vec![format!(
+                "{place}: {error}; check the contract's name, or build it with `make contracts` and pass its \
+                 directory with --contracts"
+            )]
         })?;
         let mut problems = Vec::new();
         let manifest = match text.parse() {

@@ -250,7 +250,7 @@ mod tests {
                 read += 1;
             }
         }
-        assert_eq!(read, 3);
+        assert_eq!(read, 4);
     }
 
     proptest! {

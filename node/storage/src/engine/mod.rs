@@ -6,7 +6,7 @@
 
 pub(crate) mod options;
 pub(crate) mod rocks;
-mod value;
+pub(crate) mod value;
 
 use std::sync::{
     Arc,

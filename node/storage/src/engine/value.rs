@@ -10,7 +10,7 @@ use super::Table;
 use crate::error::StorageError;
 
 /// Version of the stored layout of all tables.
-const FORMAT_VERSION: u8 = 1;
+pub const FORMAT_VERSION: u8 = 1;
 
 /// Bytes of SHA-256 kept: against accident, not against an adversary who owns the disk.
 const CHECKSUM_BYTES: usize = 8;

@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// Version of the manifest and the chunks.
-const SNAPSHOT_VERSION: u32 = 2;
+pub const SNAPSHOT_VERSION: u32 = 2;
 
 /// An encoded chunk is at most this long: one frame on the wire, one unit of resumption.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;

@@ -84,6 +84,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
             "precinto-analytics",
             "precinto-api",
             "precinto-client",
+            "precinto-exchange",
             "precinto-import",
             "precinto-tabular",
             PROTOCOL,

@@ -1,0 +1,113 @@
+//! The network templates and the contracts that the binary contains.
+
+use std::{
+    fs::{self, Permissions},
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use serde_json::json;
+
+use super::output::{self, Table};
+
+/// Name and content of each module and manifest; `build.rs` writes the list.
+static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contracts.rs"));
+
+/// The network file that takes precedence over the template `dev`, relative to the working directory.
+const LOCAL_CONFIG: &str = "network-configs/dev.toml";
+
+const DEV: &str = include_str!("../../../network-configs/dev.toml");
+
+/// Name, description and text of each template.
+pub(crate) const TEMPLATES: [(&str, &str, &str); 4] = [
+    (
+        "production",
+        "Three members on their own hosts; edit it for `network draft`",
+        include_str!("../../../network-configs/production.toml"),
+    ),
+    ("dev", "Four members on this machine; explains every field", DEV),
+    (
+        "bconnect",
+        "The topology of bConnect on this machine: five members, six nodes",
+        include_str!("../../../network-configs/bconnect.toml"),
+    ),
+    (
+        "cadena",
+        "The topology of CADENA on this machine: eight members, five voters",
+        include_str!("../../../network-configs/cadena.toml"),
+    ),
+];
+
+/// Prints the template `name`, or the list of templates.
+pub(crate) fn print_template(name: Option<&str>, json: bool) -> anyhow::Result<()> {
+    if let Some(name) = name {
+        let found = TEMPLATES.iter().find(|it| it.0 == name);
+        let (_, _, text) = found.with_context(|| format!("there is no template {name}"))?;
+        let document = json!({ "name": name, "template": text });
+        output::result(json, &document, format_args!("{}", text.trim_end()));
+    } else if json {
+        let list = TEMPLATES.map(|(name, about, _)| json!({ "name": name, "description": about }));
+        output::json(&json!({ "templates": list }));
+    } else {
+        let mut table = Table::new(["TEMPLATE", "DESCRIPTION"]);
+        for (name, about, _) in TEMPLATES {
+            table.row([name.to_owned(), about.to_owned()]);
+        }
+        output::table(&table);
+    }
+    Ok(())
+}
+
+/// The network file and the contracts from which a network is created.
+#[derive(Debug, clap::Args)]
+pub struct Sources {
+    /// Network configuration file; default: network-configs/dev.toml if that file exists, otherwise the template `dev`
+    #[arg(long)]
+    config: Option<PathBuf>,
+    /// Directory with the built contract modules; default: the contracts in this binary
+    #[arg(long)]
+    contracts: Option<PathBuf>,
+}
+
+impl Sources {
+    /// Returns the network file, or `None` for the template `dev`.
+    pub(crate) fn config(&self) -> Option<&Path> {
+        self.config.as_deref().or_else(|| Some(Path::new(LOCAL_CONFIG)).filter(|it| it.exists()))
+    }
+
+    /// Calls `create` with the network file and the directory of contracts. Embedded files exist only during the call.
+    pub(crate) fn with<T>(
+        &self,
+        create: impl FnOnce(&Path, &Path) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let (config, contracts) = (self.config(), self.contracts.as_deref());
+        if let (Some(config), Some(contracts)) = (config, contracts) {
+            return create(config, contracts);
+        }
+        ensure!(
+            contracts.is_some() || !CONTRACTS.is_empty(),
+            "this binary was built without contracts: pass --contracts, or rebuild it with `make build`"
+        );
+        let dir = extract().context(
+            "failed to write the embedded contracts to a temporary directory (set TMPDIR to choose another)",
+        )?;
+        let dev = dir.path().join("dev.toml");
+        create(config.unwrap_or(&dev), contracts.unwrap_or(&dir.path().join("contracts")))
+    }
+}
+
+/// Writes `dev.toml` and `contracts/` to a new temporary directory.
+fn extract() -> std::io::Result<tempfile::TempDir> {
+    // The files become part of a genesis, so no other user may replace them.
+    let private = Permissions::from_mode(0o700);
+    let dir =
+        tempfile::Builder::new().prefix("precinto-embedded-").permissions(private).tempdir()?;
+    let contracts = dir.path().join("contracts");
+    fs::write(dir.path().join("dev.toml"), DEV)?;
+    fs::create_dir(&contracts)?;
+    for (name, content) in CONTRACTS {
+        fs::write(contracts.join(name), content)?;
+    }
+    Ok(dir)
+}
