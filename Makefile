@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run test lint simulate mutations properties chaos fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package test lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -17,11 +17,14 @@ reproducible: setup ## check that a contract's module is the same when built els
 verify-proposal: ## rebuild the modules and compare them with a proposal (PROPOSAL=n, ARGS="--url ...")
 	@scripts/verify-proposal.sh "$(PROPOSAL)" $(ARGS)
 
-build: ## build everything
+build: ## build everything that the tests need
 	@scripts/build.sh
 
-run: ## build and run the development network until Ctrl-C
+run: ## build the node and run the development network until Ctrl-C
 	@scripts/run.sh
+
+package: ## build the Debian package and the Python wheel into dist/ (BINARY=path skips the build)
+	@scripts/package.sh
 
 test: ## run all tests
 	@scripts/test.sh

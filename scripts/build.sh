@@ -7,6 +7,5 @@ scripts/setup.sh
 . scripts/env.sh
 scripts/build-contracts.sh
 scripts/build-explorer.sh
-# All programs and examples, as the tests need them: a part of them alone would be built with other features of
-# shared dependencies, and whoever runs the network after the tests would compile wasmtime once more.
+# The tests start all of these. scripts/run.sh builds only the node.
 cargo build --workspace --bins --examples

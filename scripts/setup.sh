@@ -2,7 +2,7 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [lint]    the same, and what the named parts need
+#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [package] [lint]    the same, and what the named parts need
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -51,17 +51,20 @@ have_browser() { have chromium || have chromium-browser || have google-chrome; }
 have_torch() { /usr/bin/python3 -c 'import importlib.util as it, sys; sys.exit(not it.find_spec("torchvision"))' 2>/dev/null; }
 have_postgresql() { compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || have initdb; }
 
-# Whether the distribution has a RocksDB that the crate builds against: see scripts/env.sh.
-offers_rocksdb() {
+# A fresh machine or container has no package lists.
+ensure_package_lists() { compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update; }
+
+# offers PACKAGE [VERSION PREFIX]: whether the distribution has the package.
+offers() {
+  ensure_package_lists
   # Not into `grep -q`: it closes the pipe at the first match, and apt-cache fails for that.
-  [[ "$(apt-cache policy librocksdb-dev 2>/dev/null)" == *'Candidate: 7.'* ]]
+  [[ "$(LC_ALL=C apt-cache policy "$1" 2>/dev/null)" == *'Candidate: '${2:-[0-9]}* ]]
 }
 
 # Whether the distribution has a CPU build of PyTorch; PyPI's build needs gigabytes of CUDA libraries.
 offers_torch() {
   have apt-get || return 1
-  compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update
-  [[ "$(apt-cache policy python3-torchvision 2>/dev/null)" == *'Candidate: '[0-9]* ]]
+  offers python3-torchvision
 }
 
 have_rustup_target() {
@@ -98,21 +101,21 @@ install_packages() {
 install_on_debian() {
   local -a missing=("$@")
   if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
-    # A fresh machine or container has no package lists, so nothing is known to be offered.
-    compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update
-    if offers_rocksdb; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
+    # The crate builds against RocksDB 7 only: see scripts/env.sh.
+    if offers librocksdb-dev 7.; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
   fi
   [ ${#missing[@]} -eq 0 ] || install_packages "${missing[@]}"
 }
 
-# Unpacks promtool from Debian's package, whose installation would start a Prometheus server.
-install_promtool() {
-  say "unpacking promtool into $PRECINTO_TOOLS"
-  local work
+# unpack PATH PACKAGE [OTHER PACKAGE]
+# Copies one program out of a Debian package whose installation would start a server.
+unpack() {
+  local work program="${1##*/}"
+  say "unpacking $program into $PRECINTO_TOOLS"
   work="$(mktemp -d)"
-  compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update
-  (cd "$work" && { apt-get -qq download promtool 2>/dev/null || apt-get -qq download prometheus; } && dpkg -x ./*.deb .)
-  install -D "$work/usr/bin/promtool" "$PRECINTO_TOOLS/bin/promtool"
+  ensure_package_lists
+  (cd "$work" && { apt-get -qq download "$2" 2>/dev/null || apt-get -qq download "${3:-$2}"; } && dpkg -x ./*.deb .)
+  install -D "$work$1" "$PRECINTO_TOOLS/bin/$program"
   rm -rf "$work"
 }
 
@@ -136,13 +139,14 @@ explain() {
     "  python3-venv             Debian: python3-venv; elsewhere: Python 3.11 or newer" \
     "  postgresql               Debian, Fedora, macOS: postgresql" \
     "  nodejs, npm              Debian, Fedora: nodejs npm; macOS: brew install node; 18 or newer" \
+    "  openssl, age, dpkg-dev   the packages of these names" \
     "Install them with the system's package manager, then run this script again."
 }
 
 main() {
   check_rust
   local -a missing=()
-  { have cc && have make; } || missing+=(build-essential)
+  { have cc && have c++ && have make; } || missing+=(build-essential)
   have_libclang || missing+=(libclang-dev)
   have protoc || missing+=(protobuf-compiler)
   have_node || missing+=(nodejs)
@@ -163,22 +167,34 @@ main() {
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;
     typescript)
       # The tests of the explorer and of the verifier page need a browser.
-      have apt-get && ! have_browser && missing+=(chromium)
+      if have apt-get && ! have_browser; then
+        offers chromium || fail "this distribution has no package chromium: install Chromium or Google Chrome"
+        missing+=(chromium)
+      fi
       ;;
     ops)
-      have apt-get && ! have systemd-analyze && missing+=(systemd)
-      if have apt-get && ! have promtool; then install_promtool; fi
+      have openssl || missing+=(openssl)
+      have age || missing+=(age)
+      have apt-get || continue
+      have systemd-analyze || missing+=(systemd)
+      have promtool || unpack /usr/bin/promtool promtool prometheus
+      have nginx || unpack /usr/sbin/nginx nginx
       ;;
+    package) { have dpkg-shlibdeps && have strip; } || missing+=(dpkg-dev binutils) ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, lint" ;;
+    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, package, lint" ;;
     esac
   done
   local wasm=yes
   have_rustup_target || have_debian_wasm || add_rustup_target || wasm=no
 
   if have apt-get; then
-    [ $wasm = yes ] || missing+=(rustc-web rust-web-src lld)
+    if [ $wasm = no ]; then
+      offers rustc-web || fail "the WASM target is missing: run: rustup target add wasm32v1-none"
+      missing+=(rustc-web rust-web-src lld)
+    fi
     install_on_debian "${missing[@]}"
+    have_node || fail "Node.js $(node --version) is too old: install 18.19 or newer from https://nodejs.org"
     return
   fi
   [ $wasm = yes ] || missing+=("the wasm target")

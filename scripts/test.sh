@@ -2,7 +2,7 @@
 # Every test of both workspaces.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh chaos ops
+scripts/setup.sh chaos ops package
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 # shellcheck source=scripts/skips.sh
@@ -26,4 +26,5 @@ stage "compatibility with earlier releases" scripts/compat.sh
 stage "Python" scripts/python.sh
 stage "TypeScript" scripts/typescript.sh
 stage "explorer" npm --prefix explorer test --silent
+stage "deployment" tests/deployment/run.sh
 report_skips
