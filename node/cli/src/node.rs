@@ -7,12 +7,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
-use precinto_admin::setup::{
-    backup::Backup,
-    directory::write_contacts,
-    keys::check_addresses,
-    successor::{self, NewNode},
-};
+use precinto_admin::setup::{directory::write_contacts, keys::check_addresses};
 use precinto_client::{Client, Consistency, types::Status};
 use precinto_protocol::{
     cbor,
@@ -24,12 +19,13 @@ use precinto_server::{
     keyfile,
     logging::LogFormat,
     node,
-    node_config::{self, CONTACTS_FILE, EPOCH_FILE, NODE_FILE},
+    node_config::{self, CONTACTS_FILE, EPOCH_FILE, MAIN_CHANNEL, NODE_FILE},
 };
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
+    backup::{self, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
     network, output, statement,
     target::{Target, TargetArgs},
 };
@@ -57,36 +53,15 @@ pub enum NodeCommand {
     Show,
     /// Rotate the key that encrypts the target node's private records, while the node runs
     RotateKey,
-    /// Back up the data that peers cannot restore: configuration, accounts and lookup key. The backup contains secrets
-    Backup {
-        /// Node directory (contains node.toml); the node may be running
-        node_dir: PathBuf,
-        /// Backup file to create (mode 0600, not encrypted)
-        #[arg(long)]
-        to: PathBuf,
-    },
+    /// Back up a node, running or stopped: configuration, accounts, private records with their files, audit trail and
+    /// additional channels. The backup contains secrets
+    Backup(BackupArgs),
+    /// Read a whole backup, verify its digests and show what it contains
+    CheckBackup(CheckArgs),
     /// Create a new node from a backup, to replace the node that was backed up
-    Restore {
-        /// Backup file created by `node backup`
-        file: PathBuf,
-        /// Directory for the new node
-        #[arg(long)]
-        to: PathBuf,
-        #[command(flatten)]
-        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        new: NewNode,
-    },
+    Restore(RestoreArgs),
     /// Create a new node from the directory of the node that it replaces
-    Prepare {
-        /// Directory for the new node
-        new_dir: PathBuf,
-        /// Directory of the old node; the node's data may be missing
-        #[arg(long)]
-        from: PathBuf,
-        #[command(flatten)]
-        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        new: NewNode,
-    },
+    Prepare(PrepareArgs),
     /// Register a new node as the replacement of the old node. The member's admin can do this through any node
     Replace {
         /// The file replace-node.cbor in the new node's directory
@@ -139,30 +114,18 @@ pub async fn run(
                 json,
                 &json!({ "rotated": true }),
                 format_args!(
-                    "Rotated the vault key. Back up the new key and a new copy of the vault"
+                    "Rotated the vault key. Create a new backup: earlier backups still open with the old key"
                 ),
             );
             Ok(())
         }
-        NodeCommand::Backup { node_dir, to } => {
-            let backup = Backup::take(&node_dir)?;
-            backup.write(&to)?;
-            let (node, to) = (backup.node, to.display());
-            output::result(
-                json,
-                &json!({ "node": node, "file": to.to_string() }),
-                format_args!(
-                    "Backed up node {node} to {to}. The file contains secrets: store it securely"
-                ),
-            );
-            Ok(())
-        }
-        NodeCommand::Restore { file, to, new } => make(&Backup::read(&file)?, &new, &to, json),
-        NodeCommand::Prepare { new_dir, from, new } => {
-            make(&Backup::take(&from)?, &new, &new_dir, json)
-        }
+        NodeCommand::Backup(args) => backup::backup(&args, json),
+        NodeCommand::CheckBackup(args) => backup::check(&args, json),
+        NodeCommand::Restore(args) => backup::restore(&args, json),
+        NodeCommand::Prepare(args) => backup::prepare(&args, json),
         NodeCommand::Replace { request, admin_key } => {
-            replace(&request, &admin_key, &Target::from_args(target)?.client()?, json).await
+            let client = Target::from_args(target)?.client()?;
+            replace(&request, &admin_key, &client, &target.channel, json).await
         }
         NodeCommand::Move { node, address, admin_key } => {
             let client = Target::from_args(target)?.client()?;
@@ -194,29 +157,11 @@ pub async fn run(
     }
 }
 
-fn make(backup: &Backup, new: &NewNode, dir: &Path, json: bool) -> anyhow::Result<()> {
-    successor::make(backup, new, dir)?;
-    let request = dir.join(successor::REQUEST_FILE);
-    let made = json!({ "node": new.node, "replaces": backup.node, "request": request.display().to_string() });
-    output::result(
-        json,
-        &made,
-        format_args!(
-            "Created node {} (the replacement for node {}) in {}. Next, the member's admin runs:\n\n  \
-         precinto node replace --request {} --admin-key FILE\n",
-            new.node,
-            backup.node,
-            dir.display(),
-            request.display(),
-        ),
-    );
-    Ok(())
-}
-
 async fn replace(
     request: &Path,
     admin_key: &Path,
     client: &Client,
+    channel: &str,
     json: bool,
 ) -> anyhow::Result<()> {
     let bytes = precinto_server::files::read_small(request)
@@ -241,13 +186,17 @@ async fn replace(
             "note: before node {new} starts, copy {CONTACTS_FILE}{also} from {place} to the node's directory"
         ));
     }
+    let (start, option) = match channel {
+        MAIN_CHANNEL => (format!("precinto node run {place}"), String::new()),
+        _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
+    };
     output::result(
         json,
         &json!({ "node": new, "replaces": old }),
         format_args!(
             "Node {old} is retired, and node {new} is registered as its replacement. Next:\n\n  \
-         precinto node run {place}\n  \
-         precinto node promote {new} --admin-key FILE   (if it replaces a voter)\n"
+         {start}\n  \
+         precinto{option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
         ),
     );
     Ok(())

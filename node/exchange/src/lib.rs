@@ -45,6 +45,6 @@ pub use release::{
 pub use round::{Answered, Round};
 pub use vault::{
     Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, Found, Heard, MAX_FILE_BYTES,
-    MAX_FOUND, MAX_TERMS, Opening, Place, Proposal, ReadBy, Reference, Search, Teller, Vault,
-    VaultError,
+    MAX_FOUND, MAX_TERMS, Opening, Place, Proposal, ReadBy, Reference, Search, Teller,
+    VAULT_FORMAT, Vault, VaultError,
 };

@@ -22,4 +22,5 @@ pub mod network_config;
 pub mod node;
 pub mod node_config;
 pub mod settings;
+pub mod vault_copy;
 pub mod vault_key;

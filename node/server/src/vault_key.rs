@@ -114,6 +114,32 @@ impl VaultKey {
         })
     }
 
+    /// Returns the key file that opens the vault in `directory`, which nothing may be writing. Returns `None` if the key
+    /// does not come from a file, or if there is neither a key nor a vault yet.
+    ///
+    /// # Errors
+    /// If no key file opens the vault, or the vault is damaged.
+    pub fn file_of(&self, directory: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+        if self.source != KeySource::File {
+            return Ok(None);
+        }
+        let files = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
+        for file in files.iter().filter(|it| it.exists()) {
+            let key = keyfile::read(file)?;
+            match Vault::open_read_only(directory, &key) {
+                Ok(_) => return Ok(Some(key)),
+                Err(VaultError::WrongKey) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        ensure!(
+            fs::read_dir(directory).map_or(true, |mut it| it.next().is_none()),
+            "{} is missing or does not open the vault: if the key was rotated just now, repeat the command",
+            files[0].display()
+        );
+        Ok(None)
+    }
+
     /// Seals a vault under another key: a new one, or what a program prints now.
     ///
     /// # Errors

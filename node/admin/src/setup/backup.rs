@@ -1,194 +1,192 @@
-//! `precinto node backup`: one file with what a node's peers cannot give back.
+//! `precinto node backup`: one file with everything of a node that its peers cannot supply.
 //!
-//! That is its configuration, the accounts with their pseudonym seeds, webhooks, the channel's lookup
-//! key, and whatever else lies in its directory; not the ledger and the Raft log, which come from
-//! peers; not the node's own keys: a node that is made from a backup is a new one, with new keys; and
-//! not the audit trail and the vault of private records, which grow without end and are copied on their own; and not
-//! its further channels, each of which has a backup of its own.
-//!
-//! The file holds secrets. It is readable by its owner alone (mode 0600) and not encrypted: keep it
-//! where the node's keys may be kept, or encrypt it on the way there.
+//! `contents` selects the files, `archive` writes and reads the present format, and `first` reads format 1. A backup never
+//! has the ledger or the node's signing keys: a restored node is a new node.
+
+mod archive;
+pub(super) mod contents;
+mod first;
+#[cfg(test)]
+mod tests;
 
 use std::{
-    fs::{self, OpenOptions},
-    io::Write,
+    collections::BTreeMap,
+    fs::{self, File, OpenOptions},
+    io::{Read, Write},
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
-    path::{Component, Path, PathBuf},
+    path::{Component, Path},
 };
 
-use anyhow::{Context, bail, ensure};
-use minicbor::{Decode, Encode};
-use precinto_protocol::{
-    cbor,
-    genesis::Genesis,
-    hash::{Hash, tagged},
-    identity::NodeId,
-};
+use anyhow::{Context, ensure};
+use precinto_protocol::identity::NodeId;
 use precinto_server::{
-    genesis::{GENESIS_FILE, read_genesis},
     keyfile,
-    node_config::{CONTACTS_FILE, EPOCH_FILE, NODE_FILE, NodeConfig, RECOVERY_FILE},
+    node::ChannelFiles,
+    node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
+    vault_copy::Frozen,
 };
-use zeroize::Zeroizing;
+use serde::{Deserialize, Serialize};
 
-/// Version of the file's format.
-const VERSION: u32 = 1;
+pub use self::archive::{Recipient, recipients};
+use self::contents::Contents;
+use super::directory::now_ms;
 
-/// A backup, in bytes: it is made and read in memory. Configuration and modules take one mebibyte.
-const MAX_BACKUP_BYTES: u64 = 256 * 1024 * 1024;
+/// Format that this release writes. It reads all earlier formats too.
+pub const FORMAT: u32 = 2;
 
-/// What a node's directory holds and its backup does not, besides the data and key directories.
-const LEFT_OUT: [&str; 6] = [
-    NODE_FILE,
-    CONTACTS_FILE,
-    EPOCH_FILE,
-    RECOVERY_FILE,
-    "node.log",
-    super::successor::REQUEST_FILE,
-];
-
-/// See the module. CBOR `[version, node, genesis, configuration, lookup key, modules, files]`.
-#[derive(Encode, Decode)]
-pub struct Backup {
-    #[n(0)]
-    version: u32,
-    /// The node it is of.
-    #[n(1)]
+/// Description of a backup, and its first entry.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Description {
+    /// Format of the backup.
+    pub format: u32,
+    /// The node that was backed up.
     pub node: NodeId,
-    /// The channel's genesis.
-    #[n(2)]
-    pub genesis: Genesis,
-    /// Text of `node.toml`.
-    #[n(3)]
-    pub configuration: String,
-    #[cbor(n(4), with = "minicbor::bytes")]
-    lookup_key: [u8; 32],
-    /// Contract modules: file name and bytes.
-    #[n(5)]
-    modules: Vec<SavedFile>,
-    /// Other files of the directory, by path within it.
-    #[n(6)]
-    files: Vec<SavedFile>,
+    /// Start of the backup, as Unix time in milliseconds; unknown in format 1.
+    pub created_ms: Option<u64>,
+    /// The channel of the directory itself, then its additional channels; empty in format 1.
+    pub channels: Vec<SavedChannel>,
+    /// SHA-256 of the token in each file of `tokens/`, by file name.
+    pub tokens: BTreeMap<String, String>,
 }
 
-#[derive(Encode, Decode)]
-struct SavedFile {
-    #[n(0)]
-    path: String,
-    #[cbor(n(1), with = "minicbor::bytes")]
-    bytes: Vec<u8>,
+/// One channel of a backup.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SavedChannel {
+    /// Name of the channel.
+    pub name: String,
+    /// The node's registered addresses; empty if the node does not know them.
+    pub addresses: Vec<String>,
+    /// Size of the vault with its files.
+    pub vault_bytes: u64,
+    /// Number of files that are attached to records.
+    pub vault_files: u64,
+    /// Whether the backup has the vault's key.
+    pub vault_key: bool,
 }
 
-/// The file: a digest that tells a damaged copy, and the backup's encoding.
-#[derive(Encode, Decode)]
-struct Envelope {
-    #[n(0)]
-    digest: Hash,
-    #[cbor(n(1), with = "minicbor::bytes")]
-    backup: Vec<u8>,
+/// Writes a backup of the node in `dir`, running or not, to the new file `to`. Returns the description and warnings.
+///
+/// # Errors
+/// If `to` exists, or anything cannot be read or written. No file is left then.
+pub fn create(
+    dir: &Path,
+    to: &Path,
+    recipients: &[Recipient],
+) -> anyhow::Result<(Description, Vec<String>)> {
+    ensure!(!to.exists(), "{} already exists: a backup is never overwritten", to.display());
+    let main = ChannelFiles::read(dir)?;
+    let (node, created_ms) = (main.config.node, Some(now_ms()?));
+    let mut contents = Contents::default();
+    let additional = contents.channels(&main.config)?;
+    let mut places = vec![(channel_name(dir), dir.to_owned(), String::new())];
+    for name in additional {
+        let (place, prefix) =
+            (main.config.channels.join(&name), format!("{CHANNELS_DIRECTORY}/{name}/"));
+        places.push((name, place, prefix));
+    }
+    let (mut channels, mut held) = (Vec::new(), Vec::new());
+    for (name, place, prefix) in places {
+        let failed = format!("failed to back up channel {name}");
+        let mut add = || {
+            let files = ChannelFiles::read(&place)?;
+            let frozen = Frozen::new(&place, &files.config.vault)?;
+            contents.configuration(&place, &files, &prefix)?;
+            let saved = contents.vault(&name, &files, &frozen, &prefix)?;
+            anyhow::Ok((saved, frozen))
+        };
+        let (saved, frozen) = add().context(failed)?;
+        channels.push(saved);
+        held.push(frozen);
+    }
+    contents.modules(&main.config)?;
+    contents.trail(&main.config)?;
+    let tokens = contents::token_digests(dir)?;
+    let description = Description { format: FORMAT, node, created_ms, channels, tokens };
+    let unfinished =
+        to.with_added_extension(format!("{}.unfinished", hex::encode(keyfile::random::<4>())));
+    let file = new_private(&unfinished)?;
+    let written = archive::write(&file, &description, &contents.items, recipients)
+        .and_then(|()| publish(&file, &unfinished, to));
+    let _ = fs::remove_file(&unfinished);
+    drop(held);
+    written.with_context(|| format!("failed to write {}", to.display()))?;
+    Ok((description, contents.warnings))
 }
 
-impl Backup {
-    /// Of the node in `dir`, running or not.
-    pub fn take(dir: &Path) -> anyhow::Result<Backup> {
-        let file = dir.join(NODE_FILE);
-        let config = NodeConfig::read(&file)?;
-        let mut size = 0;
-        let modules = collect(&config.code, &[], &mut size)?;
-        let NodeConfig { data, keys, code, audit, vault, channels, .. } = &config;
-        let aside = [data, keys, code, audit, vault, channels].map(|path| path.as_path());
-        let files = collect(dir, &aside, &mut size)?;
-        Ok(Backup {
-            version: VERSION,
-            node: config.node,
-            genesis: read_genesis(&config.genesis)?,
-            configuration: fs::read_to_string(&file)?,
-            lookup_key: *keyfile::read(&config.keys.join("lookup.key"))?,
-            modules,
-            files,
+fn publish(file: &File, unfinished: &Path, to: &Path) -> anyhow::Result<()> {
+    file.sync_all()?;
+    // Unlike a rename, a link never replaces a file. Some file systems have no links.
+    if fs::hard_link(unfinished, to).is_err() {
+        ensure!(!to.exists(), "the file was created by another process meanwhile");
+        fs::rename(unfinished, to)?;
+    }
+    let to = to.canonicalize()?;
+    Ok(File::open(to.parent().unwrap_or(&to))?.sync_all()?)
+}
+
+/// Reads a whole backup and checks its digests, without writing anything.
+///
+/// # Errors
+/// If the backup is damaged, or `identity` does not decrypt it.
+pub fn check(file: &Path, identity: Option<&Path>) -> anyhow::Result<Description> {
+    unpack(file, identity, None, |_| Ok(()))
+}
+
+/// Reads a backup of any format into the directory `to`. `accept` sees the description before anything is written.
+pub(super) fn unpack(
+    file: &Path,
+    identity: Option<&Path>,
+    to: Option<&Path>,
+    accept: impl FnOnce(&Description) -> anyhow::Result<()>,
+) -> anyhow::Result<Description> {
+    match Kind::of(file).with_context(|| format!("cannot read {}", file.display()))? {
+        Kind::First | Kind::Other => first::unpack(file, to, accept),
+        kind => archive::read(file, kind == Kind::Encrypted, identity, to, accept)
+            .with_context(|| format!("failed to read the backup {}", file.display())),
+    }
+}
+
+/// Type of a file, by its first bytes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Encrypted,
+    Archive,
+    First,
+    Other,
+}
+
+impl Kind {
+    fn of(file: &Path) -> std::io::Result<Kind> {
+        let mut start = Vec::new();
+        File::open(file)?.take(36).read_to_end(&mut start)?;
+        Ok(match start.as_slice() {
+            it if it.starts_with(b"age-encryption.org/") => Kind::Encrypted,
+            it if it.starts_with(b"backup.json\0") => Kind::Archive,
+            // A CBOR array of a digest and a long byte string.
+            [0x82, 0x58, 0x20, .., 0x59 | 0x5a] => Kind::First,
+            _ => Kind::Other,
         })
     }
-
-    /// Writes the new file `path`.
-    pub fn write(&self, path: &Path) -> anyhow::Result<()> {
-        let backup = cbor::encode(self);
-        let bytes = Zeroizing::new(cbor::encode(&Envelope { digest: digest(&backup), backup }));
-        create_private(path, &bytes)
-    }
-
-    /// Reads a backup and checks that it is whole.
-    pub fn read(path: &Path) -> anyhow::Result<Backup> {
-        let name = path.display();
-        let size = fs::metadata(path).with_context(|| format!("cannot read {name}"))?.len();
-        ensure!(size <= 2 * MAX_BACKUP_BYTES, "{name} is too large for a backup");
-        let bytes =
-            Zeroizing::new(precinto_server::files::read_at_most(path, 2 * MAX_BACKUP_BYTES)?);
-        let envelope: Envelope = cbor::decode(&bytes)
-            .ok()
-            .with_context(|| format!("{name} is not a node backup, or is damaged"))?;
-        ensure!(digest(&envelope.backup) == envelope.digest, "{name} is damaged");
-        let backup: Backup = cbor::decode(&envelope.backup)
-            .with_context(|| format!("{name} was created by another release"))?;
-        ensure!(backup.version == VERSION, "{name} was created by another release");
-        Ok(backup)
-    }
-
-    /// Writes into a new node's directory all but configuration and node keys.
-    pub fn unpack(&self, dir: &Path) -> anyhow::Result<()> {
-        for (place, files) in [(dir.join("code"), &self.modules), (dir.to_owned(), &self.files)] {
-            for file in files {
-                let path = place.join(within(&file.path)?);
-                let parent = path.parent().expect("a file is in a directory");
-                private_directory(parent)?;
-                create_private(&path, &file.bytes)?;
-            }
-        }
-        private_directory(&dir.join("keys"))?;
-        keyfile::create(&dir.join("keys/lookup.key"), &self.lookup_key)?;
-        fs::write(dir.join(GENESIS_FILE), cbor::encode(&self.genesis))?;
-        Ok(())
-    }
 }
 
-fn digest(backup: &[u8]) -> Hash {
-    tagged("precinto/node-backup", &[backup])
+/// Returns the name of the channel whose directory is `dir`.
+pub(super) fn channel_name(dir: &Path) -> String {
+    let is_additional = dir.parent().is_some_and(|it| it.ends_with(CHANNELS_DIRECTORY));
+    let name = dir.file_name().and_then(|it| it.to_str()).filter(|_| is_additional);
+    name.unwrap_or(MAIN_CHANNEL).to_owned()
 }
 
-/// The regular files below `root`, but for the directories `aside`.
-fn collect(root: &Path, aside: &[&Path], size: &mut u64) -> anyhow::Result<Vec<SavedFile>> {
-    // One directory has many spellings, and among those aside is that of the node's keys.
-    let root = root.canonicalize().with_context(|| format!("cannot read {}", root.display()))?;
-    let aside: Vec<PathBuf> = aside.iter().filter_map(|path| path.canonicalize().ok()).collect();
-    let mut files = Vec::new();
-    let mut open = vec![root.clone()];
-    while let Some(dir) = open.pop() {
-        for entry in fs::read_dir(&dir).with_context(|| format!("cannot read {}", dir.display()))? {
-            let (path, kind) = entry.and_then(|entry| Ok((entry.path(), entry.file_type()?)))?;
-            let name = path.strip_prefix(&root).expect("it was found below");
-            let name = name.to_str().with_context(|| format!("{}: not UTF-8", path.display()))?;
-            if kind.is_dir() && !aside.contains(&path) {
-                open.push(path);
-            } else if kind.is_file() && !LEFT_OUT.contains(&name) {
-                *size += fs::metadata(&path)?.len();
-                ensure!(
-                    *size <= MAX_BACKUP_BYTES,
-                    "the files to back up exceed {MAX_BACKUP_BYTES} bytes"
-                );
-                files.push(SavedFile { path: name.to_owned(), bytes: fs::read(&path)? });
-            }
-        }
-    }
-    files.sort_by(|a, b| a.path.cmp(&b.path));
-    Ok(files)
+/// Whether a path stays below the directory to which it is joined.
+fn is_within(path: &str) -> bool {
+    !path.is_empty() && Path::new(path).components().all(|it| matches!(it, Component::Normal(_)))
 }
 
-/// A path that stays below where it is joined.
-fn within(path: &str) -> anyhow::Result<PathBuf> {
-    let path = PathBuf::from(path);
-    if path.components().all(|part| matches!(part, Component::Normal(_))) {
-        return Ok(path);
-    }
-    bail!("the backup contains a path outside the node's directory: {}", path.display())
+/// Creates the file `name` of a backup below `dir`, with its directories.
+fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
+    ensure!(is_within(name), "the backup contains a path outside the node's directory: {name:?}");
+    let path = dir.join(name);
+    private_directory(path.parent().expect("a file is in a directory"))?;
+    new_private(&path)
 }
 
 /// Makes a directory that its owner alone may enter; one that exists stays as it is.
@@ -197,35 +195,15 @@ pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn new_private(path: &Path) -> anyhow::Result<File> {
+    let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    created.with_context(|| format!("cannot create {}", path.display()))
+}
+
 /// Writes a new file that its owner alone may read.
 pub fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)
-        .with_context(|| format!("cannot create {}", path.display()))?;
+    let mut file = new_private(path)?;
     file.write_all(bytes)?;
     file.sync_all()?;
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_left_aside_is_found_however_its_path_is_written() {
-        let temporary = tempfile::tempdir().unwrap();
-        let (dir, link) = (temporary.path().join("node"), temporary.path().join("link"));
-        fs::create_dir_all(dir.join("keys")).unwrap();
-        fs::write(dir.join("keys/node.key"), "secret").unwrap();
-        fs::write(dir.join("users.json"), "{}").unwrap();
-        std::os::unix::fs::symlink(&dir, &link).unwrap();
-        for (root, keys) in [(&dir, link.join("keys")), (&link, dir.join("keys"))] {
-            let files = collect(root, &[&keys], &mut 0).unwrap();
-            let names: Vec<&str> = files.iter().map(|file| file.path.as_str()).collect();
-            assert_eq!(names, ["users.json"]);
-        }
-    }
 }

@@ -1,34 +1,47 @@
-//! A node that takes the place of another one: made from a backup, registered by its member.
+//! A node that takes the place of another one: created from a backup or from the old directory, registered by its member.
 //!
 //! ```text
 //! <dir>/node.toml             as the old one's, with the new id and addresses
-//!       keys/                 new keys; the channel's lookup key
+//!       keys/                 new keys; the channel's lookup key; the vault key of a backup
 //!       data/                 an empty ledger under a new storage id
 //!       genesis.cbor  code/   the directory stands by itself
 //!       replace-node.cbor     what the member's admin signs to register it
 //!       nodes.cbor            written then: whom it may connect to
 //!       epoch                 written with it, if the channel has had a recovery
+//!       channels/<name>/      the same for each additional channel of a backup
 //! ```
 
-use std::{fs, net::SocketAddr, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+};
 
-use anyhow::{Context, bail};
-use precinto_protocol::{cbor, governance::ReplaceNode, identity::NodeId};
+use anyhow::{Context, ensure};
+use precinto_api::restore_accounts;
+use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_server::{
     files,
-    genesis::GENESIS_FILE,
-    node::boot,
-    node_config::{NODE_FILE, NodeConfig},
+    genesis::{GENESIS_FILE, read_genesis},
+    keyfile,
+    node::{ChannelFiles, boot},
+    node_config::{CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE},
+    vault_key::KeySource,
 };
 use precinto_storage::StorageIdentity;
 use toml::{Table, Value};
 
 use super::{
-    backup::{Backup, private_directory},
+    backup::{
+        self, Description, channel_name,
+        contents::{Contents, TOKENS},
+        private_directory,
+    },
     keys::{NodeKeys, check_addresses},
 };
 
-/// The registration of a new node, in its directory: CBOR of [`ReplaceNode`].
+/// The registration of a new node, in its directory: CBOR of [`precinto_protocol::governance::ReplaceNode`].
 pub const REQUEST_FILE: &str = "replace-node.cbor";
 
 /// A node to be made.
@@ -43,55 +56,161 @@ pub struct NewNode {
     /// Address on which the new node listens for clients; default: the same as the old node
     #[arg(long)]
     pub api: Option<SocketAddr>,
-    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
+    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated. Default
+    /// of `restore` without --p2p: the old node's registered addresses
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
 }
 
-/// Makes the node in the new directory `dir`, in place of the one the backup is of.
+/// A node that was created and awaits its registration.
+#[derive(Debug)]
+pub struct Successor {
+    /// The old node.
+    pub replaces: NodeId,
+    /// Time of the backup, as Unix time in milliseconds, if known.
+    pub backup_ms: Option<u64>,
+    /// Name and directory of each channel, beginning with that of the node's directory itself.
+    pub channels: Vec<(String, PathBuf)>,
+    /// Accounts that are enabled after a restore; `None` without a restored accounts file.
+    pub enabled: Option<Vec<String>>,
+    /// What the operator must know or still do.
+    pub warnings: Vec<String>,
+}
+
+impl Successor {
+    fn new(replaces: NodeId, dir: &Path) -> Successor {
+        let channels = vec![(channel_name(dir), dir.to_owned())];
+        Successor { replaces, backup_ms: None, channels, enabled: None, warnings: Vec::new() }
+    }
+}
+
+/// Creates a node in the new directory `dir` from a backup, with the accounts `disable` disabled.
 ///
-/// The directory is made beside its final place and renamed at the end.
-pub fn make(backup: &Backup, new: &NewNode, dir: &Path) -> anyhow::Result<()> {
-    if dir.exists() {
-        bail!("{} already exists: a new node needs its own directory", dir.display());
+/// # Errors
+/// If the backup or an argument is unusable. Nothing is left behind then.
+pub fn restore(
+    file: &Path,
+    identity: Option<&Path>,
+    disable: &[String],
+    new: &NewNode,
+    dir: &Path,
+) -> anyhow::Result<Successor> {
+    let mut successor = build(dir, |place| {
+        let saved = backup::unpack(file, identity, Some(place), |it| check_number(new, it.node))?;
+        let mut successor = Successor::new(saved.node, dir);
+        successor.backup_ms = saved.created_ms;
+        let addresses = match (new.address.is_empty(), new.p2p, saved.channels.first()) {
+            (true, None, Some(main)) => main.addresses.clone(),
+            _ => new.address.clone(),
+        };
+        let config = succeed(place, saved.node, &NewNode { address: addresses, ..*new }, "code")?;
+        let mut sources = vec![config.vault_key.source];
+        for channel in saved.channels.iter().skip(1) {
+            let below = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
+            let config =
+                succeed_in_channel(&place.join(&below), saved.node, new, &channel.addresses)
+                    .with_context(|| format!("failed to restore channel {}", channel.name))?;
+            sources.push(config.vault_key.source);
+            successor.channels.push((channel.name.clone(), dir.join(below)));
+        }
+        for (channel, source) in saved.channels.iter().zip(sources) {
+            if source != KeySource::File {
+                successor.warnings.push(format!(
+                    "the vault key of channel {} is not in the backup: {source} must supply the key of the backup's time",
+                    channel.name
+                ));
+            }
+        }
+        if saved.format == 1 {
+            successor.warnings.push(
+                "this backup has format 1 and holds no private records, audit trail or additional channels: copy vault/ \
+                 and keys/vault.key to the new node before it starts"
+                    .into(),
+            );
+        }
+        accounts(place, &saved, disable, new.node, &mut successor)?;
+        Ok(successor)
+    })?;
+    if let Err(error) = complete_network(dir, new.node) {
+        successor.warnings.push(format!("--at will not find the new node: {error:#}"));
     }
-    if new.node <= backup.node {
-        bail!(
-            "--node {}: the new id must be greater than {}, the id of the old node",
-            new.node,
-            backup.node
-        );
+    Ok(successor)
+}
+
+/// Creates a node in the new directory `dir` from the directory of the old node, whose data may be missing.
+///
+/// # Errors
+/// If the old directory or an argument is unusable. Nothing is left behind then.
+pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Successor> {
+    let old = ChannelFiles::read(from)?;
+    check_number(new, old.config.node)?;
+    let mut contents = Contents::default();
+    contents.configuration(from, &old, "")?;
+    contents.modules(&old.config)?;
+    contents.tokens(from)?;
+    let channels = contents.channels(&old.config)?;
+    let mut successor = build(dir, |place| {
+        contents.copy_to(place)?;
+        succeed(place, old.config.node, new, "code")?;
+        Ok(Successor::new(old.config.node, dir))
+    })?;
+    successor.warnings = contents.warnings;
+    let (from, to, node) = (from.display(), dir.display(), new.node);
+    successor.warnings.push(format!(
+        "private records and the audit trail were not copied: stop the old node, then copy vault/, keys/vault.key and \
+         audit/ from {from} to {to} before the new node starts"
+    ));
+    for name in channels {
+        successor.warnings.push(format!(
+            "channel {name} was not copied: run `precinto node prepare {to}/channels/{name} --from \
+             {from}/channels/{name} --node {node}`"
+        ));
     }
+    Ok(successor)
+}
+
+fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
+    let node = new.node;
+    ensure!(
+        node > old,
+        "--node {node}: the new id must be greater than {old}, the id of the old node"
+    );
+    Ok(())
+}
+
+/// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure, removes all that was created.
+fn build(
+    dir: &Path,
+    fill: impl FnOnce(&Path) -> anyhow::Result<Successor>,
+) -> anyhow::Result<Successor> {
+    ensure!(!dir.exists(), "{} already exists: a new node needs its own directory", dir.display());
     let unfinished = dir.with_extension("unfinished");
     if unfinished.exists() {
         fs::remove_dir_all(&unfinished)?;
     }
-    private_directory(&unfinished)?;
-    backup.unpack(&unfinished)?;
-    fs::write(unfinished.join(NODE_FILE), configuration(backup, new)?)?;
-    let config = NodeConfig::read(&unfinished.join(NODE_FILE))?;
-    let request = request(backup, new, &config).inspect_err(|_| {
+    let parents: Vec<&Path> = dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
+    let built = private_directory(&unfinished)
+        .with_context(|| format!("cannot create {}", unfinished.display()))
+        .and_then(|()| fill(&unfinished))
+        .and_then(|successor| Ok(files::publish(&unfinished, dir).map(|()| successor)?));
+    if built.is_err() {
         let _ = fs::remove_dir_all(&unfinished);
-    })?;
-    let identity = StorageIdentity {
-        storage_id: request.successor.storage_id,
-        node: new.node,
-        genesis: backup.genesis.hash(),
-    };
-    boot::create_storage(&config.data, identity)?;
-    fs::write(unfinished.join(REQUEST_FILE), cbor::encode(&request))?;
-    files::publish(&unfinished, dir)?;
-    Ok(())
+        for parent in parents {
+            let _ = fs::remove_dir(parent);
+        }
+    }
+    built
 }
 
-/// The old `node.toml` with what is new.
-fn configuration(backup: &Backup, new: &NewNode) -> anyhow::Result<String> {
-    let mut table: Table =
-        backup.configuration.parse().context("invalid node.toml in the backup")?;
+/// Turns the old node's files in `place` into the new node: configuration, keys, empty storage and registration.
+fn succeed(place: &Path, old: NodeId, new: &NewNode, code: &str) -> anyhow::Result<NodeConfig> {
+    let file = place.join(NODE_FILE);
+    let text = files::read_small_text(&file).context("cannot read the old node.toml")?;
+    let mut table: Table = text.parse().context("the old node.toml is invalid")?;
     let node = i64::try_from(new.node).context("--node: too large")?;
     table.insert("node".into(), Value::Integer(node));
     for (name, value) in
-        [("genesis", GENESIS_FILE), ("code", "code"), ("data", "data"), ("keys", "keys")]
+        [("genesis", GENESIS_FILE), ("code", code), ("data", "data"), ("keys", "keys")]
     {
         table.insert(name.into(), Value::String(value.into()));
     }
@@ -100,109 +219,85 @@ fn configuration(backup: &Backup, new: &NewNode) -> anyhow::Result<String> {
             table.insert(name.into(), Value::String(address.to_string()));
         }
     }
-    Ok(table.to_string())
-}
-
-/// Makes the node's keys and what registers them.
-fn request(backup: &Backup, new: &NewNode, config: &NodeConfig) -> anyhow::Result<ReplaceNode> {
+    fs::write(&file, table.to_string())?;
+    let config = NodeConfig::read(&file)?;
     let addresses = match new.address.is_empty() {
         true => vec![config.p2p.to_string()],
         false => new.address.clone(),
     };
-    // A backup does not know the current nodes; `node replace` compares the addresses with theirs.
+    // The current nodes are unknown here; `node replace` compares the addresses with theirs.
     check_addresses(&addresses, [])?;
-    let keys = NodeKeys::at(&config.keys)?;
-    Ok(keys.registration(new.node, backup.node, addresses, &backup.genesis.hash()))
+    let genesis = read_genesis(&config.genesis)?.hash();
+    let request = NodeKeys::at(&config.keys)?.registration(new.node, old, addresses, &genesis);
+    let storage_id = request.successor.storage_id;
+    boot::create_storage(&config.data, StorageIdentity { storage_id, node: new.node, genesis })?;
+    fs::write(place.join(REQUEST_FILE), cbor::encode(&request))?;
+    Ok(config)
 }
 
-#[cfg(test)]
-mod tests {
-    use precinto_protocol::{
-        keys::PublicKey,
-        registry::{NO_END_MS, NodeRole},
+/// Does the same for an additional channel, which follows the node to other hosts and keeps its own ports.
+fn succeed_in_channel(
+    place: &Path,
+    old: NodeId,
+    new: &NewNode,
+    registered: &[String],
+) -> anyhow::Result<NodeConfig> {
+    let listened = NodeConfig::read(&place.join(NODE_FILE))?.p2p.port();
+    let p2p = new.p2p.map(|it| SocketAddr::new(it.ip(), listened));
+    let address = if new.address.is_empty() && p2p.is_none() {
+        registered.to_vec()
+    } else {
+        let port = registered.first().and_then(|it| it.rsplit_once(':')?.1.parse::<u16>().ok());
+        let hosts: BTreeSet<&str> =
+            new.address.iter().filter_map(|it| Some(it.rsplit_once(':')?.0)).collect();
+        hosts.iter().map(|host| format!("{host}:{}", port.unwrap_or(listened))).collect()
     };
-    use precinto_server::keyfile;
+    succeed(place, old, &NewNode { p2p, address, ..*new }, "../../code")
+}
 
-    use super::*;
-    use crate::setup::init::{node_dir, tests::development_network};
-
-    fn network(root: &Path) -> std::path::PathBuf {
-        node_dir(&development_network(root), 1)
+/// Disables accounts and issues the files of `tokens/` again.
+fn accounts(
+    place: &Path,
+    saved: &Description,
+    disable: &[String],
+    node: NodeId,
+    successor: &mut Successor,
+) -> anyhow::Result<()> {
+    let users = place.join(USERS_FILE);
+    if !users.exists() {
+        ensure!(disable.is_empty(), "--disable: the backup has no accounts");
+        return Ok(());
     }
-
-    fn new_node(node: NodeId) -> NewNode {
-        let p2p = Some("127.0.0.1:7705".parse().unwrap());
-        NewNode { node, p2p, api: None, address: Vec::new() }
+    let digests: BTreeMap<String, Hash> = saved
+        .tokens
+        .iter()
+        .filter_map(|(name, it)| Some((name.clone(), it.parse().ok()?)))
+        .collect();
+    let restored = restore_accounts(&users, disable, &digests, &format!("restored-{node}"))
+        .context("failed to restore the accounts")?;
+    for (account, token) in &restored.tokens {
+        private_directory(&place.join(TOKENS))?;
+        keyfile::write_new(&place.join(TOKENS).join(account), token)?;
     }
+    successor.warnings.extend(restored.warnings);
+    successor.enabled = Some(restored.enabled);
+    Ok(())
+}
 
-    #[test]
-    fn a_node_from_a_backup_is_a_new_one_with_the_old_ones_accounts() {
-        let root = tempfile::tempdir().unwrap();
-        let old = network(root.path());
-        fs::create_dir(old.join("records")).unwrap();
-        fs::create_dir(old.join("audit")).unwrap();
-        fs::write(old.join("audit/trail-1.jsonl"), "{}").unwrap();
-        fs::write(old.join("records/audit.log"), "who did what").unwrap();
-        let file = root.path().join("node-1.backup");
-        Backup::take(&old).unwrap().write(&file).unwrap();
-        fs::remove_dir_all(&old).unwrap();
-
-        let backup = Backup::read(&file).unwrap();
-        let dir = root.path().join("new");
-        make(&backup, &new_node(5), &dir).unwrap();
-        let config = NodeConfig::read(&dir.join(NODE_FILE)).unwrap();
-        assert_eq!((config.node, config.p2p.port(), config.api.port()), (5, 7705, 8701));
-        assert_eq!(fs::read_to_string(dir.join("records/audit.log")).unwrap(), "who did what");
-        assert!(!dir.join("audit").exists());
-        let token = keyfile::read(&dir.join("tokens/officer")).unwrap();
-        let digest = precinto_api::token_digest(&hex::encode(*token)).to_hex();
-        assert!(fs::read_to_string(&config.users).unwrap().contains(&digest));
-
-        let request: ReplaceNode =
-            cbor::decode(&fs::read(dir.join(REQUEST_FILE)).unwrap()).unwrap();
-        let genesis = &backup.genesis;
-        let before = genesis.nodes.iter().find(|node| node.id == 1).unwrap();
-        assert_eq!(before.role, NodeRole::Voter);
-        let message = request.successor.possession(&genesis.hash());
-        for (key, signature) in request.successor.keys().into_iter().zip(request.possessions()) {
-            assert!(PublicKey::from_bytes(key).unwrap().verify(message.as_bytes(), signature));
-            let old = [before.identity_key, before.network_key, before.attestation_key];
-            assert!(!old.contains(key));
+/// Writes the genesis that `--dir` and `--at` need, if `dir` is `<network>/nodes/<node>` and the network has none.
+fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
+    let dir = std::path::absolute(dir)?;
+    if dir.ends_with(format!("nodes/{node}"))
+        && let Some(network) = dir.ancestors().nth(2)
+    {
+        let (own, shared) = (dir.join(GENESIS_FILE), network.join(GENESIS_FILE));
+        if !shared.exists() {
+            let unfinished = shared.with_extension("unfinished");
+            fs::copy(&own, &unfinished)?;
+            files::publish(&unfinished, &shared)?;
         }
-        assert_ne!(request.successor.storage_id, before.storage_id);
-        assert_eq!(request.valid_until_ms, NO_END_MS);
-        assert!(make(&backup, &new_node(6), &dir).is_err(), "the directory is taken");
-        assert!(make(&backup, &new_node(1), &root.path().join("x")).is_err(), "ids rise");
+        let is_same = files::read_small(&own)? == files::read_small(&shared)?;
+        ensure!(is_same, "{} belongs to another network", shared.display());
     }
-
-    #[test]
-    fn an_unspecified_listen_address_needs_an_advertised_address() {
-        let root = tempfile::tempdir().unwrap();
-        let backup = Backup::take(&network(root.path())).unwrap();
-        let dir = root.path().join("new");
-        let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
-        assert!(make(&backup, &new, &dir).unwrap_err().to_string().contains("--address"));
-        assert!(!dir.exists() && !dir.with_extension("unfinished").exists());
-        new.address.push("node.example:7705".into());
-        make(&backup, &new, &dir).unwrap();
-    }
-
-    #[test]
-    fn a_damaged_backup_is_refused_and_none_is_overwritten() {
-        let root = tempfile::tempdir().unwrap();
-        let old = network(root.path());
-        let file = root.path().join("node-1.backup");
-        let backup = Backup::take(&old).unwrap();
-        backup.write(&file).unwrap();
-        assert!(backup.write(&file).is_err());
-        use std::os::unix::fs::PermissionsExt;
-        assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
-        let mut bytes = fs::read(&file).unwrap();
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 1;
-        fs::write(&file, &bytes).unwrap();
-        assert!(Backup::read(&file).is_err());
-        fs::write(&file, &bytes[..middle]).unwrap();
-        assert!(Backup::read(&file).is_err());
-    }
+    Ok(())
 }

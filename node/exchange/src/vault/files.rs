@@ -48,7 +48,7 @@ pub(super) struct Row {
     #[n(0)]
     bytes: u64,
     #[n(1)]
-    complete: bool,
+    pub(super) complete: bool,
 }
 
 impl Row {
@@ -318,6 +318,8 @@ impl Vault {
 
     /// Opens a file at the end of its last whole chunk.
     fn resume(&self, digest: &Hash, key: &Sealer) -> Result<Writing, VaultError> {
+        // A restored vault may have the row of an unfinished file, and no contents at all.
+        fs::create_dir_all(&self.files)?;
         let path = self.path(digest);
         let file =
             OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;

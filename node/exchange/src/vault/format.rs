@@ -15,7 +15,7 @@ use super::{
 };
 
 /// Format that this release reads and writes.
-const VERSION: u32 = 1;
+pub const VERSION: u32 = 1;
 
 const MARKER: &[u8] = b"format";
 

@@ -6,6 +6,7 @@
 
 mod arrivals;
 mod check;
+mod copy;
 mod database;
 mod entry;
 mod erasure;
@@ -38,6 +39,7 @@ pub use self::{
     check::{Defect, DefectKind},
     entry::{Entry, Opening},
     files::{CHUNK_BYTES, FileState, MAX_FILE_BYTES, Reference},
+    format::VERSION as VAULT_FORMAT,
     index::Place,
     proposals::Proposal,
     readers::{Heard, ReadBy, Teller},

@@ -1,3 +1,4 @@
+mod copying;
 mod damage;
 mod ending;
 mod versions;

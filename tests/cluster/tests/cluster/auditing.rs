@@ -267,6 +267,17 @@ async fn a_stopped_nodes_directory_is_audited_and_damage_is_named() {
     let whole = summary(&audited);
     assert_eq!((audited.status.code(), &whole["verdict"]), (Some(0), &"clean".into()), "{whole}");
 
+    // The ledger archive of docs/RECOVERY.md, which has no keys.
+    let archive = network.root().join("archive");
+    let copy = archive.join(format!("nodes/{LEARNER}"));
+    std::fs::create_dir_all(&copy).unwrap();
+    crate::setbacks::copy(&network.directory().join("code"), &archive.join("code"));
+    crate::setbacks::copy(&directory.join("data"), &copy.join("data"));
+    std::fs::copy(directory.join("node.toml"), copy.join("node.toml")).unwrap();
+    let archived =
+        summary(&output(audit(&network, LEARNER, copy.to_str().unwrap(), "later")).await);
+    assert_eq!((&archived["verdict"], &archived["height"]), (&whole["verdict"], &whole["height"]));
+
     assert!(damage(&directory.join("data/ledger-0"), "blocks") > 0);
     let audited = output(audit(&network, LEARNER, from, "damaged")).await;
     let damaged = summary(&audited);

@@ -1,10 +1,23 @@
 //! A node that is lost is replaced by a new one, and the network is as strong as before.
 
-use std::{ffi::OsString, path::PathBuf, time::Duration};
+use std::{ffi::OsString, fs, path::PathBuf, time::Duration};
 
+use precinto_client::{CHUNK_BYTES, Client};
 use precinto_cluster_tests::{Author, LEARNER, Load, Network, VOTERS, audit, eventually};
+use precinto_protocol::hash::sha256;
 
-use crate::auditing;
+use crate::{
+    auditing,
+    exchange::{TYPE, WAIT, arrived, file, file_images, finding},
+    fsck::{fsck, report},
+};
+
+/// An age key pair for these tests only.
+const RECIPIENT: &str = "age1hnhnj33hva7s3vn7rwns03jsta5rp3hlfx505d45mfekf5aldglq0rzh7z";
+const IDENTITY: &str = "AGE-SECRET-KEY-1JREQEC3S2T6XW535N66DHTQH56CGURGUHZHWJ22YR0VWENLV4E6Q50HCKT";
+
+/// An additional channel of the three voters.
+const CHANNEL: &str = "trio";
 
 /// The new node's number.
 const NEW: u64 = 5;
@@ -34,17 +47,52 @@ fn new_node(network: &Network) -> String {
     format!("--node {NEW} --p2p {address}:{} --api {address}:{}", 7700 + NEW, 8700 + NEW)
 }
 
-/// Registers the new node, and runs it.
-async fn replace(network: &mut Network, member: &str) {
-    let directory = new_directory(network);
-    let request = directory.join("replace-node.cbor");
+/// Registers the new node in a channel.
+fn register(network: &Network, member: &str, channel: &str) {
+    let below = if channel == "main" { String::new() } else { format!("channels/{channel}") };
+    let request = new_directory(network).join(below).join("replace-node.cbor");
     let admin = network.directory().join("members").join(member).join("admin.key");
-    let text =
-        format!("node replace --request {} --admin-key {}", request.display(), admin.display());
+    let (request, admin) = (request.display(), admin.display());
+    let text = format!("--channel {channel} node replace --request {request} --admin-key {admin}");
     precinto(network, &words(&text));
-    network.adopt(NEW, directory);
+}
+
+/// Registers the new node and runs it. From its first response on, the node must not serve the member's record `erased`.
+async fn replace(network: &mut Network, member: &str, erased: &str) {
+    register(network, member, "main");
+    network.adopt(NEW, new_directory(network));
     network.boot(NEW);
+    let client = network.client(NEW);
+    let shown = async || client.record(TYPE, erased, None).await.ok();
+    let first = eventually("the new node shows records", IN_FORCE_WITHIN, shown).await;
+    assert!(first.record.is_none() && first.withdrawn.as_deref() == Some("rights"), "{first:?}");
     network.ready(&[NEW]).await;
+}
+
+/// Creates the additional channel.
+fn found_channel(network: &Network) {
+    let draft = network.root().join("draft");
+    let (draft, first) = (draft.display(), network.node(1).directory().display());
+    let members = "--member uy-dna --member br-rfb --member pe-sunat";
+    precinto(network, &words(&format!("channel draft {CHANNEL} {first} {members} --to {draft}")));
+    for node in [1, 2, 3, 1, 2] {
+        let admin = network.directory().join("members").join(network.member(node));
+        let (admin, place) = (admin.display(), network.node(node).directory().display());
+        let p2p = format!("{}:{}", network.address(), 7800 + node);
+        let text =
+            format!("channel join {draft} {place} --p2p {p2p} --admin-key {admin}/admin.key");
+        precinto(network, &words(&text));
+    }
+}
+
+/// Returns an officer's client of the additional channel, once that is ready at the node.
+async fn in_channel(network: &Network, node: u64) -> Client {
+    let token = fs::read_to_string(network.node(node).directory().join("tokens/officer")).unwrap();
+    let url = format!("{}/channels/{CHANNEL}", network.node(node).url());
+    let client = Client::new(&url, token.trim()).unwrap();
+    let ready = async || client.readiness().await.is_ok_and(|it| it.ready).then_some(());
+    eventually("the channel is ready", IN_FORCE_WITHIN, ready).await;
+    client
 }
 
 async fn write(network: &Network, author: Author, node: u64, count: usize) {
@@ -68,25 +116,66 @@ async fn quorum(network: &Network, at: u64, expected: &[u64]) {
 async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let mut network = Network::start().await;
     let [lost, second, third] = VOTERS;
-    let backup = network.root().join("node.backup");
+    found_channel(&network);
+    file(&in_channel(&network, lost).await, finding("C-1", "In the channel.")).await;
+    let owner = network.client(lost);
+    let erased = file(&owner, finding("A-0", "Told by an informant.")).await;
+    let images = [1_u8, 2].map(|seed| vec![seed; CHUNK_BYTES + 1]);
+    let scan = file_images(&owner, &images).await;
+
+    let (backup, identity) = (network.root().join("node.backup"), network.root().join("age.key"));
+    fs::write(&identity, IDENTITY).unwrap();
     let directory = network.node(lost).directory().to_owned();
-    let text = format!("node backup {} --to {}", directory.display(), backup.display());
-    precinto(&network, &words(&text));
+    let mut command = network.program().command(["node", "backup", "--recipient", RECIPIENT]);
+    command.arg(&directory).arg("--to").arg(&backup);
+    let running = tokio::task::spawn_blocking(move || command.output().unwrap());
+    let mut filed = Vec::new();
+    while !running.is_finished() {
+        filed.push(file(&owner, finding(&format!("B-{}", filed.len()), "Routine.")).await);
+    }
+    let output = running.await.unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let removed = async || (!directory.join("vault/backup-copy").exists()).then_some(());
+    eventually("the copy is removed", WAIT, removed).await;
+    filed.push(file(&owner, finding("LATE", "After the backup.")).await);
+    let chief = network.node(lost).client("supervisor");
+    chief.withdraw_record(TYPE, &erased, "rights", Some(WAIT)).await.unwrap();
     let author = Author::enrol(&network, second).await;
     write(&network, author, second, 20).await;
 
     network.kill(lost);
-    std::fs::remove_dir_all(directory.join("data")).unwrap();
+    fs::remove_dir_all(directory.join("data")).unwrap();
     network.boot(lost);
     assert!(!network.ended(lost).await.success(), "it could vote twice");
     let log = network.node(lost).log();
     assert!(log.contains("if the storage is lost, join as a new node"), "{log}");
+    let old_token = fs::read_to_string(directory.join("tokens/officer")).unwrap();
+    fs::remove_dir_all(&directory).unwrap();
 
     let to = new_directory(&network);
-    let (backup, to) = (backup.display(), to.display());
-    let text = format!("node restore {backup} --to {to} {}", new_node(&network));
+    let (backup, identity, to) = (backup.display(), identity.display(), to.display());
+    let text =
+        format!("node restore {backup} --identity {identity} --to {to} {}", new_node(&network));
     precinto(&network, &words(&text));
-    replace(&mut network, "uy-dna").await;
+    register(&network, "uy-dna", CHANNEL);
+    replace(&mut network, "uy-dna", &erased).await;
+    // Programs keep their tokens.
+    let restored = Client::new(network.node(NEW).url(), old_token.trim()).unwrap();
+    for image in &images {
+        let (digest, mut content) = (sha256(&[image]), Vec::new());
+        for index in 0..2 {
+            let chunk = restored.chunk("reference-data", &scan, "uy-dna", (&digest, index));
+            content.extend(chunk.await.unwrap());
+        }
+        assert!(content == *image);
+    }
+    assert!(arrived(&in_channel(&network, NEW).await, "C-1").await.record.is_some());
+    // The backup is of one moment: it has the records up to some point, and none after that.
+    let mut is_back = Vec::new();
+    for id in &filed {
+        is_back.push(restored.record(TYPE, id, None).await.unwrap().record.is_some());
+    }
+    assert!(is_back.is_sorted_by(|a, b| a >= b) && is_back.last() == Some(&false), "{is_back:?}");
     quorum(&network, second, &[second, third]).await;
     audit::assert_agreement(&network, &[second, third, LEARNER, NEW]).await;
 
@@ -121,18 +210,35 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     for id in [second, third, LEARNER, NEW] {
         assert!(!network.node(id).log().contains("signed a different history"), "node {id}");
     }
+
+    network.kill(NEW);
+    let checked = report(&fsck(&network, NEW, &["--json"]));
+    let findings = checked["findings"].as_array().unwrap();
+    let count = |check: &str| findings.iter().filter(|it| it["check"] == check).count();
+    let missing = is_back.iter().filter(|it| !**it).count();
+    assert_eq!((count("vault"), count("own-records")), (0, missing), "{checked}");
+    let trail = new_directory(&network).join("audit/trail-00000000000000000001.jsonl");
+    precinto(&network, &words(&format!("audit verify {}", trail.display())));
 }
 
 #[tokio::test]
 async fn a_learner_is_replaced_and_the_old_one_ends() {
     let mut network = Network::start_with(&[("PRECINTO_KEEP_ENTRIES", "8")]).await;
+    let erased = file(&network.client(LEARNER), finding("A-0", "Told by an informant.")).await;
+    let (to, backup) = (new_directory(&network), network.root().join("node.backup"));
+    let (to, backup) = (to.display(), backup.display());
+    let from = network.node(LEARNER).directory().display();
+    precinto(&network, &words(&format!("node backup {from} --to {backup}")));
+    let chief = network.node(LEARNER).client("supervisor");
+    chief.withdraw_record(TYPE, &erased, "rights", Some(WAIT)).await.unwrap();
+    // The withdrawal leaves the Raft log, so the new node learns of it from a snapshot.
     let author = Author::enrol(&network, VOTERS[0]).await;
     write(&network, author, VOTERS[0], 30).await;
-    let (to, from) = (new_directory(&network), network.node(LEARNER).directory().to_owned());
-    let (to, from) = (to.display(), from.display());
-    let text = format!("node prepare {to} --from {from} {}", new_node(&network));
-    precinto(&network, &words(&text));
-    replace(&mut network, "cl-sna").await;
+    precinto(&network, &words(&format!("node restore {backup} --to {to} {}", new_node(&network))));
+    replace(&mut network, "cl-sna", &erased).await;
+    let (node, line) =
+        (network.node(NEW), format!("destroyed a record owner=\"cl-sna\" record={erased}"));
+    eventually("the erasure", WAIT, async || node.log().contains(&line).then_some(())).await;
     assert!(network.ended(LEARNER).await.success(), "it ends in good order");
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());

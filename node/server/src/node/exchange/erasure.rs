@@ -21,7 +21,10 @@ use precinto_protocol::{
 use tokio::time::{Instant, sleep};
 
 use super::{Exchange, vault_error};
-use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, owner};
+use crate::{
+    node::{clock::wall_clock_ms, ledger_state::Notarized, owner},
+    vault_copy,
+};
 
 /// How often it is looked whether a destruction is to be declared, or has to be once more.
 const DECLARE_EVERY: Duration = Duration::from_secs(3);
@@ -152,6 +155,10 @@ impl Exchange {
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
         self.wipe()?;
+        // The copy for a running backup may still have their keys.
+        if vault_copy::exists(&self.vault) {
+            return Ok(());
+        }
         for (record, before) in undeclared {
             let declared = self.declared_ms(&ledger, &record)?;
             if declared.is_some() && declared != before {

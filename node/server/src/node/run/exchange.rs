@@ -2,9 +2,12 @@
 
 use std::sync::{Arc, atomic::AtomicBool};
 
-use precinto_exchange::VaultError;
+use precinto_exchange::{Vault, VaultError};
 use precinto_records::{Checker, Tables};
-use tokio::sync::{Notify, broadcast, watch};
+use tokio::{
+    sync::{Notify, broadcast, watch},
+    time::sleep,
+};
 
 use super::Shared;
 use crate::{
@@ -14,6 +17,7 @@ use crate::{
         owner,
     },
     node_config::NodeConfig,
+    vault_copy,
 };
 
 /// Notices of deliveries that may wait for the counters. Beyond this number, all records are counted again.
@@ -32,7 +36,7 @@ impl Shared {
             match error.downcast_ref().is_some_and(VaultError::is_damage) {
                 true => error.context(format!(
                     "the vault {place} is damaged: run `precinto fsck` on this node, then restore the vault \
-                     from a backup or repair it (docs/OPERATIONS.md, \"A damaged vault\")"
+                     from a backup or repair it (docs/RECOVERY.md, \"A damaged vault\")"
                 )),
                 false => error.context(format!("cannot open the vault {place}")),
             }
@@ -65,9 +69,24 @@ impl Shared {
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
+        owner::spawn_task("backups", serve_copies(exchange.vault.clone()));
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();
         owner::spawn("vault", move || rewrapping.rewrap());
         Ok(exchange)
+    }
+}
+
+/// Creates and removes the vault's copies for `precinto node backup`, for the life of the node.
+async fn serve_copies(vault: Arc<Vault>) {
+    let mut is_failing = false;
+    loop {
+        let vault = vault.clone();
+        let served = owner::blocking(move || vault_copy::serve(&vault)).await;
+        if !is_failing && let Err(error) = &served {
+            tracing::error!(%error, "failed to create or remove the vault's copy for a backup");
+        }
+        is_failing = served.is_err();
+        sleep(vault_copy::POLL_EVERY).await;
     }
 }

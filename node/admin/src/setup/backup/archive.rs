@@ -1,0 +1,222 @@
+//! Format 2: a streamed tar archive, optionally encrypted with age. See docs/FORMATS.md.
+
+use std::{
+    fs::File,
+    io::{self, BufReader, BufWriter, Read, Write},
+    path::{Path, PathBuf},
+};
+
+pub use age::x25519::Recipient;
+use age::{Decryptor, Encryptor, IdentityFile};
+use anyhow::{Context, anyhow, bail, ensure};
+use precinto_server::{files, node_config::is_channel_name};
+use sha2::{Digest, Sha256};
+use tar::{Archive, Builder, EntryType, Header};
+use zeroize::Zeroizing;
+
+use super::{
+    Description, FORMAT,
+    contents::{Item, is_signing_key},
+    create_below, is_within,
+};
+
+const DESCRIPTION: &str = "backup.json";
+const MANIFEST: &str = "SHA256SUMS";
+
+/// Prefix of all other entries.
+const NODE: &str = "node/";
+
+const MAX_DESCRIPTION_BYTES: u64 = 4 * 1024 * 1024;
+const BUFFER_BYTES: usize = 256 * 1024;
+
+/// Parses age recipients, specified directly and in files with one recipient per line.
+///
+/// # Errors
+/// If a recipient is invalid, or a file has none. The text is never repeated, because it may be a secret key.
+pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
+    let parse = |text: &str, place: String| {
+        text.parse::<Recipient>().map_err(|_| {
+            anyhow!("{place} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
+        })
+    };
+    let mut recipients = Vec::new();
+    for (number, text) in (1..).zip(texts) {
+        recipients.push(parse(text, format!("--recipient number {number}"))?);
+    }
+    for list in lists {
+        let (name, before) = (list.display(), recipients.len());
+        let text = files::read_small_text(list).with_context(|| format!("cannot read {name}"))?;
+        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+            if !line.is_empty() && !line.starts_with('#') {
+                recipients.push(parse(line, format!("line {number} of {name}"))?);
+            }
+        }
+        ensure!(recipients.len() > before, "{name} contains no recipient");
+    }
+    Ok(recipients)
+}
+
+/// Reader that hashes and counts what passes.
+struct Hashing<R> {
+    input: R,
+    digest: Sha256,
+    bytes: u64,
+}
+
+impl<R: Read> Hashing<R> {
+    fn new(input: R) -> Hashing<R> {
+        Hashing { input, digest: Sha256::new(), bytes: 0 }
+    }
+
+    /// Returns the entry's line of the manifest.
+    fn line(self, name: &str, size: u64) -> anyhow::Result<String> {
+        ensure!(self.bytes == size, "{name:?} is truncated");
+        Ok(format!("{}  {name}\n", hex::encode(self.digest.finalize())))
+    }
+}
+
+impl<R: Read> Read for Hashing<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.input.read(buffer)?;
+        self.digest.update(&buffer[..count]);
+        self.bytes += count as u64;
+        Ok(count)
+    }
+}
+
+pub(super) fn write(
+    file: &File,
+    description: &Description,
+    items: &[Item],
+    recipients: &[Recipient],
+) -> anyhow::Result<()> {
+    let mut output = BufWriter::with_capacity(BUFFER_BYTES, file);
+    if recipients.is_empty() {
+        write_entries(&mut output, description, items)?;
+    } else {
+        let recipients = recipients.iter().map(|it| it as &dyn age::Recipient);
+        let encryptor = Encryptor::with_recipients(recipients).map_err(|it| anyhow!("{it}"))?;
+        let mut encrypted = encryptor.wrap_output(&mut output)?;
+        write_entries(&mut encrypted, description, items)?;
+        encrypted.finish()?;
+    }
+    Ok(output.flush()?)
+}
+
+fn write_entries(
+    output: &mut dyn Write,
+    description: &Description,
+    items: &[Item],
+) -> anyhow::Result<()> {
+    let mut tar = Builder::new(output);
+    let mut append = |name: &str, size: u64, content: &mut dyn Read| {
+        let mut header = Header::new_gnu();
+        header.set_entry_type(EntryType::Regular);
+        header.set_mode(0o600);
+        header.set_mtime(description.created_ms.unwrap_or(0) / 1000);
+        header.set_size(size);
+        let mut content = Hashing::new(content.take(size));
+        tar.append_data(&mut header, name, &mut content).with_context(|| name.to_owned())?;
+        content.line(name, size)
+    };
+    let json = serde_json::to_vec_pretty(description)?;
+    let mut manifest = append(DESCRIPTION, json.len() as u64, &mut json.as_slice())?;
+    for item in items {
+        let (size, mut content) = item.open()?;
+        manifest += &append(&format!("{NODE}{}", item.name), size, &mut content)?;
+    }
+    append(MANIFEST, manifest.len() as u64, &mut manifest.as_bytes())?;
+    Ok(tar.finish()?)
+}
+
+pub(super) fn read(
+    file: &Path,
+    is_encrypted: bool,
+    identity: Option<&Path>,
+    to: Option<&Path>,
+    accept: impl FnOnce(&Description) -> anyhow::Result<()>,
+) -> anyhow::Result<Description> {
+    let mut input = BufReader::with_capacity(BUFFER_BYTES, File::open(file)?);
+    if !is_encrypted {
+        return read_entries(&mut input, to, accept);
+    }
+    let identity = identity.context("the backup is encrypted: specify --identity FILE")?;
+    let name = identity.display();
+    let keys = files::read_small(identity).with_context(|| format!("cannot read {name}"))?;
+    let keys = Zeroizing::new(keys);
+    let identities = IdentityFile::from_buffer(keys.as_slice())
+        .with_context(|| format!("{name} is not an age identity file"))?
+        .into_identities()
+        .map_err(|it| anyhow!("{name}: {it}"))?;
+    let decryptor = Decryptor::new_buffered(input)
+        .map_err(|it| anyhow!("the encryption header is damaged: {it}"))?;
+    let mut decrypted = decryptor
+        .decrypt(identities.iter().map(|it| &**it as &dyn age::Identity))
+        .map_err(|it| anyhow!("{name} does not decrypt the backup: {it}"))?;
+    read_entries(&mut decrypted, to, accept)
+}
+
+fn read_entries(
+    input: &mut dyn Read,
+    to: Option<&Path>,
+    accept: impl FnOnce(&Description) -> anyhow::Result<()>,
+) -> anyhow::Result<Description> {
+    const DAMAGED: &str = "the backup is damaged or truncated";
+    let mut tar = Archive::new(input);
+    let mut entries = tar.entries()?;
+    let first = entries.next().context(DAMAGED)?.context(DAMAGED)?;
+    let size = first.size();
+    ensure!(
+        *first.path_bytes() == *DESCRIPTION.as_bytes() && size <= MAX_DESCRIPTION_BYTES,
+        "the file does not begin with the description of a backup"
+    );
+    let (mut first, mut json) = (Hashing::new(first), Vec::new());
+    first.read_to_end(&mut json).context(DAMAGED)?;
+    // The manifest is recomputed and only its digest is kept, so memory does not grow with the number of files.
+    let mut expected = Sha256::new_with_prefix(first.line(DESCRIPTION, size)?);
+    let description = parse(&json)?;
+    accept(&description)?;
+    loop {
+        let entry = entries.next().context(DAMAGED)?.context(DAMAGED)?;
+        let name = String::from_utf8(entry.path_bytes().into_owned()).context(DAMAGED)?;
+        ensure!(entry.header().entry_type().is_file(), "{name:?} is not a regular file");
+        let size = entry.size();
+        let mut content = Hashing::new(entry);
+        if name == MANIFEST {
+            io::copy(&mut content, &mut io::sink()).context(DAMAGED)?;
+            let matches = content.digest.finalize() == expected.finalize();
+            ensure!(matches, "{DAMAGED}: its files do not match its digests");
+            break;
+        }
+        let Some(below) = name.strip_prefix(NODE).filter(|it| is_within(it)) else {
+            bail!("the backup contains a path outside the node's directory: {name:?}");
+        };
+        ensure!(!is_signing_key(Path::new(below)), "the backup contains the signing key {name:?}");
+        let mut output: Box<dyn Write> = match to {
+            Some(dir) => Box::new(create_below(dir, below)?),
+            None => Box::new(io::sink()),
+        };
+        let mut buffered = BufReader::with_capacity(BUFFER_BYTES, &mut content);
+        io::copy(&mut buffered, &mut output)
+            .with_context(|| format!("failed to extract {name:?}"))?;
+        drop(buffered);
+        expected.update(content.line(&name, size)?);
+    }
+    ensure!(entries.next().is_none(), "{DAMAGED}: data follows its digests");
+    // age detects a missing end only when the end is read.
+    io::copy(tar.into_inner(), &mut io::sink()).context(DAMAGED)?;
+    Ok(description)
+}
+
+fn parse(json: &[u8]) -> anyhow::Result<Description> {
+    const DAMAGED: &str = "the backup's description is damaged";
+    let value: serde_json::Value = serde_json::from_slice(json).context(DAMAGED)?;
+    let format = value["format"].as_u64().context(DAMAGED)?;
+    ensure!(
+        format == u64::from(FORMAT),
+        "the backup has format {format}, but this release supports up to format {FORMAT}: install a newer release"
+    );
+    let description: Description = serde_json::from_value(value).context(DAMAGED)?;
+    ensure!(description.channels.iter().skip(1).all(|it| is_channel_name(&it.name)), DAMAGED);
+    Ok(description)
+}

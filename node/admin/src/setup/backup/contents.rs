@@ -1,0 +1,323 @@
+//! Selection of the files that go into a backup.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{self, Read},
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use precinto_api::token_digest;
+use precinto_protocol::cbor;
+use precinto_server::{
+    files,
+    genesis::GENESIS_FILE,
+    keyfile,
+    node::ChannelFiles,
+    node_config::{
+        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, CONTACTS_FILE, EPOCH_FILE, LEAVING_FILE, NODE_FILE,
+        NodeConfig, RECOVERY_FILE, VAULT_DIRECTORY, is_channel_name,
+    },
+    vault_copy::{self, Frozen},
+    vault_key::KeySource,
+};
+use zeroize::Zeroizing;
+
+use super::{Kind, SavedChannel, create_below, is_within};
+use crate::setup::successor::REQUEST_FILE;
+
+/// Directory of the plaintext tokens.
+pub(in crate::setup) const TOKENS: &str = "tokens";
+
+/// Entries of a node's directory that are added separately, or that belong to the old node alone.
+const RESERVED: [&str; 16] = [
+    "code",
+    "data",
+    "keys",
+    "node.log",
+    "users.new",
+    AUDIT_DIRECTORY,
+    CHANNELS_DIRECTORY,
+    CONTACTS_FILE,
+    EPOCH_FILE,
+    GENESIS_FILE,
+    LEAVING_FILE,
+    RECOVERY_FILE,
+    REQUEST_FILE,
+    TOKENS,
+    VAULT_DIRECTORY,
+    vault_copy::REQUEST_FILE,
+];
+
+/// Settings of `node.toml` that name further files.
+const FILE_SETTINGS: [(&str, &str); 4] = [
+    ("tls", "certificate"),
+    ("tls", "key"),
+    ("outbound", "ca_file"),
+    ("sso", "client_secret_file"),
+];
+
+/// Whether a file has the name of a node's or a member's signing key.
+pub(super) fn is_signing_key(path: &Path) -> bool {
+    let names = ["identity.key", "network.key", "attestation.key", "root.key", "admin.key"];
+    names.iter().any(|name| path.ends_with(name))
+}
+
+/// One file of a backup.
+pub(in crate::setup) struct Item {
+    /// Path in the restored directory.
+    pub(super) name: String,
+    source: Source,
+}
+
+enum Source {
+    File(PathBuf),
+    /// A file that grows, up to its last whole line.
+    Lines(PathBuf),
+    Bytes(Zeroizing<Vec<u8>>),
+}
+
+impl Item {
+    /// Returns the size and a reader of at least that many bytes.
+    pub(super) fn open(&self) -> anyhow::Result<(u64, Box<dyn Read + '_>)> {
+        let path = match &self.source {
+            Source::Bytes(bytes) => return Ok((bytes.len() as u64, Box::new(bytes.as_slice()))),
+            Source::File(path) | Source::Lines(path) => path,
+        };
+        let file = File::open(path).with_context(|| unreadable(path))?;
+        let mut size = file.metadata()?.len();
+        if matches!(self.source, Source::Lines(_)) {
+            size = whole_lines(&file, size).with_context(|| unreadable(path))?;
+        }
+        Ok((size, Box::new(io::BufReader::with_capacity(64 * 1024, file))))
+    }
+}
+
+fn whole_lines(file: &File, mut end: u64) -> io::Result<u64> {
+    while end > 0 {
+        let start = end.saturating_sub(4096);
+        let mut block = vec![0; (end - start) as usize];
+        file.read_exact_at(&mut block, start)?;
+        if let Some(last) = block.iter().rposition(|byte| *byte == b'\n') {
+            return Ok(start + last as u64 + 1);
+        }
+        end = start;
+    }
+    Ok(0)
+}
+
+/// The files of a backup, and warnings about files that were left out.
+#[derive(Default)]
+pub(in crate::setup) struct Contents {
+    pub(super) items: Vec<Item>,
+    pub(in crate::setup) warnings: Vec<String>,
+}
+
+impl Contents {
+    fn add(&mut self, name: String, source: Source) {
+        self.items.push(Item { name, source });
+    }
+
+    fn add_key(&mut self, name: String, key: &[u8; 32]) {
+        let mut text = Zeroizing::new(vec![b'\n'; 65]);
+        hex::encode_to_slice(key, &mut text[..64]).expect("32 bytes are 64 digits");
+        self.add(name, Source::Bytes(text));
+    }
+
+    fn skip(&mut self, path: &Path, reason: &str) {
+        self.warnings.push(format!("{} is not included: {reason}", path.display()));
+    }
+
+    /// Returns the names of the additional channels in which the node takes part.
+    pub(in crate::setup) fn channels(&mut self, node: &NodeConfig) -> anyhow::Result<Vec<String>> {
+        let mut names = Vec::new();
+        for (name, path) in list(&node.channels)? {
+            if is_channel_name(&name) && path.is_dir() && !path.join(LEAVING_FILE).exists() {
+                names.push(name);
+            } else {
+                self.skip(&path, "it is not a channel in which the node takes part");
+            }
+        }
+        Ok(names)
+    }
+
+    /// Adds a channel's genesis, its lookup key, and the files of its directory that are not reserved.
+    pub(in crate::setup) fn configuration(
+        &mut self,
+        dir: &Path,
+        channel: &ChannelFiles,
+        prefix: &str,
+    ) -> anyhow::Result<()> {
+        let config = &channel.config;
+        let genesis = Zeroizing::new(cbor::encode(&channel.genesis));
+        self.add(format!("{prefix}{GENESIS_FILE}"), Source::Bytes(genesis));
+        let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
+        self.add_key(format!("{prefix}keys/lookup.key"), &lookup_key);
+        // A directory has many spellings, and a link may lead into one that must stay out.
+        let root = dir.canonicalize().with_context(|| unreadable(dir))?;
+        let tokens = dir.join(TOKENS);
+        let aside = [&config.data, &config.keys, &config.code, &config.vault, &tokens];
+        let aside: Vec<PathBuf> = aside
+            .iter()
+            .filter_map(|it| it.canonicalize().ok())
+            .filter(|it| !root.starts_with(it))
+            .collect();
+        let mut open = list(dir)?;
+        open.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
+        while let Some((name, path)) = open.pop() {
+            let Ok(real) = path.canonicalize() else {
+                self.skip(&path, "it is a broken link, or was removed meanwhile");
+                continue;
+            };
+            if aside.iter().any(|it| real.starts_with(it)) {
+                if path.is_symlink() {
+                    self.skip(&path, "it links to the node's data, keys, modules, vault or tokens");
+                }
+            } else if name.contains(['\n', '\r', '\\', char::REPLACEMENT_CHARACTER]) {
+                self.skip(&path, "its name has a line break or a backslash, or is not UTF-8");
+            } else if real.is_dir() && !path.is_symlink() {
+                open.extend(list(&path)?.into_iter().map(|it| (format!("{name}/{}", it.0), it.1)));
+            } else if !real.is_file() {
+                self.skip(&path, "it is neither a regular file nor a link to one");
+            } else if is_signing_key(&path) || is_signing_key(&real) {
+                self.skip(&path, "it has the name of a signing key");
+            } else if Kind::of(&path).with_context(|| unreadable(&path))? != Kind::Other {
+                self.skip(&path, "it is a backup, or is encrypted with age");
+            } else {
+                self.add(format!("{prefix}{name}"), Source::File(path));
+            }
+        }
+        self.warn_of_outside_files(&dir.join(NODE_FILE))
+    }
+
+    fn warn_of_outside_files(&mut self, file: &Path) -> anyhow::Result<()> {
+        let settings: toml::Table = files::read_small_text(file)?.parse()?;
+        for (table, name) in FILE_SETTINGS {
+            let value = settings.get(table).and_then(|it| it.get(name)?.as_str());
+            let is_outside = |it: &&str| {
+                let it = it.trim_start_matches("./");
+                let is_reserved = RESERVED.iter().any(|name| Path::new(it).starts_with(name));
+                !it.is_empty() && (!is_within(it) || is_reserved)
+            };
+            if let Some(path) = value.filter(is_outside) {
+                self.warnings.push(format!(
+                    "{table}.{name} in {} names {path}, which the new node does not get from here: keep that file \
+                     separately",
+                    file.display()
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the contract modules.
+    pub(in crate::setup) fn modules(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
+        for (name, path) in list(&node.code)? {
+            if name.ends_with(".wasm") {
+                self.add(format!("code/{name}"), Source::File(path));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the audit trail.
+    pub(super) fn trail(&mut self, node: &NodeConfig) -> anyhow::Result<()> {
+        for (name, path) in list(&node.audit)? {
+            if name.ends_with(".jsonl") && path.is_file() {
+                self.add(format!("{AUDIT_DIRECTORY}/{name}"), Source::Lines(path));
+            } else {
+                self.skip(&path, "it is not a file of the audit trail");
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the plaintext tokens, for a copy on the same machine.
+    pub(in crate::setup) fn tokens(&mut self, dir: &Path) -> anyhow::Result<()> {
+        for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
+            self.add(format!("{TOKENS}/{name}"), Source::File(path));
+        }
+        Ok(())
+    }
+
+    /// Adds a channel's vault, and the key that opens it if the key is a file.
+    pub(super) fn vault(
+        &mut self,
+        name: &str,
+        channel: &ChannelFiles,
+        frozen: &Frozen,
+        prefix: &str,
+    ) -> anyhow::Result<SavedChannel> {
+        let config = &channel.config;
+        let key = config.vault_key.file_of(frozen.directory.as_ref().unwrap_or(&config.vault))?;
+        if let Some(key) = &key {
+            self.add_key(format!("{prefix}keys/vault.key"), key);
+        }
+        if config.vault_key.source != KeySource::File {
+            self.warnings.push(format!(
+                "the vault key of channel {name} comes from {} and is not included: a restore needs today's key",
+                config.vault_key.source
+            ));
+        }
+        let (mut vault_bytes, mut vault_files) = (0, 0);
+        if let Some(vault) = &frozen.directory {
+            // Reading `LOCK` would release the lock on a stopped node's vault.
+            let is_data = |it: &(String, PathBuf)| {
+                it.1.is_file() && it.0 != "LOCK" && !it.0.starts_with("LOG")
+            };
+            let contents = list(&vault.join("files"))?;
+            vault_files = contents.len() as u64;
+            let contents = contents.into_iter().map(|it| (format!("files/{}", it.0), it.1));
+            for (file, path) in list(vault)?.into_iter().filter(is_data).chain(contents) {
+                vault_bytes += fs::metadata(&path).with_context(|| unreadable(&path))?.len();
+                self.add(format!("{prefix}{VAULT_DIRECTORY}/{file}"), Source::File(path));
+            }
+        }
+        let registered = channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
+        let addresses = registered.map(|it| it.addresses).unwrap_or_default();
+        let (name, vault_key) = (name.to_owned(), key.is_some());
+        Ok(SavedChannel { name, addresses, vault_bytes, vault_files, vault_key })
+    }
+
+    /// Writes all files below `dir`.
+    pub(in crate::setup) fn copy_to(&self, dir: &Path) -> anyhow::Result<()> {
+        for item in &self.items {
+            let (size, content) = item.open()?;
+            io::copy(&mut content.take(size), &mut create_below(dir, &item.name)?)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the digest of the token in each file of `tokens/`.
+pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, String>> {
+    let mut digests = BTreeMap::new();
+    for (name, path) in list(&dir.join(TOKENS))?.into_iter().filter(|it| it.1.is_file()) {
+        let bytes = Zeroizing::new(files::read_small(&path).with_context(|| unreadable(&path))?);
+        if let Ok(token) = str::from_utf8(&bytes) {
+            digests.insert(name, token_digest(token.trim()).to_hex());
+        }
+    }
+    Ok(digests)
+}
+
+/// Returns the entries of a directory, sorted by name; none if the directory does not exist.
+fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
+    let entries = match fs::read_dir(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries.with_context(|| unreadable(dir))?,
+    };
+    let mut found = Vec::new();
+    for entry in entries {
+        let entry = entry.with_context(|| unreadable(dir))?;
+        found.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
+    }
+    found.sort();
+    Ok(found)
+}
+
+fn unreadable(path: &Path) -> String {
+    format!("cannot read {}", path.display())
+}

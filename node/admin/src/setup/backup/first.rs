@@ -1,0 +1,100 @@
+//! Reader of format 1: CBOR, without the vault, the audit trail and additional channels, and with plaintext tokens.
+
+use std::{collections::BTreeMap, fs, io::Write, path::Path};
+
+use anyhow::{Context, ensure};
+use minicbor::{Decode, Encode};
+use precinto_protocol::{
+    cbor,
+    genesis::Genesis,
+    hash::{Hash, tagged},
+    identity::NodeId,
+};
+use precinto_server::{files, genesis::GENESIS_FILE, keyfile, node_config::NODE_FILE};
+use zeroize::Zeroizing;
+
+use super::{Description, create_below, private_directory};
+
+/// Largest file; the file is read into memory.
+const MAX_BYTES: u64 = 512 * 1024 * 1024;
+
+// Decoding checks the canonical form by encoding again, so these types implement both directions.
+#[derive(Encode, Decode)]
+struct Backup {
+    #[n(0)]
+    version: u32,
+    #[n(1)]
+    node: NodeId,
+    #[n(2)]
+    genesis: Genesis,
+    /// Text of `node.toml`.
+    #[n(3)]
+    configuration: String,
+    #[cbor(n(4), with = "minicbor::bytes")]
+    lookup_key: [u8; 32],
+    #[n(5)]
+    modules: Vec<SavedFile>,
+    /// Other files, by path in the node's directory.
+    #[n(6)]
+    files: Vec<SavedFile>,
+}
+
+#[derive(Encode, Decode)]
+struct SavedFile {
+    #[n(0)]
+    path: String,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    bytes: Vec<u8>,
+}
+
+#[derive(Encode, Decode)]
+struct Envelope {
+    #[n(0)]
+    digest: Hash,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    backup: Vec<u8>,
+}
+
+pub(super) fn unpack(
+    file: &Path,
+    to: Option<&Path>,
+    accept: impl FnOnce(&Description) -> anyhow::Result<()>,
+) -> anyhow::Result<Description> {
+    let backup = read(file)?;
+    let description = Description {
+        format: 1,
+        node: backup.node,
+        created_ms: None,
+        channels: Vec::new(),
+        tokens: BTreeMap::new(),
+    };
+    accept(&description)?;
+    let Some(dir) = to else { return Ok(description) };
+    for (place, files) in [(dir.join("code"), &backup.modules), (dir.to_owned(), &backup.files)] {
+        for file in files {
+            create_below(&place, &file.path)?.write_all(&file.bytes)?;
+        }
+    }
+    private_directory(&dir.join("keys"))?;
+    keyfile::create(&dir.join("keys/lookup.key"), &backup.lookup_key)?;
+    fs::write(dir.join(GENESIS_FILE), cbor::encode(&backup.genesis))?;
+    fs::write(dir.join(NODE_FILE), &backup.configuration)?;
+    Ok(description)
+}
+
+fn read(file: &Path) -> anyhow::Result<Backup> {
+    let name = file.display();
+    let invalid = || format!("{name} is not a node backup, or is damaged");
+    ensure!(
+        fs::metadata(file)?.len() <= MAX_BYTES,
+        "{name} is too large for a backup of format 1, and is not a later backup"
+    );
+    let bytes = Zeroizing::new(files::read_at_most(file, MAX_BYTES).with_context(invalid)?);
+    let envelope: Envelope = cbor::decode(&bytes).ok().with_context(invalid)?;
+    let digest = tagged("precinto/node-backup", &[&envelope.backup]);
+    ensure!(digest == envelope.digest, "{name} is damaged");
+    let backup: Backup = cbor::decode(&envelope.backup)
+        .with_context(|| format!("{name} was created by another release"))?;
+    ensure!(backup.version == 1, "{name} was created by another release");
+    Ok(backup)
+}

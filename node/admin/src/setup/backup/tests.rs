@@ -1,0 +1,210 @@
+use std::{
+    os::unix::fs::{PermissionsExt, symlink},
+    path::PathBuf,
+    process::Command,
+};
+
+use age::{secrecy::ExposeSecret, x25519::Identity};
+use precinto_api::token_digest;
+use precinto_protocol::{cbor, governance::ReplaceNode, hash::sha256, keys::PublicKey};
+use precinto_server::node_config::{NODE_FILE, NodeConfig};
+use tempfile::TempDir;
+
+use super::*;
+use crate::setup::{
+    init::{local_nodes, node_dir, tests::development_network},
+    successor::{self, NewNode, REQUEST_FILE, Successor},
+};
+
+const IMAGE: &[u8] = b"an image";
+
+/// A stopped node with a file in its vault, and a place for its backup.
+struct Scene {
+    root: TempDir,
+    old: PathBuf,
+    file: PathBuf,
+}
+
+impl Scene {
+    fn new() -> Scene {
+        let root = tempfile::tempdir().unwrap();
+        let old = node_dir(&development_network(root.path()), 1);
+        let config = NodeConfig::read(&old.join(NODE_FILE)).unwrap();
+        let vault = config.vault_key.open(&config.vault).unwrap();
+        vault.add_chunk(&sha256(&[IMAGE]), IMAGE.len() as u64, 0, IMAGE).unwrap();
+        Scene { file: root.path().join("backup"), old, root }
+    }
+
+    fn to(&self) -> PathBuf {
+        self.root.path().join("elsewhere/nodes/5")
+    }
+
+    fn restore(&self, identity: Option<&Path>, disable: &[&str]) -> anyhow::Result<Successor> {
+        let disable: Vec<String> = disable.iter().map(|it| (*it).to_owned()).collect();
+        successor::restore(&self.file, identity, &disable, &new_node(5), &self.to())
+    }
+
+    #[track_caller]
+    fn refused(&self, identity: Option<&Path>, disable: &[&str], cause: &str) {
+        let error = format!("{:#}", self.restore(identity, disable).unwrap_err());
+        assert!(error.contains(cause), "{error}");
+        assert!(!self.root.path().join("elsewhere").exists(), "nothing is left");
+    }
+
+    fn identity(&self, name: &str) -> (PathBuf, Recipient) {
+        let (identity, file) = (Identity::generate(), self.root.path().join(name));
+        fs::write(&file, identity.to_string().expose_secret()).unwrap();
+        (file, identity.to_public())
+    }
+}
+
+fn new_node(node: NodeId) -> NewNode {
+    NewNode { node, p2p: None, api: None, address: Vec::new() }
+}
+
+fn text(file: PathBuf) -> String {
+    fs::read_to_string(file).unwrap().trim().to_owned()
+}
+
+#[test]
+fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
+    let scene = Scene::new();
+    let (old, new) = (&scene.old, scene.to());
+    fs::create_dir(old.join("audit")).unwrap();
+    fs::write(old.join("audit/trail-1.jsonl"), "{}\n{\"half").unwrap();
+    fs::write(scene.root.path().join("chain.pem"), "chain").unwrap();
+    symlink(scene.root.path().join("chain.pem"), old.join("chain.pem")).unwrap();
+    // The node listens on all interfaces, so only its registered address can be advertised.
+    let settings = text(old.join(NODE_FILE)).replace("127.0.0.1:7701", "0.0.0.0:7701");
+    fs::write(old.join(NODE_FILE), settings).unwrap();
+    create(old, &scene.file, &[]).unwrap();
+    assert_eq!(fs::metadata(&scene.file).unwrap().permissions().mode() & 0o777, 0o600);
+    assert!(create(old, &scene.file, &[]).is_err(), "a backup is never overwritten");
+    scene.refused(None, &["nobody"], "does not exist");
+    let too_low = successor::restore(&scene.file, None, &[], &new_node(1), &new);
+    assert!(too_low.unwrap_err().to_string().contains("must be greater"));
+
+    let enabled = scene.restore(None, &["analyst"]).unwrap().enabled.unwrap();
+    assert!(enabled.contains(&"officer".to_owned()) && !enabled.contains(&"analyst".to_owned()));
+    assert!(!new.join("tokens/analyst").exists());
+    let tokens = [old, &new].map(|dir| text(dir.join("tokens/officer")));
+    assert_ne!(tokens[0], tokens[1]);
+    let users = text(new.join("users.json"));
+    assert!(tokens.iter().all(|token| users.contains(&token_digest(token).to_hex())));
+    assert_eq!(fs::read(new.join("audit/trail-1.jsonl")).unwrap(), b"{}\n");
+    assert_eq!(text(new.join("chain.pem")), "chain");
+    let config = NodeConfig::read(&new.join(NODE_FILE)).unwrap();
+    let vault = config.vault_key.open(&config.vault).unwrap();
+    assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);
+    local_nodes(&scene.root.path().join("elsewhere")).expect("the network has its genesis");
+
+    let request: ReplaceNode = cbor::decode(&fs::read(new.join(REQUEST_FILE)).unwrap()).unwrap();
+    let genesis = ChannelFiles::read(&new).unwrap().genesis;
+    let before = genesis.nodes.iter().find(|node| node.id == 1).unwrap();
+    assert_eq!(request.successor.addresses, before.addresses);
+    assert_ne!(request.successor.storage_id, before.storage_id);
+    let message = request.successor.possession(&genesis.hash());
+    for (key, signature) in request.successor.keys().into_iter().zip(request.possessions()) {
+        assert!(PublicKey::from_bytes(key).unwrap().verify(message.as_bytes(), signature));
+        assert!(![before.identity_key, before.network_key, before.attestation_key].contains(key));
+    }
+    assert!(scene.restore(None, &[]).is_err(), "the directory is taken");
+}
+
+#[test]
+fn a_backup_has_no_token_signing_key_or_earlier_backup() {
+    let scene = Scene::new();
+    let old = &scene.old;
+    create(old, &old.join("earlier"), &[]).unwrap();
+    symlink(old.join("tokens/admin"), old.join("token")).unwrap();
+    symlink(old.join("keys/network.key"), old.join("key")).unwrap();
+    let (_, warnings) = create(old, &scene.file, &[]).unwrap();
+    assert_eq!(warnings.len(), 3, "{warnings:?}");
+    let archive = fs::read(&scene.file).unwrap();
+    let archive = String::from_utf8_lossy(&archive);
+    assert!(archive.contains(&text(old.join("keys/vault.key"))));
+    assert!(!archive.contains("node/earlier"));
+    let keys = ["keys/identity.key", "keys/network.key", "keys/attestation.key"];
+    for secret in keys.into_iter().chain(["tokens/admin", "tokens/officer"]) {
+        assert!(!archive.contains(&text(old.join(secret))), "{secret}");
+    }
+}
+
+#[test]
+fn damage_truncation_and_a_wrong_identity_are_refused() {
+    let scene = Scene::new();
+    let ((identity, recipient), (stranger, _)) = (scene.identity("own"), scene.identity("other"));
+    for recipients in [Vec::new(), vec![recipient]] {
+        let _ = fs::remove_file(&scene.file);
+        create(&scene.old, &scene.file, &recipients).unwrap();
+        let whole = fs::read(&scene.file).unwrap();
+        let key = text(scene.old.join("keys/vault.key"));
+        let found = whole.windows(key.len()).position(|it| it == key.as_bytes());
+        assert_eq!(found.is_some(), recipients.is_empty());
+        let mut flipped = whole.clone();
+        flipped[found.unwrap_or(whole.len() / 2)] ^= 1;
+        for bytes in [&flipped[..], &whole[..whole.len() / 2], &whole[..whole.len() - 1536]] {
+            fs::write(&scene.file, bytes).unwrap();
+            scene.refused(Some(&identity), &[], "failed to read the backup");
+        }
+        fs::write(&scene.file, whole).unwrap();
+        assert_eq!(check(&scene.file, Some(&identity)).unwrap().channels[0].vault_files, 1);
+    }
+    scene.refused(None, &[], "--identity");
+    scene.refused(Some(&stranger), &[], "does not decrypt");
+    scene.restore(Some(&identity), &[]).unwrap();
+}
+
+#[test]
+fn only_regular_files_below_the_node_are_restored() {
+    let scene = Scene::new();
+    let description = br#"{"format":2,"node":1,"created_ms":1,"channels":[],"tokens":{}}"#;
+    for (name, kind, cause) in [
+        ("node/../../escaped", tar::EntryType::Regular, "outside"),
+        ("node//escaped", tar::EntryType::Regular, "outside"),
+        ("node/link", tar::EntryType::Symlink, "not a regular file"),
+        ("node/keys/identity.key", tar::EntryType::Regular, "signing key"),
+    ] {
+        let mut archive = tar::Builder::new(Vec::new());
+        let first = ("backup.json", tar::EntryType::Regular, &description[..]);
+        for (name, kind, bytes) in [first, (name, kind, &b""[..])] {
+            let mut header = tar::Header::new_gnu();
+            header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
+            header.set_entry_type(kind);
+            header.set_size(bytes.len() as u64);
+            header.set_cksum();
+            archive.append(&header, bytes).unwrap();
+        }
+        fs::write(&scene.file, archive.into_inner().unwrap()).unwrap();
+        scene.refused(None, &[], cause);
+    }
+}
+
+#[test]
+fn a_backup_of_the_first_release_restores_with_a_warning() {
+    let root = tempfile::tempdir().unwrap();
+    let recording = "../../tests/compat/8103445/network.tar.xz";
+    let mut extract = Command::new("tar");
+    extract.arg("-xf").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(recording));
+    extract.args(["--wildcards", "*node-1.backup"]).current_dir(root.path());
+    assert!(extract.status().unwrap().success());
+    let (file, to) = (root.path().join("node-1.backup"), root.path().join("new"));
+    assert!(Kind::of(&file).unwrap() == Kind::First);
+    let restored = successor::restore(&file, None, &[], &new_node(9), &to).unwrap();
+    assert!(restored.warnings[0].contains("no private records"));
+    let digest = token_digest(&text(to.join("tokens/officer"))).to_hex();
+    assert!(text(to.join("users.json")).contains(&digest));
+}
+
+#[test]
+fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
+    let scene = Scene::new();
+    let (old, to) = (&scene.old, scene.to());
+    fs::remove_dir_all(old.join("data")).unwrap();
+    let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
+    assert!(successor::prepare(old, &new, &to).unwrap_err().to_string().contains("--address"));
+    assert!(!to.exists() && !to.with_extension("unfinished").exists());
+    new.address.push("node.example:7705".into());
+    assert!(successor::prepare(old, &new, &to).unwrap().warnings[0].contains("copy vault/"));
+    assert_eq!(text(to.join("tokens/admin")), text(old.join("tokens/admin")));
+}

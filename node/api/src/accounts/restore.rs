@@ -1,0 +1,65 @@
+//! Changes to the accounts file of a restored node, before the node first starts.
+
+use std::{collections::BTreeMap, fs, path::Path};
+
+use precinto_protocol::hash::Hash;
+
+use super::{AccountError, ApiToken, book::Book, file};
+use crate::clock::now_ms;
+
+/// Result of [`restore_accounts`].
+#[derive(Default)]
+pub struct RestoredAccounts {
+    /// Names of the enabled accounts.
+    pub enabled: Vec<String>,
+    /// New tokens, by account name.
+    pub tokens: BTreeMap<String, String>,
+    /// Reasons why a valid token has no replacement.
+    pub warnings: Vec<String>,
+}
+
+/// Disables accounts, and adds a token named `token_name` beside each valid token of `reissue` (digests by account name),
+/// with the same roles and expiry. The file is rewritten only if an account changes.
+///
+/// # Errors
+/// If the file cannot be read or written, or an account to disable is unknown or the last admin.
+pub fn restore_accounts(
+    path: &Path,
+    disable: &[String],
+    reissue: &BTreeMap<String, Hash>,
+    token_name: &str,
+) -> Result<RestoredAccounts, AccountError> {
+    let text = fs::read_to_string(path).map_err(|it| AccountError::Invalid(it.to_string()))?;
+    let mut book = Book::from_json(&text).map_err(|it| AccountError::Invalid(it.join("; ")))?;
+    for name in disable {
+        book.change(name, |account| {
+            account.disabled = true;
+            Ok(())
+        })?;
+    }
+    let (mut restored, now_ms) = (RestoredAccounts::default(), now_ms());
+    for (name, digest) in reissue {
+        let Some((account, old)) = book.token(digest) else { continue };
+        let has_expired = old.expires_ms.is_some_and(|end_ms| end_ms <= now_ms);
+        if account.name() != name || account.is_disabled() || has_expired {
+            continue;
+        }
+        let lives_ms = old.expires_ms.map(|end_ms| end_ms - now_ms);
+        let (text, token) = ApiToken::new(token_name, old.roles.clone(), now_ms, lives_ms);
+        // A refused change may leave the book half changed.
+        let mut changed = book.clone();
+        match changed.change(name, |account| account.add_token(token)) {
+            Ok(()) => {
+                book = changed;
+                restored.tokens.insert(name.clone(), text);
+            }
+            Err(error) => restored.warnings.push(format!("tokens/{name} was not issued: {error}")),
+        }
+    }
+    if !disable.is_empty() || !restored.tokens.is_empty() {
+        file::replace(path, &book.to_json()).map_err(AccountError::File)?;
+    }
+    let enabled = book.iter().filter(|account| !account.is_disabled());
+    restored.enabled = enabled.map(|account| account.name().to_owned()).collect();
+    Ok(restored)
+}

@@ -1,0 +1,222 @@
+//! How `precinto node backup` gets a vault that does not change while the command reads it.
+//!
+//! The command locks the vault of a stopped node. A running node creates a copy on request:
+//!
+//! ```text
+//! backup.request                     a random id; the command holds a lock on the file while it needs the copy
+//! vault/backup-copy/content/vault/   the copy, inside the vault because hard links need one file system
+//! vault/backup-copy/<id>             the node's reply: empty, or the reason for a failure
+//! ```
+//! The copy holds record keys that an erasure must wipe. The node therefore removes the copy as soon as nobody holds the
+//! lock, and declares no erasure until then.
+
+use std::{
+    fs::{self, DirBuilder, File, Permissions, TryLockError},
+    io::{self, Read, Write},
+    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    path::{Path, PathBuf},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, bail, ensure};
+use precinto_exchange::Vault;
+
+use crate::{files, keyfile};
+
+/// Name of the request, beside the vault.
+pub const REQUEST_FILE: &str = "backup.request";
+
+/// Name of the directory with the copy and the reply, in the vault.
+pub const COPY_DIRECTORY: &str = "backup-copy";
+
+const CONTENT: &str = "content";
+
+/// Interval at which the node looks for a request.
+pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
+
+/// Time in which the node must begin the copy.
+const BEGUN_WITHIN: Duration = Duration::from_secs(30);
+
+/// Time in which the node must finish the copy.
+const FINISHED_WITHIN: Duration = Duration::from_secs(10 * 60);
+
+/// Longest time for which a backup may delay the declaration of erasures.
+const KEPT_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Whether a copy, or a part of one, is in the vault's directory.
+pub(crate) fn exists(vault: &Vault) -> bool {
+    vault.directory().join(COPY_DIRECTORY).join(CONTENT).exists()
+}
+
+/// Creates the copy that is requested, and removes a copy that is not. Keeps no state, so a restart changes nothing.
+pub(crate) fn serve(vault: &Vault) -> io::Result<()> {
+    let copy = vault.directory().join(COPY_DIRECTORY);
+    let content = copy.join(CONTENT);
+    let id = match requested(vault.directory()) {
+        Ok(Some(id)) => id,
+        other => return remove(&copy).and(other.map(drop)),
+    };
+    if let Ok(reply) = fs::metadata(copy.join(&id)) {
+        let is_overdue = reply.modified()?.elapsed().is_ok_and(|age| age > KEPT_FOR);
+        return if is_overdue { remove(&content) } else { Ok(()) };
+    }
+    remove(&copy)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(&content)?;
+    let mut failure = String::new();
+    if let Err(error) = vault.copy_to(&content.join("vault")) {
+        failure = error.to_string();
+        remove(&content)?;
+    }
+    fs::write(copy.join("reply"), failure)?;
+    fs::rename(copy.join("reply"), copy.join(id))
+}
+
+/// Returns the id of the request that a command holds.
+fn requested(vault: &Path) -> io::Result<Option<String>> {
+    let file = match File::open(vault.with_file_name(REQUEST_FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        opened => opened?,
+    };
+    match file.try_lock_shared() {
+        Ok(()) => Ok(None),
+        Err(TryLockError::Error(error)) => Err(error),
+        Err(TryLockError::WouldBlock) => {
+            let mut id = [0; 16];
+            (&file).read_exact(&mut id)?;
+            Ok(Some(hex::encode(id)))
+        }
+    }
+}
+
+fn remove(directory: &Path) -> io::Result<()> {
+    match fs::remove_dir_all(directory) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
+}
+
+/// A request for a copy, withdrawn on drop.
+struct Request {
+    vault: PathBuf,
+    id: String,
+    _locked: File,
+}
+
+impl Request {
+    fn new(vault: &Path) -> io::Result<Request> {
+        let (place, id) = (vault.with_file_name(REQUEST_FILE), keyfile::random::<16>());
+        let unfinished = place.with_extension("request.new");
+        let _ = fs::remove_file(&unfinished);
+        let mut file = File::create_new(&unfinished)?;
+        // The node may run as another user.
+        file.set_permissions(Permissions::from_mode(0o644))?;
+        file.write_all(&id)?;
+        file.lock()?;
+        fs::rename(unfinished, place)?;
+        Ok(Request { vault: vault.to_owned(), id: hex::encode(id), _locked: file })
+    }
+}
+
+impl Drop for Request {
+    fn drop(&mut self) {
+        // The node removes the copy too, but may have stopped meanwhile.
+        let _ = fs::remove_file(self.vault.with_file_name(REQUEST_FILE));
+        let _ = remove(&self.vault.join(COPY_DIRECTORY));
+    }
+}
+
+/// A vault, or a copy of it, that stays unchanged until this value is dropped.
+pub struct Frozen {
+    /// Directory to read; `None` if the node has no vault yet.
+    pub directory: Option<PathBuf>,
+    _request: Option<Request>,
+    _locks: Vec<File>,
+}
+
+impl Frozen {
+    /// Locks the vault of the node in `dir`, or waits for the running node's copy.
+    ///
+    /// # Errors
+    /// If another backup is running, or the node does not deliver a copy.
+    pub fn new(dir: &Path, vault: &Path) -> anyhow::Result<Frozen> {
+        let name = vault.display();
+        let turn = File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
+        match turn.try_lock() {
+            Err(TryLockError::WouldBlock) => {
+                bail!("another backup of {} is running: wait until it has ended", dir.display())
+            }
+            locked => locked.with_context(|| format!("cannot lock {}", dir.display()))?,
+        }
+        let is_empty = match fs::read_dir(vault) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => true,
+            listed => listed.with_context(|| format!("cannot read {name}"))?.next().is_none(),
+        };
+        if is_empty {
+            return Ok(Frozen { directory: None, _request: None, _locks: vec![turn] });
+        }
+        let (copy, start) = (vault.join(COPY_DIRECTORY), Instant::now());
+        let mut request: Option<Request> = None;
+        loop {
+            if let Some(lock) = Vault::lock(vault).with_context(|| format!("cannot lock {name}"))? {
+                let directory = Some(vault.to_owned());
+                return Ok(Frozen { directory, _request: None, _locks: vec![lock, turn] });
+            }
+            let pending = match request.take() {
+                Some(pending) => pending,
+                None => Request::new(vault).context("cannot request a copy of the vault")?,
+            };
+            if let Ok(failure) = files::read_small_text(&copy.join(&pending.id)) {
+                ensure!(failure.is_empty(), "the node failed to copy {name}: {failure}");
+                let directory = Some(copy.join(CONTENT).join("vault"));
+                return Ok(Frozen { directory, _request: Some(pending), _locks: vec![turn] });
+            }
+            request = Some(pending);
+            ensure!(
+                start.elapsed() < BEGUN_WITHIN || copy.exists(),
+                "the process that has {name} open did not respond within {} seconds. If the node runs an earlier \
+                 release, restart the node with this release, or stop the node for the backup",
+                BEGUN_WITHIN.as_secs()
+            );
+            ensure!(
+                start.elapsed() < FINISHED_WITHIN,
+                "the node did not finish copying {name} within {} seconds: see the node's log",
+                FINISHED_WITHIN.as_secs()
+            );
+            sleep(Duration::from_millis(50));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_exists_only_while_its_request_is_locked() {
+        let node = tempfile::tempdir().unwrap();
+        let directory = node.path().join("vault");
+        let vault = Vault::open(&directory, &[7; 32]).unwrap();
+        serve(&vault).unwrap();
+        assert!(!exists(&vault));
+        let request = Request::new(&directory).unwrap();
+        serve(&vault).unwrap();
+        serve(&vault).unwrap();
+        let copy = directory.join(COPY_DIRECTORY);
+        assert_eq!(fs::read_to_string(copy.join(&request.id)).unwrap(), "");
+        let opened = Vault::open_read_only(&copy.join("content/vault"), &[7; 32]).unwrap();
+        assert!(opened.is_some() && exists(&vault));
+        // A command that is killed leaves its request behind, without the lock.
+        request._locked.unlock().unwrap();
+        serve(&vault).unwrap();
+        assert!(!copy.exists());
+    }
+
+    #[test]
+    fn a_second_backup_is_refused() {
+        let node = tempfile::tempdir().unwrap();
+        let freeze = || Frozen::new(node.path(), &node.path().join("vault"));
+        let _first = freeze().unwrap();
+        assert!(freeze().map(drop).unwrap_err().to_string().contains("another backup"));
+    }
+}
