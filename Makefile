@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package test lint simulate mutations properties chaos fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -25,6 +25,9 @@ run: ## build the node and run the development network until Ctrl-C
 
 package: ## build the Debian package and the Python wheel into dist/ (BINARY=path skips the build)
 	@scripts/package.sh
+
+deployment-test: ## follow docs/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
+	@tests/deployment/run.sh
 
 test: ## run all tests
 	@scripts/test.sh

@@ -19,6 +19,7 @@ results="$bench/results"
 criterion="$CARGO_TARGET_DIR/criterion"
 
 scripts/build-contracts.sh
+scripts/build-explorer.sh
 # Of the whole workspace, here and below: with some of its packages, dependencies have other features and
 # are compiled again.
 cargo build --release --workspace --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report

@@ -63,7 +63,7 @@ if [ "${1:-}" = --training ]; then
   test_training "${@:2}"
   exit
 fi
-paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror})
+paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/deployment)
 "$venv/bin/ruff" format --quiet --check "${paths[@]}"
 "$venv/bin/ruff" check --quiet "${paths[@]}"
 "$venv/bin/mypy" --cache-dir "$venv/mypy"

@@ -2,7 +2,7 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [package] [lint]    the same, and what the named parts need
+#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [package] [deployment] [lint]    the same, and what the named parts need
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -177,12 +177,18 @@ main() {
       have age || missing+=(age)
       have apt-get || continue
       have systemd-analyze || missing+=(systemd)
+      have docker-compose || missing+=(docker-compose)
       have promtool || unpack /usr/bin/promtool promtool prometheus
       have nginx || unpack /usr/sbin/nginx nginx
       ;;
     package) { have dpkg-shlibdeps && have strip; } || missing+=(dpkg-dev binutils) ;;
+    deployment)
+      have systemd-nspawn || missing+=(systemd-container)
+      have mmdebstrap || missing+=(mmdebstrap)
+      have ip || missing+=(iproute2)
+      ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, package, lint" ;;
+    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, package, deployment, lint" ;;
     esac
   done
   local wasm=yes

@@ -26,5 +26,4 @@ stage "compatibility with earlier releases" scripts/compat.sh
 stage "Python" scripts/python.sh
 stage "TypeScript" scripts/typescript.sh
 stage "explorer" npm --prefix explorer test --silent
-stage "deployment" tests/deployment/run.sh
 report_skips

@@ -39,6 +39,8 @@ pub const CROSS_ORIGIN: &str = "cross-origin";
 pub const ROLE_REQUIRED: &str = "role-required";
 /// Name or password is wrong.
 pub const WRONG_PASSWORD: &str = "wrong-password";
+/// A plain HTTP request arrived on a port that serves HTTPS.
+pub const TLS_REQUIRED: &str = "tls-required";
 /// Single sign-on is not configured.
 pub const SSO_DISABLED: &str = "sso-disabled";
 /// The identity provider is unreachable or misconfigured.
@@ -198,6 +200,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),
     info(CROSS_ORIGIN, 403, "Cross-origin request", "Open the explorer at this node's own address. A reverse proxy must forward the Host header unchanged. Applications use a bearer token instead of the cookie."),
     info(ROLE_REQUIRED, 403, "Role required", "Ask this node's operator for the role named in the detail, or use another account."),
+    info(TLS_REQUIRED, 400, "TLS required", "Use https:// in the node's address."),
     info(SSO_DISABLED, 404, "Single sign-on is not configured", "Log in with a local account, or ask the node's operator to configure `[sso]` in node.toml."),
     info(SSO_UNAVAILABLE, 503, "Single sign-on is unavailable", "Try again later, or log in with a local account. The node's log names the cause."),
     info(SSO_FAILED, 401, "Single sign-on failed", "Start the login again. If it keeps failing, contact an admin of this node."),

@@ -3,13 +3,7 @@
 
 use std::{io, net::SocketAddr, sync::Arc};
 
-use axum::{
-    Router,
-    body::Body,
-    extract::ConnectInfo,
-    http::{StatusCode, header},
-    response::IntoResponse,
-};
+use axum::{Router, body::Body, extract::ConnectInfo, http::header, response::IntoResponse};
 use hyper::{Request, body::Incoming, rt, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::{
@@ -22,6 +16,8 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 use tower::ServiceExt;
 
 use crate::{
+    codes,
+    error::ApiError,
     limits::{HEADER_TIMEOUT, MAX_CONNECTIONS, SHUTDOWN_GRACE, UNREAD_TIMEOUT},
     tls::Tls,
     unread::Impatient,
@@ -144,16 +140,8 @@ async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Opened> {
 
 /// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its token unencrypted.
 async fn tls_required() -> impl IntoResponse {
-    let problem = serde_json::json!({
-        "title": "TLS required",
-        "status": 400,
-        "detail": "this port serves HTTPS, but the request was plain HTTP",
-        "code": "tls-required",
-        "hint": "Use https:// in the node's address.",
-    });
-    let headers =
-        [(header::CONTENT_TYPE, "application/problem+json"), (header::CONNECTION, "close")];
-    (StatusCode::BAD_REQUEST, headers, problem.to_string())
+    let detail = "this port serves HTTPS, but the request was plain HTTP";
+    ([(header::CONNECTION, "close")], ApiError::new(codes::TLS_REQUIRED, detail))
 }
 
 async fn serve_http(

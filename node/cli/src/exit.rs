@@ -127,6 +127,11 @@ fn tell(error: &anyhow::Error) -> Told {
             };
             of(problem.detail.clone(), &problem.code, &problem.hint, exit)
         }
+        Some(tls) if tls.is_tls() => {
+            let hint = "check the node's address and certificate; for a private CA, pass its PEM file with \
+                        --ca-file or PRECINTO_CA_FILE";
+            of(tls.summary(), "tls-failed", hint, Exit::Failed)
+        }
         Some(transport @ ClientError::Transport(_)) => {
             let hint = "check that the node is running and that the address is correct. A command that changes \
                         data may still have taken effect: check before you repeat it";

@@ -10,6 +10,7 @@
 pub mod aeo;
 pub mod agreement;
 pub mod audit;
+pub mod backup;
 pub mod block;
 pub mod channel;
 pub mod completions;
@@ -17,6 +18,7 @@ pub mod contract;
 pub mod coverage;
 pub mod devnet;
 pub mod document;
+pub mod embedded;
 pub mod events;
 pub mod evidence;
 pub mod exchange;

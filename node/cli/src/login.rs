@@ -47,7 +47,7 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
 /// Begins a session and keeps it.
 pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let url = target.url();
-    let client = Client::anonymous(url)?;
+    let client = target.trusting(Client::anonymous(url)?)?;
     let password = password(&format!("Password for {} at {url}", args.name), args.password_stdin)?;
     let session = client.log_in(&args.name, &password).await?;
     let file = session_file(url)?;
@@ -75,7 +75,7 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
         bail!("not logged in at {}", target.url());
     }
     let token = keyfile::read(&file)?;
-    let ended = Client::new(target.url(), &hex::encode(*token))?.log_out().await;
+    let ended = target.trusting(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
     fs::remove_file(&file)?;
     match ended {
         // It had ended by itself.

@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
-use precinto_admin::setup::init::{channel_dir, local_nodes, node_dir, token_file};
+use anyhow::{Context, anyhow};
+use precinto_admin::setup::init::{channel_dir, genesis_file, local_nodes, node_dir, token_file};
 use precinto_client::Client;
 use precinto_protocol::{identity::NodeId, registry::Node};
 use precinto_server::{
+    files,
     genesis::GENESIS_FILE,
     keyfile,
     node_config::{MAIN_CHANNEL, NODE_FILE, NodeConfig, is_channel_name},
@@ -31,13 +32,18 @@ pub struct TargetArgs {
     /// session
     #[arg(long, global = true)]
     pub account: Option<String>,
-    /// Address of a remote node (http://host:port); log in first, or specify --token-file
+    /// Address of a remote node (https://host:port); log in first, or specify --token-file
     #[arg(long, global = true, env = "PRECINTO_URL", conflicts_with = "at")]
     pub url: Option<String>,
     /// File with a bearer token for --url
     #[arg(long, global = true, env = "PRECINTO_TOKEN_FILE")]
     pub token_file: Option<PathBuf>,
+    /// PEM file with the CA certificates to trust for the node's TLS certificate; default: the system's
+    #[arg(long, global = true, env = CA_FILE_VARIABLE, value_name = "FILE")]
+    pub ca_file: Option<PathBuf>,
 }
+
+const CA_FILE_VARIABLE: &str = "PRECINTO_CA_FILE";
 
 fn channel_name(text: &str) -> Result<String, &'static str> {
     let can_be = text == MAIN_CHANNEL || is_channel_name(text);
@@ -64,8 +70,8 @@ impl TargetArgs {
         let mut dirs = nodes.iter().map(|node| channel_dir(&self.dir, node.id, &self.channel));
         let dir = dirs.find(|dir| dir.exists());
         let dir = dir.unwrap_or_else(|| channel_dir(&self.dir, 1, &self.channel));
-        let genesis = if self.channel == MAIN_CHANNEL { &self.dir } else { &dir };
-        (genesis.join(GENESIS_FILE), dir.join("keys"))
+        let is_main = self.channel == MAIN_CHANNEL;
+        (if is_main { genesis_file(&self.dir) } else { dir.join(GENESIS_FILE) }, dir.join("keys"))
     }
 }
 
@@ -76,6 +82,7 @@ pub struct Target {
     url: String,
     channel: String,
     token_file: PathBuf,
+    ca_file: Option<PathBuf>,
     /// Directory of the network, where the node is on this machine.
     dir: Option<PathBuf>,
 }
@@ -83,26 +90,34 @@ pub struct Target {
 impl Target {
     /// What the options name; the network's first node if they name none.
     pub fn from_args(args: &TargetArgs) -> anyhow::Result<Target> {
-        Ok(Self::of_main(args)?.in_channel(&args.channel))
+        let ca_file = args.ca_file.clone();
+        Ok(Target { ca_file, channel: args.channel.clone(), ..Self::of_main(args)? })
     }
 
     fn of_main(args: &TargetArgs) -> anyhow::Result<Target> {
         if let Some(url) = &args.url {
-            return Self::elsewhere(url, args.token_file.as_deref());
+            return Self::elsewhere(url, args);
         }
         let node = args.node()?;
         if let Some(account) = &args.account {
             return Self::of_account(&args.dir, node, account);
         }
-        let target = Self::of_node(&args.dir, node)?;
+        let target = Self::local(&args.dir, node, "officer")?;
         let session = session_file(&target.url)?;
-        Ok(if session.exists() { Target { token_file: session, ..target } } else { target })
+        // A production node has no token files, and its users log in.
+        let use_session = session.exists() || !target.token_file.exists();
+        Ok(if use_session { Target { token_file: session, ..target } } else { target })
     }
 
-    /// The node at an address, with the token of this file, else the session of `precinto login`.
-    pub fn elsewhere(url: &str, token_file: Option<&Path>) -> anyhow::Result<Target> {
-        let token_file = token_file.map_or_else(|| session_file(url), |file| Ok(file.into()))?;
-        Ok(Target { url: url.to_owned(), channel: MAIN_CHANNEL.into(), token_file, dir: None })
+    /// Returns the node at an address, with the token of `--token-file`, else the session of `precinto login`.
+    pub fn elsewhere(url: &str, args: &TargetArgs) -> anyhow::Result<Target> {
+        Ok(Target {
+            url: url.to_owned(),
+            channel: MAIN_CHANNEL.into(),
+            token_file: args.token_file.clone().map_or_else(|| session_file(url), Ok)?,
+            ca_file: args.ca_file.clone(),
+            dir: None,
+        })
     }
 
     /// The officer's account at a node.
@@ -112,15 +127,19 @@ impl Target {
 
     /// An account at a node on this machine.
     pub fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
-        let config = NodeConfig::read(&node_dir(dir, node).join(NODE_FILE))?;
-        let token_file = token_file(dir, node, account);
-        if !token_file.exists() {
-            return Err(unknown_account(&token_file, account, node));
+        let target = Self::local(dir, node, account)?;
+        if !target.token_file.exists() {
+            return Err(unknown_account(&target.token_file, account, node));
         }
+        Ok(target)
+    }
+
+    fn local(dir: &Path, node: NodeId, account: &str) -> anyhow::Result<Target> {
         Ok(Target {
-            url: format!("http://{}", config.api),
+            url: NodeConfig::read(&node_dir(dir, node).join(NODE_FILE))?.url(),
             channel: MAIN_CHANNEL.into(),
-            token_file,
+            token_file: token_file(dir, node, account),
+            ca_file: std::env::var_os(CA_FILE_VARIABLE).map(PathBuf::from),
             dir: Some(dir.into()),
         })
     }
@@ -152,21 +171,29 @@ impl Target {
             .with_context(|| format!("not logged in at {}: run `precinto login`", self.url))?;
         let token = hex::encode(*token);
         if self.channel == MAIN_CHANNEL {
-            return Ok(Client::new(&self.url, &token)?);
+            return self.trusting(Client::new(&self.url, &token)?);
         }
         let url = format!("{}/channels/{}", self.url.trim_end_matches('/'), self.channel);
-        Ok(Client::new(&url, &token)?)
+        self.trusting(Client::new(&url, &token)?)
+    }
+
+    /// Makes a client trust the certificates of `--ca-file`, if the option is specified.
+    pub fn trusting(&self, client: Client) -> anyhow::Result<Client> {
+        let Some(file) = &self.ca_file else { return Ok(client) };
+        let unusable = || format!("cannot use the CA file {}", file.display());
+        let pem = files::read_small(file).with_context(unusable)?;
+        client.with_ca(&pem).map_err(|error| anyhow!(error.summary())).with_context(unusable)
     }
 }
 
 /// The nodes whose directories are in the network's.
 fn nodes(dir: &Path) -> anyhow::Result<Vec<Node>> {
-    if dir.join(GENESIS_FILE).exists() { local_nodes(dir) } else { Err(no_network(dir)) }
+    if genesis_file(dir).exists() { local_nodes(dir) } else { Err(no_network(dir)) }
 }
 
 fn no_network(dir: &Path) -> anyhow::Error {
     let message = format!("no network found in {}", dir.display());
-    let hint = "create a network with `make run`, or specify one with --dir or --url";
+    let hint = "create a network with `precinto network run --samples`, or specify one with --dir or --url";
     Failure::usage("no-network", message, hint).into()
 }
 

@@ -99,7 +99,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     let user = match command {
         UserCommand::List => {
             let users = client.users().await?.users;
-            return show(&users, json);
+            return show(&users, &client.sso_users().await?, json);
         }
         UserCommand::Add { name, roles, no_password, from } => {
             let password = match no_password {
@@ -136,10 +136,10 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.revoke_user_token(&user, &name).await?
         }
     };
-    show(&[user], json)
+    show(&[user], &[], json)
 }
 
-fn show(users: &[User], json: bool) -> anyhow::Result<()> {
+fn show(users: &[User], sso: &[String], json: bool) -> anyhow::Result<()> {
     if json {
         output::json(&users);
         return Ok(());
@@ -151,7 +151,12 @@ fn show(users: &[User], json: bool) -> anyhow::Result<()> {
             user.name.clone(),
             user.roles.join(", "),
             if user.disabled { "disabled" } else { "enabled" }.to_owned(),
-            if user.has_password { "yes" } else { "no" }.to_owned(),
+            match user.has_password {
+                true => "yes",
+                false if sso.contains(&user.name) => "sso",
+                false => "no",
+            }
+            .to_owned(),
             tokens.join(", "),
         ]);
     }

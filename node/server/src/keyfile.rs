@@ -52,6 +52,19 @@ pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     parse(&text).with_context(|| format!("invalid key file {name}"))
 }
 
+/// Reads a secret file, after creating it atomically with a random secret if it does not exist.
+pub fn read_or_create(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+    if !path.try_exists()? {
+        let unfinished = path.with_added_extension("unfinished");
+        if unfinished.exists() {
+            fs::remove_file(&unfinished)?;
+        }
+        create(&unfinished, &Zeroizing::new(random()))?;
+        crate::files::publish(&unfinished, path)?;
+    }
+    read(path)
+}
+
 /// Reads a secret that is written as a secret file has it.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     let mut secret = Zeroizing::new([0; 32]);
@@ -77,7 +90,7 @@ mod tests {
         create(&path, &[7; 32]).unwrap();
         assert_eq!(*read(&path).unwrap(), [7; 32]);
         assert!(create(&path, &[8; 32]).is_err());
-        assert_eq!(*read(&path).unwrap(), [7; 32]);
+        assert_eq!(*read_or_create(&path).unwrap(), [7; 32]);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Configuration of one node: `node.toml` in the node's directory.
 
+mod access;
+
 use std::{
     collections::BTreeSet,
     net::{IpAddr, SocketAddr},
@@ -7,7 +9,8 @@ use std::{
     time::Duration,
 };
 
-use precinto_api::SessionLimits;
+use precinto_api::{SessionLimits, SsoSettings, TlsFiles};
+use precinto_consensus::Timing;
 use precinto_protocol::{genesis::is_member_id, identity::NodeId};
 use precinto_records::{FILED, RecordType};
 use toml::Table;
@@ -30,6 +33,9 @@ pub const USERS_FILE: &str = "users.json";
 pub const AUDIT_DIRECTORY: &str = "audit";
 /// File with the webhooks in a node's directory; the running node owns it.
 pub const WEBHOOKS_FILE: &str = "webhooks.json";
+
+/// File in a node's directory with the key from which the pseudonyms of single sign-on accounts are derived.
+pub const SSO_KEY_FILE: &str = "sso.key";
 
 /// Directory of the private records in a node's directory.
 pub const VAULT_DIRECTORY: &str = "vault";
@@ -82,6 +88,16 @@ pub struct NodeConfig {
     pub p2p: SocketAddr,
     /// Where clients connect.
     pub api: SocketAddr,
+    /// Address at which users reach the node, without a trailing slash.
+    pub public_url: Option<String>,
+    /// Certificate and key of the API; `None` for plain HTTP.
+    pub tls: Option<TlsFiles>,
+    /// Additional CA certificates for the node's own requests.
+    pub outbound_ca: Option<PathBuf>,
+    /// The identity provider, if single sign-on is configured.
+    pub sso: Option<SsoSettings>,
+    /// Raft's time-outs.
+    pub timing: Timing,
     /// Local accounts of the administration's own staff.
     pub users: PathBuf,
     /// Webhooks: whom the node tells by itself.
@@ -145,10 +161,24 @@ impl NodeConfig {
     pub fn beside(self, node: &NodeConfig) -> NodeConfig {
         NodeConfig {
             api: node.api,
+            public_url: node.public_url.clone(),
+            tls: node.tls.clone(),
+            outbound_ca: node.outbound_ca.clone(),
+            sso: node.sso.clone(),
+            timing: node.timing,
             code: node.code.clone(),
             trusted_proxy: node.trusted_proxy,
             metrics_open_on_loopback: node.metrics_open_on_loopback,
             ..self
+        }
+    }
+
+    /// Returns the address at which a client on this machine reaches the API. A certificate is valid for the public name.
+    pub fn url(&self) -> String {
+        match (&self.tls, &self.public_url) {
+            (None, _) => format!("http://{}", self.api),
+            (Some(_), Some(url)) => url.clone(),
+            (Some(_), None) => format!("https://{}", self.api),
         }
     }
 
@@ -173,8 +203,16 @@ impl NodeConfig {
             "tlog",
         ]
         .map(|name| fields.table(name).unwrap_or_default());
+        let [tls, outbound, sso, raft] =
+            ["tls", "outbound", "sso", "raft"].map(|name| fields.table(name).unwrap_or_default());
         let trusted_proxy = trusted_proxy(&mut fields);
+        let public_url = access::public_url(&mut fields);
         fields.finish();
+        let tls = access::tls(Fields::new(tls, "tls", &mut problems), base);
+        let outbound_ca =
+            access::outbound_ca(Fields::new(outbound, "outbound", &mut problems), base);
+        let sso = access::sso(Fields::new(sso, "sso", &mut problems), base, public_url.as_deref());
+        let timing = timing(Fields::new(raft, "raft", &mut problems));
         let [sessions, endorsement, records, vault, exchange, log, disk, metrics, tlog] = sections;
         let sessions = session_limits(Fields::new(sessions, "sessions", &mut problems));
         let vault_key = vault_key(Fields::new(vault, "vault", &mut problems));
@@ -205,6 +243,11 @@ impl NodeConfig {
                 contacts: base.join(CONTACTS_FILE),
                 p2p: p2p?,
                 api: api?,
+                public_url,
+                tls,
+                outbound_ca,
+                sso,
+                timing: timing?,
                 users: base.join(USERS_FILE),
                 webhooks: base.join(WEBHOOKS_FILE),
                 vault: base.join(VAULT_DIRECTORY),
@@ -244,6 +287,16 @@ fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {
     let (idle, absolute) = (minutes("idle_minutes"), minutes("minutes"));
     fields.finish();
     Some(SessionLimits { idle: idle?, absolute: absolute? })
+}
+
+fn timing(mut fields: Fields<'_>) -> Option<Timing> {
+    let values = fields.number("heartbeat_ms", 1).zip(fields.number("election_timeout_ms", 1));
+    let timing = values.and_then(|(heartbeat, election)| {
+        let timing = Timing::from_millis(heartbeat, election);
+        timing.map_err(|error| fields.problem("election_timeout_ms", error)).ok()
+    });
+    fields.finish();
+    timing
 }
 
 /// Of the types that are filed at a node.
@@ -303,7 +356,7 @@ mod tests {
     use super::*;
     use crate::fields::damage::harmed;
 
-    const GOOD: &str = r#"
+    pub(super) const GOOD: &str = r#"
         node = 1
         genesis = "genesis.cbor"
         data = "data"
@@ -329,7 +382,9 @@ mod tests {
                       open_on_loopback = true\n[endorsement]\nrefuse = [\"aeo.annul\"]\n[tlog]\nopen = true\n\
                       [records]\napproval = [\"aeo\"]\n[vault]\nkey = \"program kms get\"\nkey_before = \"file\"\n[exchange]\n\
                       member_records_per_hour = 5\nmember_mib_per_hour = 5\n";
-        format!("{GOOD}\n{tables}")
+        let access = "[tls]\ncertificate = \"a\"\nkey = \"b\"\n[sso]\nissuer = \"https://id.example\"\nclient_id = \"c\"\n\
+                      roles = { staff = [\"officer\"] }\n[raft]\nelection_timeout_ms = 2000\n";
+        format!("{GOOD}\npublic_url = \"https://node.example\"\n{tables}{access}")
     }
 
     #[test]
@@ -370,6 +425,16 @@ mod tests {
         for (problem, begin) in problems.iter().zip(begins) {
             assert!(problem.starts_with(begin), "{problem}");
         }
+    }
+
+    #[test]
+    fn raft_time_outs_are_read_and_checked() {
+        let read = |raft: &str| {
+            NodeConfig::parse(&format!("{GOOD}\n[raft]\n{raft}"), Path::new("")).map(|it| it.timing)
+        };
+        assert_eq!(read(""), Ok(Timing::default()));
+        assert_eq!(read("election_timeout_ms = 3000").ok(), Timing::from_millis(100, 3000).ok());
+        assert!(read("heartbeat_ms = 1000").unwrap_err()[0].starts_with("raft."));
     }
 
     #[test]

@@ -33,12 +33,26 @@ const fn with_default(name: &'static str, default: &'static str, about: &'static
 pub const SETTINGS: &[Setting] = &[
     required("node", "Id of this node, as registered on the ledger."),
     required("genesis", "Genesis file of the channel; identical on every node."),
-    required("data", "Directory of the Raft log and the ledger, preferably on a dedicated local disk.\nNever restore it from a backup: see docs/OPERATIONS.md."),
+    required("data", "Directory of the Raft log and the ledger, preferably on a dedicated local disk.\nNever restore it from a copy: see docs/DEPLOYMENT.md."),
     required("code", "Directory of the contract modules, <code hash>.wasm."),
     required("keys", "Directory of identity.key, network.key, attestation.key and lookup.key, mode 0600."),
     required("p2p", "Address and port on which to listen for peers."),
-    required("api", "Address and port of the HTTP API (plain HTTP): use loopback, or an address behind a TLS proxy."),
+    required("api", "Address and port of the API and the explorer. Without [tls], use loopback or an address behind a TLS proxy."),
+    with_default("public_url", "\"\"", "Address at which users reach the node, such as \"https://ledger.customs.example:8701\".\nSingle sign-on requires it, and with [tls] the option --at connects to it."),
     with_default("trusted_proxy", "\"\"", "Address of the reverse proxy whose X-Forwarded-For header is trusted; empty for none."),
+    with_default("tls.certificate", "\"\"", "PEM file with the API's certificate, followed by any intermediate certificates; empty for plain HTTP.\nThe node reloads this file and the key when they change."),
+    with_default("tls.key", "\"\"", "PEM file with the certificate's private key, not encrypted."),
+    with_default("outbound.ca_file", "\"\"", "PEM file with CA certificates that the node trusts in addition to the system's, when it connects to\nthe identity provider, webhooks and witnesses."),
+    with_default("sso.issuer", "\"\"", "Issuer URL of the OpenID Connect provider (docs/SSO.md); empty for no single sign-on."),
+    with_default("sso.client_id", "\"\"", "Client id under which the node is registered at the provider."),
+    with_default("sso.client_secret_file", "\"\"", "File with the client secret; empty for a public client."),
+    with_default("sso.name", "\"Single sign-on\"", "Name of the provider on the explorer's login page."),
+    with_default("sso.scopes", "[\"profile\"]", "Scopes to request in addition to openid."),
+    with_default("sso.name_claim", "\"preferred_username\"", "Claim from which a new account takes its name."),
+    with_default("sso.groups_claim", "\"groups\"", "Claim that lists a person's groups; dots select a nested claim."),
+    with_default("sso.roles", "{}", "Roles of each group, such as { customs-officers = [\"officer\"] }. A person without a role cannot log in."),
+    with_default("raft.heartbeat_ms", "100", "Interval between the leader's heartbeats, in milliseconds."),
+    with_default("raft.election_timeout_ms", "1000", "Silence from the leader after which a voter starts an election, in milliseconds; each voter draws a value\nof up to twice this. Use at least five round trips of the slowest link, and the same value on all nodes."),
     with_default("sessions.idle_minutes", "30", "Minutes of inactivity after which a login session expires."),
     with_default("sessions.minutes", "720", "Maximum lifetime of a login session, in minutes."),
     with_default("endorsement.refuse", "[]", "Calls that this member refuses to endorse for other members: \"contract.method\" or\n\"contract.method of member\", where * matches anything."),
@@ -52,7 +66,7 @@ pub const SETTINGS: &[Setting] = &[
     with_default("disk.reserve_mib", "256", "Free space to reserve on the disk of `data`, in MiB; with less, the node refuses writes.\nThe file `ballast` holds a quarter of the reserve, for writes in progress."),
     with_default("tlog.open", "false", "Whether anyone may read the log under /tlog/ without an account: checkpoints, hashes and every\nstatement. These reads are not recorded in the audit trail."),
     with_default("tlog.witnesses", "[]", "External witnesses that cosign checkpoints (C2SP tlog-witness): \"<verifier key> <URL>\"."),
-    with_default("metrics.open_on_loopback", "true", "Whether clients on this machine may read /metrics without a token.\nSet to false behind a proxy on this machine, because the node sees every proxied client as local."),
+    with_default("metrics.open_on_loopback", "true", "Whether clients on this machine may read /metrics without a token.\nA request with X-Forwarded-For, Forwarded or X-Real-IP always needs a token. Set to false behind a\nlocal proxy that adds none of these headers."),
 ];
 
 /// Where a value comes from.
@@ -236,9 +250,13 @@ mod tests {
                 "log",
                 "metrics",
                 "node",
+                "outbound",
+                "raft",
                 "records",
                 "sessions",
+                "sso",
                 "tlog",
+                "tls",
                 "vault"
             ]
         );

@@ -74,6 +74,17 @@ impl Client {
         self.get(&["v1", "users"], &()).await
     }
 
+    /// Returns the names of the accounts that use single sign-on.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn sso_users(&self) -> Result<Vec<String>, ClientError> {
+        let answer: serde_json::Value = self.get(&["v1", "users"], &()).await?;
+        let users = answer["users"].as_array().into_iter().flatten();
+        let names = users.filter(|it| it["sso"] == true).filter_map(|it| it["name"].as_str());
+        Ok(names.map(str::to_owned).collect())
+    }
+
     /// Adds an account; without a password it cannot log in.
     ///
     /// # Errors

@@ -9,7 +9,7 @@
 //! ```
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
 };
@@ -24,9 +24,29 @@ use precinto_server::{
 
 use super::{directory, plan::Plan};
 
-/// Directory of a node.
+/// Returns the directory of a node: `nodes/<id>`, or `<id>` in a flat layout, where each node has its own genesis file.
 pub fn node_dir(network: &Path, node: NodeId) -> PathBuf {
-    network.join("nodes").join(node.to_string())
+    let flat = network.join(node.to_string());
+    if flat.join(NODE_FILE).exists() { flat } else { network.join("nodes").join(node.to_string()) }
+}
+
+/// Returns the directories that may belong to nodes, in either layout.
+fn node_dirs(network: &Path) -> Vec<PathBuf> {
+    let places = [network.join("nodes"), network.to_owned()];
+    let entries = places.into_iter().flat_map(fs::read_dir).flatten().flatten();
+    let ids: BTreeSet<NodeId> =
+        entries.filter_map(|it| it.file_name().to_str()?.parse().ok()).collect();
+    ids.into_iter().map(|id| node_dir(network, id)).collect()
+}
+
+/// Returns the genesis file of a network directory, or else a node's copy. The file may be missing.
+pub fn genesis_file(network: &Path) -> PathBuf {
+    let shared = network.join(GENESIS_FILE);
+    if shared.exists() {
+        return shared;
+    }
+    let mut copies = node_dirs(network).into_iter().map(|dir| dir.join(GENESIS_FILE));
+    copies.find(|file| file.exists()).unwrap_or(shared)
 }
 
 /// Directory of a channel at a node: that of `main` is the node's own.
@@ -38,11 +58,11 @@ pub fn channel_dir(network: &Path, node: NodeId, channel: &str) -> PathBuf {
 /// The nodes whose directories are in `network`, by id: those of genesis, and those that replaced
 /// one; not those that were retired, as far as the directories tell.
 pub fn local_nodes(network: &Path) -> anyhow::Result<Vec<Node>> {
-    let genesis = read_genesis(&network.join(GENESIS_FILE))?;
+    let genesis = read_genesis(&genesis_file(network))?;
     let mut nodes: BTreeMap<NodeId, Node> =
         genesis.nodes.into_iter().map(|node| (node.id, node)).collect();
-    for entry in fs::read_dir(network.join("nodes"))? {
-        if let Ok(bytes) = fs::read(entry?.path().join(CONTACTS_FILE)) {
+    for dir in node_dirs(network) {
+        if let Ok(bytes) = fs::read(dir.join(CONTACTS_FILE)) {
             let listed: Vec<Node> = cbor::decode(&bytes)?;
             for node in listed {
                 let retired = nodes.get(&node.id).is_some_and(|known| !known.is_active());
@@ -99,6 +119,17 @@ pub(super) mod tests {
     use precinto_protocol::registry::NO_END_MS;
 
     use super::*;
+
+    #[test]
+    fn a_node_is_found_in_a_flat_layout() {
+        let (root, flat) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let (network, flat) = (development_network(root.path()), flat.path());
+        fs::rename(node_dir(&network, 2), flat.join("2")).unwrap();
+        fs::copy(network.join(GENESIS_FILE), flat.join("2").join(GENESIS_FILE)).unwrap();
+        let found: Vec<NodeId> = local_nodes(flat).unwrap().iter().map(|node| node.id).collect();
+        assert_eq!(found, [2]);
+        assert!(token_file(flat, 2, "officer").exists());
+    }
 
     #[test]
     fn no_identity_of_a_new_network_expires() {

@@ -33,7 +33,7 @@ const SUMMARY_FILE: &str = "summary.note";
 /// Which ledger, and where to.
 #[derive(Debug, Args)]
 pub struct LedgerArgs {
-    /// Source of the ledger: the address of a node (http://host:port; first log in there as an auditor, or specify
+    /// Source of the ledger: the address of a node (https://host:port; first log in there as an auditor, or specify
     /// --token-file), or the directory of a stopped node
     #[arg(long, value_name = "URL|DIR", required_unless_present = "check")]
     from: Option<String>,
@@ -102,7 +102,7 @@ fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<
         let config = NodeConfig::read(&Path::new(from).join(NODE_FILE))?;
         return Ok(Arc::new(StoppedNode::open(config, &genesis).map_err(explained)?));
     }
-    let client = Target::elsewhere(from, target.token_file.as_deref())?.client()?;
+    let client = Target::elsewhere(from, target)?.client()?;
     Ok(Arc::new(RunningNode { url: from.to_owned(), client, runtime: Handle::current() }))
 }
 

@@ -19,7 +19,10 @@ use std::{
 
 use anyhow::{Context, ensure};
 use futures::future::join_all;
-use precinto_api::{Accounts, Channels, FurtherChannels, Pages, Router, audit::Trail, with_pages};
+use precinto_api::{
+    Accounts, Channels, FurtherChannels, Outbound, Pages, Router, Sso, Tls, audit::Trail,
+    with_pages,
+};
 use precinto_core::open::Tools;
 use precinto_execution::CodeSource;
 use precinto_protocol::{
@@ -44,8 +47,11 @@ use super::{
 };
 use crate::{
     genesis::read_genesis,
+    keyfile,
     logging::{self, LogFormat, Whose},
-    node_config::{CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
+    node_config::{
+        CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, SSO_KEY_FILE, is_channel_name,
+    },
 };
 
 /// Further channels of a node at most: the threads that execute blocks, one of each channel, share the places for
@@ -109,6 +115,10 @@ impl ChannelFiles {
 pub(super) struct Host {
     /// Who may use the node.
     pub(super) accounts: Accounts,
+    /// The identity provider, if there is one.
+    pub(super) sso: Option<Sso>,
+    /// Client for the node's own HTTP requests.
+    pub(super) outbound: Outbound,
     /// Where reads are recorded.
     pub(super) trail: Trail,
     /// Runs contracts.
@@ -138,11 +148,18 @@ impl CodeSource for CancellableCode {
 
 impl Host {
     fn open(
+        dir: &Path,
         config: &NodeConfig,
         cancelled: Arc<AtomicBool>,
         channels: watch::Receiver<FurtherChannels>,
         stopping: watch::Receiver<bool>,
     ) -> anyhow::Result<Host> {
+        let outbound = Outbound::trusting(config.outbound_ca.as_deref())?;
+        let sso = config.sso.clone().map(|settings| {
+            let key = keyfile::read_or_create(&dir.join(SSO_KEY_FILE))?;
+            anyhow::Ok(Sso::new(settings, *key, outbound.clone())?)
+        });
+        let sso = sso.transpose()?;
         let code =
             Box::new(CancellableCode { code: CodeDirectory(config.code.clone()), cancelled });
         let (tools, fingerprint) =
@@ -150,7 +167,7 @@ impl Host {
         let accounts = Accounts::open(&config.users, config.sessions)?;
         let (trail, writer) = Trail::open(&config.audit)?;
         owner::spawn("audit", move || writer.run());
-        Ok(Host { accounts, trail, tools, fingerprint, channels, stopping })
+        Ok(Host { accounts, sso, outbound, trail, tools, fingerprint, channels, stopping })
     }
 }
 
@@ -168,14 +185,19 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> any
     let (told, channels) = watch::channel(FurtherChannels::new());
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
-    let host = Host::open(&node, cancelled.clone(), channels, stopping)?;
+    let registry = prometheus::Registry::new();
+    let tls = node.tls.clone().map(Tls::open).transpose()?;
+    if let Some(tls) = &tls {
+        tls.register(&registry)?;
+    }
+    let host = Host::open(dir, &node, cancelled.clone(), channels, stopping)?;
     let mut signalled = pin!(async {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
         }
     });
-    let mut starting = pin!(Running::start(files, host.clone(), prometheus::Registry::new()));
+    let mut starting = pin!(Running::start(files, host.clone(), registry));
     let (mut main, interface) = tokio::select! {
         started = &mut starting => started?,
         () = &mut signalled => {
@@ -189,12 +211,13 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> any
         }
     };
     let interfaces = Channels::new(interface, told);
-    let served = Clients::serve(node.api, with_pages(interfaces.router(), pages), stop).await;
+    let router = with_pages(interfaces.router(), pages);
+    let served = Clients::serve(node.api, tls, router, stop).await;
     if served.is_err() {
         main.stop_replica();
     }
     let clients = served?;
-    tracing::info!(api = %node.api, p2p = %node.p2p, "listening");
+    tracing::info!(api = %node.api, p2p = %node.p2p, tls = node.tls.is_some(), "listening");
     let (end, ended) = oneshot::channel();
     let further = Further { host, node, interfaces, seen: BTreeSet::new(), running: Vec::new() };
     let further = tokio::spawn(further.open_until(ended));

@@ -40,7 +40,7 @@ impl Severity {
             Severity::Notice => "no action is needed: the node handles this automatically",
             Severity::Vault => {
                 "restore the vault from a backup, or file the missing records and attach the missing \
-                 files again (docs/OPERATIONS.md, \"A damaged vault\")"
+                 files again (docs/RECOVERY.md, \"A damaged vault\")"
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
             Severity::Ledger => {

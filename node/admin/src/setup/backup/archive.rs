@@ -6,7 +6,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-pub use age::x25519::Recipient;
 use age::{Decryptor, Encryptor, IdentityFile};
 use anyhow::{Context, anyhow, bail, ensure};
 use precinto_server::{files, node_config::is_channel_name};
@@ -19,6 +18,9 @@ use super::{
     contents::{Item, is_signing_key},
     create_below, is_within,
 };
+
+/// An age public key: X25519, or post-quantum.
+pub type Recipient = Box<dyn age::Recipient>;
 
 const DESCRIPTION: &str = "backup.json";
 const MANIFEST: &str = "SHA256SUMS";
@@ -35,7 +37,7 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// If a recipient is invalid, or a file has none. The text is never repeated, because it may be a secret key.
 pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
     let parse = |text: &str, place: String| {
-        text.parse::<Recipient>().map_err(|_| {
+        recipient(text).ok_or_else(|| {
             anyhow!("{place} is not an age recipient: expected the public key (age1...) that `age-keygen` prints")
         })
     };
@@ -54,6 +56,14 @@ pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Rec
         ensure!(recipients.len() > before, "{name} contains no recipient");
     }
     Ok(recipients)
+}
+
+#[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
+fn recipient(text: &str) -> Option<Recipient> {
+    match text.parse::<age::pq::Recipient>() {
+        Ok(key) => Some(Box::new(key)),
+        Err(_) => Some(Box::new(text.parse::<age::x25519::Recipient>().ok()?)),
+    }
 }
 
 /// Reader that hashes and counts what passes.
@@ -94,7 +104,7 @@ pub(super) fn write(
     if recipients.is_empty() {
         write_entries(&mut output, description, items)?;
     } else {
-        let recipients = recipients.iter().map(|it| it as &dyn age::Recipient);
+        let recipients = recipients.iter().map(|it| &**it as &dyn age::Recipient);
         let encryptor = Encryptor::with_recipients(recipients).map_err(|it| anyhow!("{it}"))?;
         let mut encrypted = encryptor.wrap_output(&mut output)?;
         write_entries(&mut encrypted, description, items)?;

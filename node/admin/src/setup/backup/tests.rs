@@ -4,7 +4,7 @@ use std::{
     process::Command,
 };
 
-use age::{secrecy::ExposeSecret, x25519::Identity};
+use age::{pq::Identity, secrecy::ExposeSecret};
 use precinto_api::token_digest;
 use precinto_protocol::{cbor, governance::ReplaceNode, hash::sha256, keys::PublicKey};
 use precinto_server::node_config::{NODE_FILE, NodeConfig};
@@ -54,7 +54,7 @@ impl Scene {
     fn identity(&self, name: &str) -> (PathBuf, Recipient) {
         let (identity, file) = (Identity::generate(), self.root.path().join(name));
         fs::write(&file, identity.to_string().expose_secret()).unwrap();
-        (file, identity.to_public())
+        (file, recipients(&[identity.to_public().to_string()], &[]).unwrap().remove(0))
     }
 }
 

@@ -80,7 +80,12 @@ impl Shared {
         let library = Library::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
-            webhooks: Webhooks::open(&config.webhooks, node.clone(), records.clone())?,
+            webhooks: Webhooks::open_with(
+                &config.webhooks,
+                node.clone(),
+                records.clone(),
+                self.host.outbound.clone(),
+            )?,
             node,
             tlog,
             records,
@@ -94,6 +99,7 @@ impl Shared {
                 modules: self.modules.clone(),
             }),
             accounts: self.host.accounts.clone(),
+            sso: self.host.sso.clone(),
             trail: self.host.trail.clone(),
             channels: self.host.channels.clone(),
             trusted_proxy: config.trusted_proxy,
@@ -117,7 +123,8 @@ impl Shared {
             network: self.network.clone(),
             witnessed: watch::Sender::new(Witnessed::recall(config, self.origin.epoch)),
         });
-        let rounds = Rounds::new(&tlog, config, self.metrics.witnessed.clone())?;
+        let (witnessed, outbound) = (self.metrics.witnessed.clone(), self.host.outbound.clone());
+        let rounds = Rounds::new(&tlog, config, witnessed, outbound)?;
         if !config.witnesses.is_empty() {
             tokio::spawn(rounds.run(self.heights.clone()));
         }

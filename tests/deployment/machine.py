@@ -1,0 +1,93 @@
+"""A host for the deployment test: Debian with systemd in a container, with its own network namespace and disk."""
+
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+BRIDGE = "members"
+CGROUPS = Path("/sys/fs/cgroup")
+COMMAND_SECONDS = 300
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+
+
+def run(*command: str | Path) -> str:
+    return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE, timeout=COMMAND_SECONDS).stdout
+
+
+def eventually(attempt: Callable[[], object], seconds: int = 120) -> None:
+    """Repeats an attempt while it fails an assertion."""
+    deadline = time.monotonic() + seconds
+    while True:
+        try:
+            attempt()
+            return
+        except AssertionError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(1)
+
+
+class Machine:
+    def __init__(self, name: str, address: str, system: Path, disk: Path, stack: ExitStack):
+        self.name = name
+        self.root = disk / "root"
+        for part in ("root", "upper", "work"):
+            (disk / part).mkdir(parents=True)
+        layers = f"lowerdir={system},upperdir={disk}/upper,workdir={disk}/work"
+        run("mount", "-t", "overlay", "overlay", "-o", layers, self.root)
+        stack.callback(run, "umount", "--lazy", self.root)
+        (self.root / "etc/hosts").write_text(Path("/etc/hosts").read_text())
+        # Each systemd needs a control group of its own, in cgroup v2 or in both hierarchies of a hybrid host.
+        hierarchies = [CGROUPS / it for it in ("systemd", "unified") if (CGROUPS / it).is_dir()] or [CGROUPS]
+        self.cgroups = [it / f"precinto-{os.getpid()}-{disk.name}" for it in hierarchies]
+        for cgroup in self.cgroups:
+            cgroup.mkdir()
+        enter = "".join(f"echo $$ >{it}/cgroup.procs; " for it in self.cgroups) + 'exec "$@"'
+        options = ["--register=no", "--keep-unit", "--resolv-conf=off", "--link-journal=no", "--console=pipe"]
+        boot = ["systemd-nspawn", "--boot", "-D", self.root, "-M", disk.name, "--network-bridge", BRIDGE, *options]
+        with (disk / "console.log").open("w") as log:
+            self.process = subprocess.Popen(
+                ["sh", "-c", enter, "sh", *boot], stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
+        stack.callback(self.destroy)
+        eventually(lambda: self.shell("test -S /run/systemd/private && systemctl is-system-running --wait"))
+        self.shell(f"ip address add {address}/24 dev host0 && ip link set host0 up")
+
+    def init(self) -> str:
+        """Returns the process id of the container's systemd."""
+        pid = self.process.pid
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        booted = [it for it in children if Path(f"/proc/{it}/comm").read_text() == "systemd\n"]
+        assert booted, f"{self.name} has not booted"
+        return booted[0]
+
+    def shell(self, script: str, user: str = "root", typed: str = "") -> str:
+        """Runs a script in a user's home directory, and returns its output. Fails if a command fails."""
+        command = ["nsenter", "--target", self.init(), "--all", "sudo", "-H", "-u", user]
+        command += ["bash", "-euo", "pipefail", "-c", f"cd; {script}"]
+        done = subprocess.run(
+            command, env=ENVIRONMENT, input=typed, text=True, capture_output=True, timeout=COMMAND_SECONDS, check=False
+        )
+        assert done.returncode == 0, f"{self.name}: {script}\n{done.stdout}{done.stderr}"
+        return done.stdout
+
+    def path(self, path: str) -> Path:
+        return self.root / path.lstrip("/")
+
+    def destroy(self) -> None:
+        """Ends the machine without a shutdown, as a power failure does."""
+        if self.process.poll() is None:
+            log = subprocess.run(
+                ["nsenter", "-t", self.init(), "-a", "journalctl", "-qu", "precinto@*", "-g", '"(WARN|ERROR)"', "-o", "cat"],
+                text=True, capture_output=True, check=False,
+            )
+            print(f"Warnings of {self.name}:\n{log.stdout[-3000:]}")
+            os.kill(int(self.init()), signal.SIGKILL)
+            self.process.wait(COMMAND_SECONDS)
+        for cgroup in self.cgroups:
+            for directory, _, _ in os.walk(cgroup, topdown=False):
+                os.rmdir(directory)

@@ -1,0 +1,230 @@
+"""Three members follow docs/DEPLOYMENT.md; one loses its disk and restores its node. run.sh starts this program."""
+
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+from contextlib import ExitStack
+from pathlib import Path
+
+from machine import BRIDGE, Machine, eventually, run
+from manual import Manual
+
+EXPLORER = Path(__file__).parents[2] / "explorer"
+MEMBERS = {"uy": "uy-dna", "br": "br-rfb", "pe": "pe-sunat"}
+HOME = "/var/lib/precinto"
+RECORDS = 50
+PERSON = {"sub": "u-1", "name": "luis", "password": "secret", "groups": ["customs-officers"]}
+
+
+def number(country: str) -> int:
+    return list(MEMBERS).index(country) + 1
+
+
+def values(country: str) -> dict[str, str]:
+    """Returns a member's values for those of the manual's example."""
+    node = number(country)
+    return {"uy-dna": MEMBERS[country], ".uy.": f".{country}.", "nodes/1": f"nodes/{node}", "@1": f"@{node}"}
+
+
+def hand(machine: Machine, *files: Path) -> None:
+    for file in files:
+        shutil.copy(file, machine.path("/root"))
+        machine.shell(f"install -o precinto -m 600 {file.name} {HOME}/")
+
+
+class World:
+    """What surrounds the nodes: a network with host names, and each member's CA and identity provider."""
+
+    def __init__(self, package: Path, system: Path, work: Path, stack: ExitStack):
+        self.package, self.system, self.work, self.stack = package, system, work, stack
+        hosts = [f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS]
+        (work / "hosts").write_text("\n".join(["127.0.0.1 localhost", *hosts, ""]))
+        run("mount", "--bind", work / "hosts", "/etc/hosts")
+        run("mount", "-t", "tmpfs", "run", "/run")
+        run("sh", "-ec", f"ip link set lo up; ip link add {BRIDGE} type bridge; ip link set {BRIDGE} up")
+        (work / "people.json").write_text(json.dumps([PERSON]))
+        for country in MEMBERS:
+            (work / country).mkdir()
+            (work / country / "sso-secret").write_text(f"secret-of-{country}\n")
+            self.certify(country, "ca.pem", "ca.key")
+            self.certify(country, "certificate.pem", "key.pem", f"ledger.{country}.example")
+            self.certify(country, "login.pem", "login.key", f"login.{country}.example")
+            self.start_provider(country)
+
+    def certify(self, country: str, certificate: str, key: str, host: str | None = None) -> None:
+        files = self.work / country
+        command = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"]
+        command += ["-subj", f"/CN={host or country}", "-out", files / certificate, "-keyout", files / key]
+        if host:
+            command += ["-CA", files / "ca.pem", "-CAkey", files / "ca.key"]
+            command += ["-addext", "basicConstraints=CA:FALSE", "-addext", f"subjectAltName=DNS:{host}"]
+        subprocess.run(command, check=True, capture_output=True)
+
+    def start_provider(self, country: str) -> None:
+        files, address = self.work / country, f"10.77.0.10{number(country)}"
+        run("ip", "address", "add", f"{address}/24", "dev", BRIDGE)
+        options = {
+            "listen": f"{address}:443",
+            "issuer": f"https://login.{country}.example",
+            "certificate": files / "login.pem",
+            "key": files / "login.key",
+            "client-id": "precinto",
+            "client-secret": f"secret-of-{country}",
+            "redirect-uri": f"https://ledger.{country}.example:8701/sso/callback",
+            "people": self.work / "people.json",
+        }
+        command = ["node", "--import", "tsx", "tests/provider.ts", *(f"--{k}={v}" for k, v in options.items())]
+        provider = self.stack.enter_context(subprocess.Popen(command, cwd=EXPLORER, stdout=subprocess.PIPE, text=True))
+        self.stack.callback(provider.terminate)
+        assert any("is running" in line for line in provider.stdout)
+
+    def machine(self, country: str, disk: str) -> Machine:
+        machine = Machine(country, f"10.77.0.{number(country)}", self.system, self.work / "disks" / disk, self.stack)
+        for name in ("ca.pem", "certificate.pem", "key.pem", "sso-secret"):
+            shutil.copy(self.work / country / name, machine.path("/root"))
+        shutil.copy(self.package, machine.path("/root"))
+        machine.path("/media/offline").mkdir()
+        return machine
+
+    def browse(self, country: str) -> None:
+        """Logs in to a member's explorer through its provider, in a browser."""
+        files = self.work / country
+        command = ["node", "--import", "tsx", "tests/deployed.ts", f"https://ledger.{country}.example:8701"]
+        command += [PERSON["name"], PERSON["password"], files / "certificate.pem", files / "login.pem"]
+        who = json.loads(subprocess.run(command, cwd=EXPLORER, check=True, stdout=subprocess.PIPE).stdout)
+        assert (who["name"], who["roles"], who["sso"]) == (PERSON["name"], ["officer"], True), who
+
+
+def found(manual: Manual, machines: dict[str, Machine]) -> None:
+    founder = machines["uy"]
+    manual.follow(2, 1, founder)
+    file = founder.path(f"{HOME}/network.toml")
+    text = file.read_text()
+    for placeholder, (country, member) in zip(("xa", "xb", "xc"), MEMBERS.items(), strict=True):
+        text = text.replace(f"{placeholder}-customs", member).replace(f".{placeholder}.", f".{country}.")
+        text = text.replace(placeholder.upper(), country.upper())
+    file.write_text(text)
+    manual.follow(2, 2, founder)
+    holder = founder
+    for country in ("uy", "br", "pe", "uy", "br"):
+        if holder is not machines[country]:
+            hand(machines[country], holder.path(f"{HOME}/network.draft"))
+        holder = machines[country]
+        manual.follow(2, 3, holder, values(country))
+
+
+def exported(machine: Machine, record_type: str) -> list:
+    lines = machine.shell(f"precinto record find {record_type} --member uy-dna --export", "precinto").splitlines()
+    return sorted((json.loads(line) for line in lines), key=lambda it: it["id"])
+
+
+def seed(machine: Machine, node: int) -> str:
+    accounts = json.loads(machine.path(f"{HOME}/network/nodes/{node}/users.json").read_text())
+    (account,) = (it for it in accounts["accounts"] if it["name"] == PERSON["name"])
+    return account["pseudonym_seed"]
+
+
+def check_demo(machine: Machine) -> None:
+    """The installed binary runs the demo network in an empty directory."""
+    machine.shell(
+        "mkdir demo && cd demo; precinto network run --samples >../demo.log 2>&1 & "
+        "until grep -q '^The network is running' ../demo.log; do kill -0 $! || { cat ../demo.log; exit 1; }; sleep 1; done; "
+        "precinto --at br-rfb aeo show uy-rut 229992960011; kill $!; wait"
+    )
+
+
+def check_renewal(world: World, machine: Machine) -> None:
+    world.certify("uy", "certificate.pem", "key.pem", "ledger.uy.example")
+    for name in ("certificate.pem", "key.pem"):
+        shutil.copy(world.work / "uy" / name, machine.path("/root"))
+    machine.shell(f"install -o precinto -m 600 certificate.pem key.pem {HOME}/network/nodes/1/tls/")
+    served = "openssl s_client -connect ledger.uy.example:8701 </dev/null | openssl x509 | cmp - certificate.pem"
+    eventually(lambda: machine.shell(served), 20)
+
+
+def story(world: World) -> None:
+    manual = Manual()
+    machines = {country: world.machine(country, country) for country in MEMBERS}
+    uruguay, brazil, peru = machines.values()
+
+    def everywhere(*blocks: tuple[int, int]) -> None:
+        for country, machine in machines.items():
+            for block in blocks:
+                manual.follow(*block, machine, values(country))
+
+    everywhere((1, 1))
+    check_demo(peru)
+    found(manual, machines)
+    everywhere((2, 4), (3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1))
+    everywhere((5, 2), (6, 1))
+    check_renewal(world, uruguay)
+    world.browse("br")
+    world.browse("pe")
+
+    sample = f"precinto sample sample --control-results {RECORDS} --images 2"
+    uruguay.shell(f"{sample} && cp sample/control-results.jsonl results.jsonl", "precinto")
+    manual.follow(7, 1, uruguay)
+    manual.follow(7, 2, brazil)
+    scans = "precinto record file reference-data sample/reference-data.jsonl && precinto record attach sample/images/*"
+    uruguay.shell(scans, "precinto")
+    own = {it: exported(uruguay, it) for it in ("control-result", "reference-data")}
+    assert [len(it) for it in own.values()] == [RECORDS, 2]
+    documents = [it["document"] for it in own["control-result"]]
+    assert [it["document"] for it in exported(brazil, "control-result")] == documents
+    assert exported(peru, "control-result") == []
+
+    # Peru's host stands in for the other machine with the backup key.
+    manual.follow(8, 1, peru)
+    hand(uruguay, peru.path(f"{HOME}/backup.pub"))
+    manual.follow(8, 2, uruguay)
+    kept = world.work / "kept"
+    shutil.copytree(uruguay.path("/media/offline/uy-dna"), kept)
+    backup = Path(shutil.copy(next(uruguay.path(HOME).glob("*.backup")), kept))
+    images = {it.read_bytes() for it in uruguay.path(f"{HOME}/sample/images").iterdir()}
+    listed = run("sh", "-c", 'age -d -i "$0" "$1" | tar -t', peru.path(f"{HOME}/backup.key"), backup)
+    assert "node/users.json" in listed.split() and "identity.key" not in listed
+
+    # After the backup, a person logs in for the first time, and a record is withdrawn for erasure.
+    world.browse("uy")
+    seed_before = seed(uruguay, 1)
+    erased = own["control-result"].pop()
+    uruguay.shell(f"precinto record withdraw control-result {erased['id']} --reason rights", "precinto")
+    uruguay.destroy()
+
+    manual.follow(9, 1, brazil)
+    uruguay = world.machine("uy", "uy-new")
+    manual.follow(1, 1, uruguay)
+    manual.follow(3, 2, uruguay)
+    partner_ca = Path(shutil.copy(world.work / "br/ca.pem", kept / "partner-ca.pem"))
+    secrets = [peru.path(f"{HOME}/backup.key"), kept / "admin.key", brazil.path(f"{HOME}/partner.token")]
+    hand(uruguay, backup, partner_ca, *secrets)
+    manual.follow(9, 2, uruguay)
+    manual.follow(9, 3, uruguay)
+
+    assert {it: exported(uruguay, it) for it in own} == own
+    for scan in own["reference-data"]:
+        uruguay.shell(f"precinto record fetch reference-data {scan['id']} --to images", "precinto")
+    assert {it.read_bytes() for it in uruguay.path(f"{HOME}/images").iterdir()} == images
+    uruguay.shell(f"! precinto record show control-result {erased['id']} --document", "precinto")
+    world.browse("uy")
+    assert seed(uruguay, 4) == seed_before
+
+    # Without Peru, a write commits only if the restored node votes.
+    def votes() -> None:
+        nodes = json.loads(uruguay.shell("precinto status --json", "precinto"))["nodes"]["nodes"]
+        assert [it["id"] for it in nodes if it["votes"]] == [2, 3, 4], nodes
+
+    eventually(votes)
+    peru.shell("apt-get --yes purge precinto && ! systemctl is-active precinto@3")
+    assert peru.path(f"{HOME}/network/nodes/3/node.toml").exists()
+    eventually(lambda: uruguay.shell("precinto agreement suspend controls", "precinto"), 30)
+    assert not manual.unused, f"blocks of the manual that were not followed: {sorted(manual.unused)}"
+
+
+if __name__ == "__main__":
+    with ExitStack() as resources:
+        directory = Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="precinto-deployment-")))
+        story(World(Path(sys.argv[1]), Path(sys.argv[2]), directory, resources))
+    print("deployment: passed")
