@@ -3,16 +3,17 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { createRoot } from "react-dom/client";
 import { Router } from "wouter";
 import { channel, queries } from "./api/client";
+import { finishLogin } from "./api/sso";
 import { App } from "./shell/App";
+import { Callback } from "./shell/Callback";
 import { applyTheme } from "./shell/Preferences";
 
 applyTheme();
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", applyTheme);
 
+const login = finishLogin();
 createRoot(document.getElementById("root") as HTMLElement).render(
   <QueryClientProvider client={queries}>
-    <Router base={channel ? `/c/${channel}` : ""}>
-      <App />
-    </Router>
+    <Router base={channel ? `/c/${channel}` : ""}>{login ? <Callback login={login} /> : <App />}</Router>
   </QueryClientProvider>,
 );

@@ -12,6 +12,7 @@ import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import { parse } from "smol-toml";
 import { PROGRAM } from "./program";
 
 const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS, PATH = "" } = process.env;
@@ -36,6 +37,10 @@ export function login(member: string, role: string): { url: string; name: string
   return logins.find((it: { member: string; roles: string[] }) => it.member === member && it.roles.includes(role));
 }
 
+/** The table `[sso]` of Peru's node, the only one with single sign-on. */
+export const SSO = parse(readFileSync(join(NETWORK, "nodes/3/node.toml"), "utf8")).sso as
+  Record<string, string> | undefined;
+
 /** Runs a command of the CLI on the network, and returns its JSON output. */
 export async function cli(...args: string[]) {
   const { stdout } = await promisify(execFile)(PROGRAM, ["--dir", NETWORK, "--json", ...args], { maxBuffer: 1 << 26 });
@@ -48,7 +53,10 @@ export interface Users {
   step: (name: string, body: () => Promise<void>) => Promise<void>;
 }
 
-/** A test with one browser. It fails on a script error, a violation of the CSP or a request to another origin. */
+/**
+ * A test with one browser. It fails on a script error, a violation of the CSP or a request to another origin,
+ * except for a visit to the identity provider.
+ */
 export function story(name: string, body: (users: Users) => Promise<void>): void {
   test(name, async (t: TestContext) => {
     const browser = await chromium.launch({ executablePath });
@@ -79,6 +87,7 @@ async function open(
     ...options,
   });
   context.setDefaultTimeout(WAIT_MS);
+  const own = [url, options?.baseURL];
   if (role) {
     const response = await context.request.post("/v1/session/cookie", {
       data: { name, password },
@@ -88,9 +97,12 @@ async function open(
   }
   if (EXPLORER_DIST) {
     await context.route(
-      ({ pathname, protocol }) => protocol === "http:" && !/^\/(v1|channels|readyz)\b/.test(pathname),
+      ({ origin, pathname, protocol }) =>
+        protocol === "http:" && own.includes(origin) && !/^\/(v1|channels|readyz)\b/.test(pathname),
       (route) => {
         const file = join(EXPLORER_DIST, new URL(route.request().url()).pathname);
+        // Playwright does not route a redirect, so the page after the identity provider is the binary's.
+        if (file.includes("/assets/") && !existsSync(file)) return route.continue();
         return route.fulfill({
           path: /\.\w+$/.test(file) && existsSync(file) ? file : join(EXPLORER_DIST, "index.html"),
         });
@@ -100,7 +112,11 @@ async function open(
   const page = await context.newPage();
   page.on("pageerror", (error) => problems.push(String(error.stack)));
   page.on("console", (it) => it.text().includes("Content Security Policy") && problems.push(it.text()));
-  page.on("request", (it) => /^https?:/.test(it.url()) && !it.url().startsWith(`${url}/`) && problems.push(it.url()));
+  page.on("request", (it) => {
+    const { origin, protocol } = new URL(it.url());
+    const isAllowed = own.includes(origin) || (origin === SSO?.issuer && it.isNavigationRequest());
+    if (protocol.startsWith("http") && !isAllowed) problems.push(it.url());
+  });
   await page.goto(path);
   return page;
 }

@@ -4,11 +4,13 @@
  * Arguments name the files to run. EXPLORER_NETWORK names the directory of a network that is already running.
  */
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { parse, stringify } from "smol-toml";
 import { PROGRAM, TARGET } from "./program";
 
 const START_MS = 300_000;
@@ -43,6 +45,21 @@ async function withNetwork(options: string[], work: () => Promise<void>): Promis
   }
 }
 
+/** Gives a node single sign-on. The provider, which `sso.test.ts` starts, is on another site than the node. */
+function enableSso(directory: string, address: string): void {
+  const file = join(directory, "node.toml");
+  const settings = parse(readFileSync(file, "utf8"));
+  writeFileSync(join(directory, "sso.secret"), randomUUID(), { mode: 0o600 });
+  const sso = {
+    issuer: `http://${address.replace(/99$/, "98")}:8700`,
+    client_id: "precinto",
+    client_secret_file: "sso.secret",
+    name: "Aduanas <ID>",
+    roles: { officers: ["officer"], auditors: ["auditor"], it: ["admin"] },
+  };
+  writeFileSync(file, stringify({ ...settings, public_url: `http://${settings.api}`, sso }));
+}
+
 if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK);
 else {
   const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
@@ -52,13 +69,14 @@ else {
   writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));
   const options = ["--dir", network, "--config", config];
   try {
-    // After the samples are loaded, Chile's node restarts with four-eyes approval of records.
+    // After the samples are loaded, Chile's node restarts with four-eyes approval of records, and Peru's with single sign-on.
     await withNetwork(options, async () => {
       const file = join(network, "nodes/4/node.toml");
       writeFileSync(
         file,
         readFileSync(file, "utf8").replace("# approval = []", 'approval = ["aeo", "control-result", "reference-data"]'),
       );
+      enableSso(join(network, "nodes/3"), address);
     });
     await withNetwork(options, () => runTests(network));
   } finally {

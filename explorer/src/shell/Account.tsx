@@ -39,11 +39,15 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
           />
         )}
       </Row>
-      <Actions>
-        <Button kind="link" onClick={() => setChanging(true)}>
-          {t("changePassword")}
-        </Button>
-      </Actions>
+      {account.sso ? (
+        <p>{t("ssoAccount")}</p>
+      ) : (
+        <Actions>
+          <Button kind="link" onClick={() => setChanging(true)}>
+            {t("changePassword")}
+          </Button>
+        </Actions>
+      )}
       <Form submit={t("logOut")} onSubmit={logOut} onCancel={onClose} cancel={c("close")} />
     </Dialog>
   );

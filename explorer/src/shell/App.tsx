@@ -9,7 +9,7 @@ import { useText } from "../text";
 import { Loaded, Toast } from "../ui/feedback";
 import { Dialog } from "../ui/forms";
 import { Frame } from "./Frame";
-import { Entrance, LoginForm } from "./Login";
+import { Entrance, Login } from "./Login";
 import { messages } from "./messages";
 
 async function loadSession(): Promise<{ session: Session; height: number } | null> {
@@ -32,7 +32,7 @@ export function App(): ReactElement {
   if (query.data) return <LoggedIn {...query.data} />;
   return (
     <Entrance>
-      <Loaded query={query}>{() => <LoginForm onLogin={() => query.refetch()} />}</Loaded>
+      <Loaded query={query}>{() => <Login onLogin={() => query.refetch()} />}</Loaded>
     </Entrance>
   );
 }
@@ -72,8 +72,8 @@ function LoggedIn({ session: atLogin, height }: { session: Session; height: numb
       </div>
       {expired && (
         <Dialog title={t("expired")}>
-          <p>{t("expiredHint")}</p>
-          <LoginForm account={session.account.name} onLogin={resume} />
+          <p>{t(session.account.sso ? "expiredHintSso" : "expiredHint")}</p>
+          <Login account={session.account.sso ? undefined : session.account.name} onLogin={resume} />
         </Dialog>
       )}
       <Toast />

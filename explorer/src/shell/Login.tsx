@@ -1,7 +1,10 @@
+import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok } from "../api/client";
+import { currentPath, loadProvider, type Provider, startLogin } from "../api/sso";
 import { Ring } from "../proof/Ring";
 import { useText } from "../text";
+import { ErrorNote, Loading } from "../ui/feedback";
 import { Input } from "../ui/fields";
 import { Form } from "../ui/forms";
 import { Row } from "../ui/layout";
@@ -33,13 +36,45 @@ export function Entrance({ children }: { children: ReactNode }): ReactElement {
   );
 }
 
-export function LoginForm({
-  account = "",
-  onLogin,
-}: {
+interface LoginProps {
+  /** The local account whose session has ended. */
   account?: string;
+  /** Called after a login with a password. Single sign-on leaves the page instead. */
   onLogin: (name: string) => unknown;
-}): ReactElement {
+}
+
+/** The ways to log in: the identity provider, if the node has one, and always a local account. */
+export function Login(props: LoginProps): ReactElement {
+  const t = useText(messages);
+  const { data: provider, error, isFetched, refetch } = useQuery({ queryKey: ["sso"], queryFn: loadProvider });
+  if (!isFetched) return <Loading />;
+  return (
+    <>
+      {error && <ErrorNote error={error} retry={() => refetch()} />}
+      {provider && (
+        <>
+          <div className={css.provider}>
+            <ProviderLogin {...provider} />
+          </div>
+          <p className={css.alternative}>{t("orLocal")}</p>
+        </>
+      )}
+      <PasswordLogin {...props} secondary={Boolean(provider)} />
+    </>
+  );
+}
+
+function ProviderLogin({ name, origin }: Provider): ReactElement {
+  const t = useText(messages);
+  if (origin === location.origin) return <Form submit={t("logInWith", { name })} onSubmit={startLogin} />;
+  return (
+    <p>
+      {t("otherAddress", { name })} <a href={origin + currentPath()}>{origin}</a>
+    </p>
+  );
+}
+
+function PasswordLogin({ account = "", onLogin, secondary }: LoginProps & { secondary: boolean }): ReactElement {
   const t = useText(messages);
   const [name, setName] = useState(account);
   const [password, setPassword] = useState("");
@@ -48,14 +83,14 @@ export function LoginForm({
     await onLogin(who.name);
   }
   return (
-    <Form submit={t("logIn")} onSubmit={logIn}>
+    <Form submit={t("logIn")} onSubmit={logIn} secondary={secondary}>
       <Input
         label={t("account")}
         value={name}
         onChange={setName}
         autoComplete="username"
         autoCapitalize="none"
-        autoFocus
+        autoFocus={!secondary || account !== ""}
         required
       />
       <Input

@@ -18,6 +18,38 @@ export const messages = {
     "Entre de novo para continuar. O que você digitou foi mantido.",
     "Reconnectez-vous pour continuer. Votre saisie est conservée.",
   ],
+  expiredHintSso: [
+    "Log in again to continue. You return to this page, and its forms keep their input; files must be chosen again.",
+    "Inicie sesión de nuevo para continuar. Volverá a esta página y sus formularios conservan lo escrito; deberá elegir de nuevo los archivos.",
+    "Entre de novo para continuar. Você volta a esta página, e os formulários mantêm o que foi digitado; será preciso escolher os arquivos de novo.",
+    "Reconnectez-vous pour continuer. Vous reviendrez à cette page, dont les formulaires conservent votre saisie ; les fichiers seront à choisir de nouveau.",
+  ],
+  logInWith: ["Log in with {name}", "Iniciar sesión con {name}", "Entrar com {name}", "Se connecter avec {name}"],
+  orLocal: ["or with a local account", "o con una cuenta local", "ou com uma conta local", "ou avec un compte local"],
+  otherAddress: [
+    "To log in with {name}, continue at this node’s public address:",
+    "Para iniciar sesión con {name}, continúe en la dirección pública de este nodo:",
+    "Para entrar com {name}, continue no endereço público deste nó:",
+    "Pour vous connecter avec {name}, continuez à l’adresse publique de ce nœud :",
+  ],
+  providerDenied: [
+    "The login was cancelled, or the identity provider denied access. You can try again.",
+    "El inicio de sesión se canceló o el proveedor de identidad denegó el acceso. Puede intentarlo de nuevo.",
+    "A entrada foi cancelada, ou o provedor de identidade negou o acesso. Você pode tentar de novo.",
+    "La connexion a été annulée, ou le fournisseur d’identité a refusé l’accès. Vous pouvez réessayer.",
+  ],
+  providerFailed: [
+    "The identity provider reported an error. Try again; if this lasts, tell the node’s operator.",
+    "El proveedor de identidad informó de un error. Reintente; si persiste, avise al operador del nodo.",
+    "O provedor de identidade informou um erro. Tente de novo; se persistir, avise o operador do nó.",
+    "Le fournisseur d’identité a signalé une erreur. Réessayez ; si cela dure, prévenez l’exploitant du nœud.",
+  ],
+  ssoAccount: [
+    "You use single sign-on, so your password and roles come from the identity provider. Logging out here does not log you out there.",
+    "Usted usa el inicio de sesión único, por lo que su contraseña y sus roles provienen del proveedor de identidad. Cerrar la sesión aquí no la cierra allí.",
+    "Você usa o login único, por isso sua senha e seus papéis vêm do provedor de identidade. Sair daqui não encerra a sessão no provedor.",
+    "Vous utilisez l’authentification unique : votre mot de passe et vos rôles viennent du fournisseur d’identité. Vous déconnecter ici ne vous déconnecte pas de celui-ci.",
+  ],
   offlineVerifier: [
     "Verify a proof without an account",
     "Verificar una prueba sin cuenta",

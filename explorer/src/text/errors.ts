@@ -46,6 +46,36 @@ export const errors = {
     "A alteração foi enviada, mas ainda não foi confirmada. Consulte o livro-razão antes de enviá-la de novo.",
     "La modification a été envoyée mais n’est pas encore confirmée. Consultez le registre avant de la renvoyer.",
   ],
+  "error.sso-disabled": [
+    "This node does not offer single sign-on. Log in with a local account.",
+    "Este nodo no ofrece inicio de sesión único. Inicie sesión con una cuenta local.",
+    "Este nó não oferece login único. Entre com uma conta local.",
+    "Ce nœud ne propose pas l’authentification unique. Connectez-vous avec un compte local.",
+  ],
+  "error.sso-unavailable": [
+    "The node cannot use the identity provider at present. Try again shortly; if this lasts, tell the node’s operator. Local accounts still work.",
+    "El nodo no puede usar el proveedor de identidad en este momento. Reintente en breve; si persiste, avise al operador del nodo. Las cuentas locales siguen funcionando.",
+    "O nó não consegue usar o provedor de identidade no momento. Tente de novo em breve; se persistir, avise o operador do nó. As contas locais continuam funcionando.",
+    "Le nœud ne peut pas utiliser le fournisseur d’identité pour le moment. Réessayez bientôt ; si cela dure, prévenez l’exploitant du nœud. Les comptes locaux fonctionnent toujours.",
+  ],
+  "error.sso-failed": [
+    "The login could not be completed. It may have expired, or begun in another browser. Log in again.",
+    "No se pudo completar el inicio de sesión. Puede haber caducado o haberse iniciado en otro navegador. Inicie sesión de nuevo.",
+    "Não foi possível concluir a entrada. Ela pode ter expirado ou começado em outro navegador. Entre de novo.",
+    "La connexion n’a pas pu aboutir. Elle a peut-être expiré ou commencé dans un autre navigateur. Reconnectez-vous.",
+  ],
+  "error.sso-no-role": [
+    "None of your groups has a role on this node. Ask your administrator for access.",
+    "Ninguno de sus grupos tiene un rol en este nodo. Pida acceso a su administrador.",
+    "Nenhum dos seus grupos tem um papel neste nó. Peça acesso ao seu administrador.",
+    "Aucun de vos groupes n’a de rôle sur ce nœud. Demandez l’accès à votre administrateur.",
+  ],
+  "error.sso-account-disabled": [
+    "Your account is disabled on this node. An administrator of the node can enable it.",
+    "Su cuenta está deshabilitada en este nodo. Un administrador del nodo puede habilitarla.",
+    "Sua conta está desativada neste nó. Um administrador do nó pode ativá-la.",
+    "Votre compte est désactivé sur ce nœud. Un administrateur du nœud peut le réactiver.",
+  ],
   "error.cross-origin": [
     "The node refused a request that seemed to come from another site. Ask the node’s operator to check the reverse proxy.",
     "El nodo rechazó una solicitud que parecía venir de otro sitio. Pida al operador del nodo que revise el proxy inverso.",

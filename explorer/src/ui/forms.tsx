@@ -48,6 +48,8 @@ interface FormProps {
   submit: string;
   /** Whether the action cannot be undone. */
   danger?: boolean;
+  /** Whether another form of the view has the filled button. */
+  secondary?: boolean;
   /** If this fails, the form shows the error and keeps its input. */
   onSubmit: () => Promise<unknown>;
   onCancel?: () => void;
@@ -56,7 +58,7 @@ interface FormProps {
   children?: ReactNode;
 }
 
-export function Form({ submit, danger, onSubmit, onCancel, cancel, children }: FormProps): ReactElement {
+export function Form({ submit, danger, secondary, onSubmit, onCancel, cancel, children }: FormProps): ReactElement {
   const c = useText(common);
   const { mutate, isPending, error } = useMutation({ mutationFn: onSubmit });
   return (
@@ -75,7 +77,7 @@ export function Form({ submit, danger, onSubmit, onCancel, cancel, children }: F
         </div>
       )}
       <Actions>
-        <Button type="submit" kind={danger ? "danger" : "primary"} aria-disabled={isPending}>
+        <Button type="submit" kind={danger ? "danger" : secondary ? undefined : "primary"} aria-disabled={isPending}>
           {isPending ? c("working") : submit}
         </Button>
         {onCancel && <Button onClick={onCancel}>{cancel ?? c("cancel")}</Button>}

@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { common } from "../../text/common";
-import { announce, Loaded } from "../../ui/feedback";
+import { announce, Loaded, Note } from "../../ui/feedback";
 import { Button, Check, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Status } from "../../ui/marks";
@@ -23,8 +23,11 @@ export function Accounts(): ReactElement {
   const [open, setOpen] = useState<{ user: User; action: Action }>();
   const query = useQuery(USERS);
   // Administrators change their own password in the account's dialog, and do not lock themselves out here.
-  const actions = (user: User): Action[] =>
-    user.name === account.name ? ["roles"] : ["roles", "password", user.disabled ? "enable" : "disable"];
+  function actions(user: User): Action[] {
+    if (user.name === account.name) return user.sso ? [] : ["roles"];
+    const toggle = user.disabled ? "enable" : "disable";
+    return user.sso ? [toggle] : ["roles", "password", toggle];
+  }
   return (
     <>
       <Loaded query={query}>
@@ -40,7 +43,9 @@ export function Accounts(): ReactElement {
                 cell: (it) => (
                   <>
                     <b>{it.name}</b>{" "}
-                    <small>{it.name === account.name ? t("you") : !it.has_password && t("tokensOnly")}</small>
+                    <small>
+                      {it.name === account.name && t("you")} {it.sso ? t("sso") : !it.has_password && t("tokensOnly")}
+                    </small>
                   </>
                 ),
               },
@@ -67,6 +72,7 @@ export function Accounts(): ReactElement {
           />
         )}
       </Loaded>
+      {query.data?.some((it) => it.sso) && <Note>{t("ssoAccounts")}</Note>}
       {open && <ChangeAccount {...open} onClose={() => setOpen(undefined)} />}
     </>
   );
@@ -135,7 +141,7 @@ function ChangeAccount({ user, action, onClose }: { user: User; action: Action; 
   const label = t(`do.${action}`);
   return (
     <FormDialog title={`${label}: ${user.name}`} submit={label} onSubmit={submit} onClose={onClose}>
-      <p>{t(`effect.${action}`)}</p>
+      <p>{t.code(user.sso ? "ssoEffect" : "effect", action)}</p>
       {action === "roles" && <RolesField value={roles} onChange={setRoles} />}
       {action === "password" && password.fields}
     </FormDialog>

@@ -75,7 +75,8 @@ export function Tokens(): ReactElement {
 
 export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText(messages);
-  const users = useQuery(USERS).data?.filter((it) => !it.disabled) ?? [];
+  const all = useQuery(USERS).data ?? [];
+  const users = all.filter((it) => !it.disabled && !it.sso);
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });
   const [secret, setSecret] = useState<string>();
   const { account, name, days } = draft.value;
@@ -94,6 +95,7 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
         <Input label={t("tokenName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
         <Select
           label={t("account")}
+          hint={all.some((it) => it.sso) ? t("ssoTokens") : undefined}
           options={users.map((it) => [it.name, it.name])}
           required
           {...draft.bind("account")}

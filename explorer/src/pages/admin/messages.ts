@@ -37,6 +37,31 @@ export const messages = {
   enabled: ["Enabled", "Habilitada", "Ativada", "Activé"],
   disabled: ["Disabled", "Deshabilitada", "Desativada", "Désactivé"],
   tokensOnly: ["(API tokens only)", "(solo tokens de API)", "(apenas tokens de API)", "(jetons d’API seulement)"],
+  sso: ["(single sign-on)", "(inicio de sesión único)", "(login único)", "(authentification unique)"],
+  ssoAccounts: [
+    "Single sign-on accounts get their roles from the identity provider’s groups at each login. They have no password and no API tokens on this node.",
+    "Las cuentas de inicio de sesión único reciben sus roles de los grupos del proveedor de identidad en cada inicio de sesión. No tienen contraseña ni tokens de API en este nodo.",
+    "As contas de login único recebem seus papéis dos grupos do provedor de identidade a cada entrada. Elas não têm senha nem tokens de API neste nó.",
+    "Les comptes à authentification unique reçoivent leurs rôles des groupes du fournisseur d’identité à chaque connexion. Ils n’ont ni mot de passe ni jeton d’API sur ce nœud.",
+  ],
+  ssoTokens: [
+    "Single sign-on accounts cannot have API tokens, which would outlast access at the identity provider.",
+    "Las cuentas de inicio de sesión único no pueden tener tokens de API, que seguirían vigentes tras perder el acceso en el proveedor de identidad.",
+    "As contas de login único não podem ter tokens de API, que continuariam válidos após a perda do acesso no provedor de identidade.",
+    "Les comptes à authentification unique ne peuvent pas avoir de jetons d’API, qui survivraient au retrait de l’accès chez le fournisseur d’identité.",
+  ],
+  "ssoEffect.disable": [
+    "The account’s sessions end, and this node refuses its single sign-on until you enable it again.",
+    "Las sesiones de la cuenta terminan, y este nodo rechaza su inicio de sesión único hasta que la habilite de nuevo.",
+    "As sessões da conta são encerradas, e este nó recusa seu login único até que você a ative de novo.",
+    "Les sessions du compte prennent fin, et ce nœud refuse son authentification unique jusqu’à sa réactivation.",
+  ],
+  "ssoEffect.enable": [
+    "The account can log in through the identity provider again.",
+    "La cuenta puede volver a iniciar sesión mediante el proveedor de identidad.",
+    "A conta volta a poder entrar pelo provedor de identidade.",
+    "Le compte peut de nouveau se connecter par le fournisseur d’identité.",
+  ],
   createAccount: ["Create an account", "Crear una cuenta", "Criar uma conta", "Créer un compte"],
   forApplication: [
     "The account is for an application, and has no password",

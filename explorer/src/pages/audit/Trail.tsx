@@ -19,7 +19,7 @@ type Entry = Schemas["Entry"];
 
 /** The first pattern that matches an entry's method and path template names the action. */
 const ACTS = Object.entries({
-  login: /^POST .*\/session/,
+  login: /^POST .*\/(session|sso)/,
   logout: /^DELETE .*\/session$/,
   password: /\/password$/,
   roles: /\/roles$/,
@@ -60,7 +60,10 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const { account, until, from = until && until < isoDay() ? until : isoDay() } = filters.value;
   const lastDay = startOf(until);
   const query = { account, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
-  function action({ route }: Entry): string {
+  function action({ route, asked }: Entry): string {
+    // A single sign-on can also create the account or change its roles.
+    if (route.endsWith("/sso/finish") && asked.change)
+      return t(asked.change === "created" ? "act.newAccount" : "act.roles");
     const name = ACTS.find(([, pattern]) => pattern.test(route))?.[0];
     return name ? t.code("act", name) : route;
   }

@@ -1,0 +1,69 @@
+/** Single sign-on: the trip to the identity provider and back. Logins belong to the node, not to a channel. */
+import { api, ApiError, ok } from "./client";
+
+const CALLBACK = "/sso/callback";
+const ATTEMPT = "sso-attempt";
+const node = { baseUrl: location.origin };
+
+/** The login that this tab started. */
+interface Attempt {
+  state: string | null;
+  /** The page to return to. */
+  path: string;
+}
+
+export interface Provider {
+  name: string;
+  /** The only origin to which the provider returns. */
+  origin: string;
+}
+
+/** The provider's own refusal (RFC 6749, section 4.1.2.1). */
+export class ProviderError extends Error {
+  constructor(
+    readonly code: string,
+    description: string,
+  ) {
+    super(description);
+  }
+}
+
+export const currentPath = (): string => location.pathname + location.search + location.hash;
+
+/** Returns the node's identity provider, or null without single sign-on. */
+export async function loadProvider(): Promise<Provider | null> {
+  const { enabled, name, public_url } = await ok(api.GET("/v1/sso", node));
+  return enabled && name && public_url ? { name, origin: new URL(public_url).origin } : null;
+}
+
+/** Leaves for the identity provider. */
+export async function startLogin(): Promise<void> {
+  const url = new URL((await ok(api.POST("/v1/sso/start", node))).url);
+  const attempt: Attempt = { state: url.searchParams.get("state"), path: currentPath() };
+  sessionStorage.setItem(ATTEMPT, JSON.stringify(attempt));
+  location.assign(url);
+}
+
+/**
+ * Finishes a login if this page is the provider's callback, and resolves to its error, if any.
+ * The address of the wanted page immediately replaces the callback's, so neither a reload nor Back repeats the code.
+ */
+export function finishLogin(): Promise<Error | undefined> | undefined {
+  if (location.pathname !== CALLBACK) return undefined;
+  const params = new URLSearchParams(location.search);
+  const attempt = JSON.parse(sessionStorage.getItem(ATTEMPT) ?? "null") as Attempt | null;
+  sessionStorage.removeItem(ATTEMPT);
+  // With the origin in front, even a path that starts with two slashes stays on this node.
+  history.replaceState(null, "", location.origin + (attempt?.path.startsWith("/") ? attempt.path : "/"));
+
+  const [code, state, error] = [params.get("code"), params.get("state"), params.get("error")];
+  // Anybody can write a link with an error text, so only the answer to this tab's attempt is quoted.
+  if (error && state && state === attempt?.state)
+    return Promise.resolve(new ProviderError(error, params.get("error_description") ?? ""));
+  if (!code || !state) return Promise.resolve(new ApiError("sso-failed"));
+  const body = { code, state, iss: params.get("iss") ?? undefined };
+  return ok(api.POST("/v1/sso/finish", { ...node, body })).then(
+    () => undefined,
+    (error: Error) => error,
+  );
+}

@@ -1,0 +1,43 @@
+/** The page to which the identity provider returns. */
+import { type ReactElement, useEffect, useState } from "react";
+import { ProviderError } from "../api/sso";
+import { useText } from "../text";
+import { ErrorNote, Loading, Note } from "../ui/feedback";
+import { Entrance, Login } from "./Login";
+import { messages } from "./messages";
+
+/** Opens the wanted page, whose address is already in place. Only a page load selects its channel. */
+const proceed = (): void => location.reload();
+
+export function Callback({ login }: { login: Promise<Error | undefined> }): ReactElement {
+  const [error, setError] = useState<Error>();
+  useEffect(() => void login.then((it) => (it ? setError(it) : proceed())), [login]);
+  return (
+    <Entrance>
+      {error ? (
+        <>
+          {error instanceof ProviderError ? <Refusal error={error} /> : <ErrorNote error={error} />}
+          <Login onLogin={proceed} />
+        </>
+      ) : (
+        <Loading />
+      )}
+    </Entrance>
+  );
+}
+
+function Refusal({ error }: { error: ProviderError }): ReactElement {
+  const t = useText(messages);
+  return (
+    <div role="alert">
+      <Note tone="ended">
+        <p>{t(error.code === "access_denied" ? "providerDenied" : "providerFailed")}</p>
+        <p>
+          <small>
+            {error.message} <code>[{error.code}]</code>
+          </small>
+        </p>
+      </Note>
+    </div>
+  );
+}
