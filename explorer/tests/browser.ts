@@ -7,24 +7,20 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 import { parse } from "smol-toml";
-import { PROGRAM } from "./program";
+import { BROWSER, PROGRAM } from "./program";
 
-const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS, PATH = "" } = process.env;
+const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS } = process.env;
 assert(EXPLORER_NETWORK, "run the tests with `npm test`, which starts a network");
 export const NETWORK = EXPLORER_NETWORK;
 const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 
-const candidates = PATH.split(delimiter).flatMap((it) =>
-  ["chromium", "chromium-browser", "google-chrome"].map((name) => join(it, name)),
-);
-const executablePath = candidates.find(existsSync);
-assert(executablePath, "the tests need Chromium on the PATH");
+assert(BROWSER, "the tests need Chromium on the PATH");
 
 /** Text that must stay text wherever a page shows it. */
 export const MARKUP = `<img src=x onerror=alert(1)><b>{x}</b> & "Ñ"`;
@@ -59,7 +55,7 @@ export interface Users {
  */
 export function story(name: string, body: (users: Users) => Promise<void>): void {
   test(name, async (t: TestContext) => {
-    const browser = await chromium.launch({ executablePath });
+    const browser = await chromium.launch({ executablePath: BROWSER });
     const problems: string[] = [];
     try {
       await body({ open: (...args) => open(browser, problems, ...args), step: (name, body) => t.test(name, body) });

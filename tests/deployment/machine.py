@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
@@ -40,7 +41,8 @@ class Machine:
         layers = f"lowerdir={system},upperdir={disk}/upper,workdir={disk}/work"
         run("mount", "-t", "overlay", "overlay", "-o", layers, self.root)
         stack.callback(run, "umount", "--lazy", self.root)
-        (self.root / "etc/hosts").write_text(Path("/etc/hosts").read_text())
+        self.path("/etc/hostname").write_text(f"{name}\n")
+        self.path("/etc/hosts").write_text(f"{Path('/etc/hosts').read_text()}127.0.1.1 {name}\n")
         # Each systemd needs a control group of its own, in cgroup v2 or in both hierarchies of a hybrid host.
         hierarchies = [CGROUPS / it for it in ("systemd", "unified") if (CGROUPS / it).is_dir()] or [CGROUPS]
         self.cgroups = [it / f"precinto-{os.getpid()}-{disk.name}" for it in hierarchies]
@@ -70,7 +72,13 @@ class Machine:
         command = ["nsenter", "--target", self.init(), "--all", "sudo", "-H", "-u", user]
         command += ["bash", "-euo", "pipefail", "-c", f"cd; {script}"]
         done = subprocess.run(
-            command, env=ENVIRONMENT, input=typed, text=True, capture_output=True, timeout=COMMAND_SECONDS, check=False
+            command,
+            env=ENVIRONMENT,
+            input=typed,
+            text=True,
+            capture_output=True,
+            timeout=COMMAND_SECONDS,
+            check=False,
         )
         assert done.returncode == 0, f"{self.name}: {script}\n{done.stdout}{done.stderr}"
         return done.stdout
@@ -81,11 +89,8 @@ class Machine:
     def destroy(self) -> None:
         """Ends the machine without a shutdown, as a power failure does."""
         if self.process.poll() is None:
-            log = subprocess.run(
-                ["nsenter", "-t", self.init(), "-a", "journalctl", "-qu", "precinto@*", "-g", '"(WARN|ERROR)"', "-o", "cat"],
-                text=True, capture_output=True, check=False,
-            )
-            print(f"Warnings of {self.name}:\n{log.stdout[-3000:]}")
+            if sys.exception():
+                print(self.shell("journalctl --unit 'precinto@*' --lines 20 --output cat || true"))
             os.kill(int(self.init()), signal.SIGKILL)
             self.process.wait(COMMAND_SECONDS)
         for cgroup in self.cgroups:

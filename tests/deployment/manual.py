@@ -42,7 +42,9 @@ def enter(command: str, machine: Machine) -> str:
         return machine.shell(command, typed="y\n")
     if re.search(r" login | user add (?!.*--no-password)", command):
         # The password prompt needs a terminal.
-        return machine.shell(f"script -qec {shlex.quote(command)} /dev/null", "precinto", f"{PASSWORD}\n" * 2)
+        return machine.shell(
+            f"SHELL=/bin/bash script -qec {shlex.quote(command)} /dev/null", "precinto", f"{PASSWORD}\n" * 2
+        )
     return machine.shell(f"exec 2>&1; {command}", "precinto")
 
 

@@ -39,7 +39,9 @@ class World:
 
     def __init__(self, package: Path, system: Path, work: Path, stack: ExitStack):
         self.package, self.system, self.work, self.stack = package, system, work, stack
-        hosts = [f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS]
+        hosts = [
+            f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS
+        ]
         (work / "hosts").write_text("\n".join(["127.0.0.1 localhost", *hosts, ""]))
         run("mount", "--bind", work / "hosts", "/etc/hosts")
         run("mount", "-t", "tmpfs", "run", "/run")
@@ -76,12 +78,16 @@ class World:
             "people": self.work / "people.json",
         }
         command = ["node", "--import", "tsx", "tests/provider.ts", *(f"--{k}={v}" for k, v in options.items())]
-        provider = self.stack.enter_context(subprocess.Popen(command, cwd=EXPLORER, stdout=subprocess.PIPE, text=True))
+        provider = self.stack.enter_context(
+            subprocess.Popen(command, cwd=EXPLORER, stdout=subprocess.PIPE, text=True)
+        )
         self.stack.callback(provider.terminate)
         assert any("is running" in line for line in provider.stdout)
 
     def machine(self, country: str, disk: str) -> Machine:
-        machine = Machine(country, f"10.77.0.{number(country)}", self.system, self.work / "disks" / disk, self.stack)
+        machine = Machine(
+            country, f"10.77.0.{number(country)}", self.system, self.work / "disks" / disk, self.stack
+        )
         for name in ("ca.pem", "certificate.pem", "key.pem", "sso-secret"):
             shutil.copy(self.work / country / name, machine.path("/root"))
         shutil.copy(self.package, machine.path("/root"))
@@ -130,7 +136,8 @@ def check_demo(machine: Machine) -> None:
     """The installed binary runs the demo network in an empty directory."""
     machine.shell(
         "mkdir demo && cd demo; precinto network run --samples >../demo.log 2>&1 & "
-        "until grep -q '^The network is running' ../demo.log; do kill -0 $! || { cat ../demo.log; exit 1; }; sleep 1; done; "
+        "until grep -q '^The network is running' ../demo.log; do "
+        "kill -0 $! || { cat ../demo.log; exit 1; }; sleep 1; done; "
         "precinto --at br-rfb aeo show uy-rut 229992960011; kill $!; wait"
     )
 
@@ -167,12 +174,14 @@ def story(world: World) -> None:
     uruguay.shell(f"{sample} && cp sample/control-results.jsonl results.jsonl", "precinto")
     manual.follow(7, 1, uruguay)
     manual.follow(7, 2, brazil)
-    scans = "precinto record file reference-data sample/reference-data.jsonl && precinto record attach sample/images/*"
+    scans = (
+        "precinto record file reference-data sample/reference-data.jsonl && precinto record attach sample/images/*"
+    )
     uruguay.shell(scans, "precinto")
     own = {it: exported(uruguay, it) for it in ("control-result", "reference-data")}
     assert [len(it) for it in own.values()] == [RECORDS, 2]
-    documents = [it["document"] for it in own["control-result"]]
-    assert [it["document"] for it in exported(brazil, "control-result")] == documents
+    documents = [it["record"] for it in own["control-result"]]
+    assert [it["record"] for it in exported(brazil, "control-result")] == documents
     assert exported(peru, "control-result") == []
 
     # Peru's host stands in for the other machine with the backup key.
