@@ -143,6 +143,17 @@ def test_an_adjudicator_decides_what_annotators_contest() -> None:
     assert "adjudication" not in json.loads(annotate(json.dumps(record), [ANAS], DIGESTS))
 
 
+@pytest.mark.parametrize("authors", [(ANA, LUIS), (LUIS, ANA)])
+def test_of_two_equal_shapes_the_first_filed_holds_whatever_the_pseudonyms(
+    authors: tuple[str, str],
+) -> None:
+    first = drawn(authors[0], (FRONT, TOP), (0, box(10, 10, 20, 20)), (1, TRIANGLE))
+    second = drawn(authors[1], (FRONT, TOP), (1, TRIANGLE))
+    annotated = annotate(json.dumps(RECORD), [first, second], DIGESTS)
+    assert json.loads(adjudicate(annotated, JUDGE, [], ["1"]))["consensus"] == ["2"]
+    assert [it.id for it in standing(annotated).annotations] == ["2"]
+
+
 def test_nobody_decides_about_his_own_or_what_is_not_contested() -> None:
     # Luis had the images, too, and drew nothing there: that is a disagreement.
     annotated = annotate(json.dumps(RECORD), [ANAS, replace(LUISES, annotations=())], DIGESTS)

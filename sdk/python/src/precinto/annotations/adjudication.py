@@ -108,8 +108,14 @@ def _majority(said: list[Annotation]) -> list[Annotation]:
 
 
 def _annotators(drawn: AnnotationSet, count: object) -> Sequence[AnnotationSet]:
-    """What each of them drew: a record tells how many there were, not who drew nothing."""
-    sets = drawn.by_author()
+    """Returns each annotator's work in filing order, by which the node chooses between equally good shapes.
+
+    A record states the number of annotators, but does not name those who drew nothing.
+    """
+    position = {it.id: at for at, it in enumerate(drawn.annotations)}
+    sets = sorted(
+        drawn.by_author(), key=lambda it: min((position[one.id] for one in it.annotations), default=0)
+    )
     silent = count - len(sets) if isinstance(count, int) else 0
     return [*sets, *[replace(drawn, annotations=())] * silent]
 
