@@ -77,6 +77,20 @@ impl Metadata {
     }
 }
 
+/// Returns the names of all packages that `package` needs when it is built alone. In the graph of the whole workspace, a
+/// shared dependency also has the features that other packages enable.
+pub(crate) fn closure_alone(package: &str) -> BTreeSet<String> {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--locked", "--offline", "--all-features", "--edges=normal,build"])
+        .args(["--prefix=none", "--package", package])
+        .current_dir(root())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).expect("cargo writes text");
+    lines.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+}
+
 /// The package of an edge of the graph, unless only tests use it.
 fn needed(edge: &Value) -> Option<&str> {
     let normal = list(&edge["dep_kinds"]).any(|kind| kind["kind"] != "dev");

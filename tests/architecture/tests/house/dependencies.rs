@@ -186,7 +186,7 @@ fn deliberate_bugs_are_in_no_default_build() {
 fn deterministic_crates_are_far_from_clocks_sockets_and_dice() {
     let metadata = Metadata::of("Cargo.toml");
     for name in PURE {
-        let closure = metadata.closure(name);
+        let closure = crate::cargo::closure_alone(name);
         assert!(closure.contains("minicbor"), "{name}: the graph is not read right");
         let found = IMPURE.iter().find(|impure| closure.contains(**impure));
         assert_eq!(found, None, "behind {name}");

@@ -82,7 +82,7 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     assert!(create(old, &scene.file, &[]).is_err(), "a backup is never overwritten");
     scene.refused(None, &["nobody"], "does not exist");
     let too_low = successor::restore(&scene.file, None, &[], &new_node(1), &new);
-    assert!(too_low.unwrap_err().to_string().contains("must be greater"));
+    assert!(format!("{:#}", too_low.unwrap_err()).contains("must be greater"));
 
     let enabled = scene.restore(None, &["analyst"]).unwrap().enabled.unwrap();
     assert!(enabled.contains(&"officer".to_owned()) && !enabled.contains(&"analyst".to_owned()));
