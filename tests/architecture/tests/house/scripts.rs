@@ -35,6 +35,19 @@ fn a_failed_installation_fails_its_script() {
 }
 
 #[test]
+fn a_failure_in_any_concurrent_stage_fails_the_tests() {
+    let stages =
+        "scripts/python.sh scripts/typescript.sh scripts/compat.sh tests/security/schemathesis.sh";
+    for failing in stages.split(' ').chain(["nothing"]) {
+        let output = run(&format!(
+            "for it in scripts/build.sh {stages}; do echo true >$it; done; echo false >{failing}
+            mkdir bin && ln -s /bin/true bin/cargo && ln -s /bin/true bin/npm && PATH=$PWD/bin:$PATH scripts/test.sh"
+        ));
+        assert_eq!(output.status.success(), failing == "nothing", "{failing}");
+    }
+}
+
+#[test]
 fn every_skip_is_listed_and_ci_allows_only_the_named_ones() {
     for (ci, name, passes) in
         [("", "rust:disk", true), ("true", "rust:disk", false), ("true", "lint:advisories", true)]
