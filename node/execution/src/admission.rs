@@ -114,7 +114,14 @@ impl<'a> Admission<'a> {
     /// # Errors
     /// See [`AdmissionError`].
     pub fn admit(&mut self, bytes: &[u8]) -> Result<Transaction, AdmissionError> {
-        let item = precheck(bytes, self.keys);
+        self.admit_prechecked(precheck(bytes, self.keys))
+    }
+
+    /// Checks a transaction that [`precheck`] has decoded, as [`Admission::admit`] does.
+    ///
+    /// # Errors
+    /// See [`AdmissionError`].
+    pub fn admit_prechecked(&mut self, item: Prechecked) -> Result<Transaction, AdmissionError> {
         let verdict = self.judge.judge(&item, self.state)?;
         admitted(verdict, &item)?;
         Ok(item.content?.transaction)
