@@ -67,7 +67,8 @@ class Terminal:
         fails = "# fails" in command or bool(re.search("^error: ", shown or "", re.MULTILINE))
         if background:
             self.jobs.append(self.start("exec " + command.removesuffix("&"), log))
-        deadline, first = time.monotonic() + PATIENCE_S * (4 if background else 1), None
+        # Loading the samples takes 25 s on two idle cores, and minutes beside the Rust tests.
+        deadline, first = time.monotonic() + PATIENCE_S * (15 if background else 1), None
         while True:
             status = self.jobs[-1].poll() if background else self.wait(self.start(command, log))
             output = log.read_text().replace(self.address, "127.0.0.1")
