@@ -293,7 +293,11 @@ fn timing(mut fields: Fields<'_>) -> Option<Timing> {
     let values = fields.number("heartbeat_ms", 1).zip(fields.number("election_timeout_ms", 1));
     let timing = values.and_then(|(heartbeat, election)| {
         let timing = Timing::from_millis(heartbeat, election);
-        timing.map_err(|error| fields.problem("election_timeout_ms", error)).ok()
+        let wrong = match heartbeat.is_multiple_of(precinto_consensus::settings::TICK_MS) {
+            true => "election_timeout_ms",
+            false => "heartbeat_ms",
+        };
+        timing.map_err(|error| fields.problem(wrong, error)).ok()
     });
     fields.finish();
     timing
@@ -435,6 +439,7 @@ mod tests {
         assert_eq!(read(""), Ok(Timing::default()));
         assert_eq!(read("election_timeout_ms = 3000").ok(), Timing::from_millis(100, 3000).ok());
         assert!(read("heartbeat_ms = 1000").unwrap_err()[0].starts_with("raft."));
+        assert!(read("heartbeat_ms = 70").unwrap_err()[0].starts_with("raft.heartbeat_ms"));
     }
 
     #[test]
