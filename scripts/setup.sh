@@ -2,7 +2,7 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [training] [postgresql] [chaos] [typescript] [ops] [package] [deployment] [lint]    the same, and what the named parts need
+#   setup.sh [python] [training] [postgresql] [chaos] [bench] [typescript] [ops] [package] [deployment] [lint]    the same, and what the named parts need
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -165,6 +165,11 @@ main() {
     postgresql) have_postgresql || missing+=(postgresql) ;;
     # Where they cannot be had, faults of links and disks are left out.
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;
+    bench)
+      have apt-get || continue
+      have setpriv || missing+=(util-linux)
+      have etcd || unpack /usr/bin/etcd etcd-server
+      ;;
     typescript)
       # The tests of the explorer and of the verifier page need a browser.
       if have apt-get && ! have_browser; then
@@ -188,7 +193,7 @@ main() {
       have ip || missing+=(iproute2)
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, typescript, ops, package, deployment, lint" ;;
+    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, bench, typescript, ops, package, deployment, lint" ;;
     esac
   done
   local wasm=yes

@@ -1,4 +1,4 @@
-//! The measured network: the development network's three voters, each a process of its own.
+//! The measured network: the development network's three voters or other nodes, each a process of its own.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -30,9 +30,11 @@ const FILL_BATCH: u64 = 500;
 /// Clients that fill it.
 const FILL_CLIENTS: usize = 6;
 
-/// A network, and the records on it. Its learner is not started.
+/// A network, and the records on it. The development network's learner is not started.
 pub(crate) struct Bench {
     pub(crate) network: Network,
+    /// The nodes that are started, loaded and measured.
+    pub(crate) nodes: Vec<u64>,
     pub(crate) stock: Arc<Stock>,
 }
 
@@ -54,16 +56,21 @@ impl Bench {
     }
 
     /// Starts the voters of `network`, and enrols an officer of each voter's member.
-    pub(crate) async fn boot(mut network: Network) -> Bench {
-        for voter in VOTERS {
-            network.boot(voter);
+    pub(crate) async fn boot(network: Network) -> Bench {
+        Self::boot_nodes(network, VOTERS.to_vec()).await
+    }
+
+    /// Starts `nodes`, which must include [`VOTERS`], and enrols an officer of each node's member.
+    pub(crate) async fn boot_nodes(mut network: Network, nodes: Vec<u64>) -> Bench {
+        for &id in &nodes {
+            network.boot(id);
         }
-        network.ready(&VOTERS).await;
-        for voter in VOTERS {
-            network.connected(voter, &VOTERS).await;
+        network.ready(&nodes).await;
+        for &id in &nodes {
+            network.connected(id, &nodes).await;
         }
         let stock = Arc::new(Stock::new(&network).await);
-        Bench { network, stock }
+        Bench { network, nodes, stock }
     }
 
     /// Makes it hold so many records that can be asked for; how many were made per second.
@@ -79,7 +86,7 @@ impl Bench {
         }
         let per_second = tally.done() as f64 / began.elapsed().as_secs_f64();
         // Each voter may be asked for what was granted through another.
-        audit::assert_agreement(&self.network, &VOTERS).await;
+        audit::assert_agreement(&self.network, &self.nodes).await;
         self.stock.all_is_known();
         Ok(per_second)
     }
@@ -88,7 +95,7 @@ impl Bench {
     pub(crate) async fn measure(&self, workload: &Workload) -> anyhow::Result<Point> {
         let records = self.stock.made();
         let sync = machine::sync_time(self.network.root())?;
-        let leader = self.network.leader_among(&VOTERS).await;
+        let leader = self.network.leader_among(&self.nodes).await;
         let nodes = self.asked(workload.at, leader);
         drive(workload, &self.stock, &nodes, pace(workload, WARM_UP)).await?;
 
@@ -123,7 +130,7 @@ impl Bench {
 
     /// The nodes that clients ask, with clients of theirs.
     pub(crate) fn asked(&self, at: At, leader: u64) -> Vec<(u64, Client)> {
-        let ids = VOTERS.into_iter().filter(|id| match at {
+        let ids = self.nodes.iter().copied().filter(|id| match at {
             At::Leader => *id == leader,
             At::Follower => *id == follower(leader),
             At::Spread => true,
@@ -131,14 +138,14 @@ impl Bench {
         ids.map(|id| (id, self.network.client(id))).collect()
     }
 
-    /// CPU time of each voter so far.
+    /// CPU time of each node so far.
     pub(crate) fn usages(&self) -> anyhow::Result<Vec<(u64, Usage)>> {
-        VOTERS.into_iter().map(|id| Ok((id, Usage::of(self.pid(id)?)?))).collect()
+        self.nodes.iter().map(|&id| Ok((id, Usage::of(self.pid(id)?)?))).collect()
     }
 
-    /// Largest memory of a voter now, bytes.
+    /// Largest memory of a node now, bytes.
     pub(crate) fn rss_bytes(&self) -> anyhow::Result<u64> {
-        let all = VOTERS.into_iter().map(|id| process::rss_bytes(self.pid(id)?));
+        let all = self.nodes.iter().map(|&id| process::rss_bytes(self.pid(id)?));
         all.collect::<anyhow::Result<Vec<_>>>()?.into_iter().max().context("no voter")
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use precinto_cluster_tests::{Author, Network, VOTERS, now_ms};
+use precinto_cluster_tests::{Author, Network, now_ms};
 
 /// How long a transaction stays valid after it was signed: longer than any takes. The ledger remembers
 /// each for so long, so that a short time lets it come to rest soon.
@@ -17,9 +17,10 @@ pub(crate) struct Record {
     pub(crate) number: String,
 }
 
-/// What the member of one voter grants.
+/// What the member of one node grants.
 #[derive(Debug)]
 struct Lane {
+    node: u64,
     author: Author,
     /// Authorizations that were signed.
     made: AtomicU64,
@@ -33,27 +34,26 @@ impl Lane {
     }
 }
 
-/// What all voters' members grant.
+/// What all nodes' members grant.
 #[derive(Debug)]
 pub(crate) struct Stock {
     lanes: Vec<Lane>,
 }
 
 impl Stock {
-    /// Enrols an officer of each voter's member.
+    /// Enrols an officer of each running node's member.
     pub(crate) async fn new(network: &Network) -> Stock {
         let mut lanes = Vec::new();
-        for voter in VOTERS {
-            let author = Author::enrol(network, voter).await;
-            lanes.push(Lane { author, made: 0.into(), known: 0.into() });
+        for node in network.running() {
+            let author = Author::enrol(network, node).await;
+            lanes.push(Lane { node, author, made: 0.into(), known: 0.into() });
         }
         Stock { lanes }
     }
 
-    /// A new certification, signed by the officer of a voter's member, encoded.
-    pub(crate) fn certification(&self, voter: u64) -> Vec<u8> {
-        let lane = VOTERS.iter().position(|id| *id == voter).expect("voters alone are asked");
-        let lane = &self.lanes[lane];
+    /// A new certification, signed by the officer of a node's member, encoded.
+    pub(crate) fn certification(&self, node: u64) -> Vec<u8> {
+        let lane = self.lanes.iter().find(|lane| lane.node == node).expect("the node was started");
         let identifier = lane.identifier(lane.made.fetch_add(1, Ordering::Relaxed));
         let mut call = lane.author.certification(&lane.author.operator(&identifier));
         call.expires_ms = now_ms() + EXPIRES_AFTER_MS;

@@ -38,4 +38,11 @@ impl Figures {
     pub fn get(&self, sample: &str) -> Option<f64> {
         self.values.get(sample).copied()
     }
+
+    /// Returns the sum of the samples of `family` that have `label`, written as `name="value"`.
+    pub fn sum(&self, family: &str, label: &str) -> f64 {
+        let prefix = format!("{family}{{");
+        let matches = |name: &str| name.starts_with(&prefix) && name.contains(label);
+        self.values.iter().filter(|(name, _)| matches(name)).map(|(_, value)| value).sum()
+    }
 }
