@@ -3,8 +3,9 @@
 //! # Mental model
 //! [`router`] turns a [`NodePort`] (what a node can do, implemented by the server over consensus,
 //! execution and storage) into an axum router; [`serve`] runs it on a socket. A request passes, in
-//! this order: connection limit and header timeout ([`serve`]), metrics, concurrency limit and
-//! deadline (`middleware`), the bearer token or session cookie of an account (`auth`, `cookie`, `accounts`, `sso`), strict
+//! this order: connection limit and header timeout ([`serve`]), metrics (`middleware`), the bearer token or
+//! session cookie of an account (`auth`, `cookie`, `accounts`, `sso`), load shedding for bulk writes
+//! (`shedding`), concurrency limit and deadline (`middleware`), strict
 //! extractors (`extract`), one handler in `routes/`, the port; an answer with records leaves a line
 //! in the audit trail first (`reading`, [`audit`]). Whatever fails on the way becomes an
 //! `ApiError` and leaves as a problem document (RFC 9457) whose code stands in [`codes`].
@@ -51,6 +52,7 @@ mod request_id;
 mod routes;
 mod search;
 mod serve;
+mod shedding;
 mod sso;
 mod state;
 mod tlog;
@@ -79,10 +81,11 @@ pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::{Outbound, OutboundError};
 pub use pages::{Pages, with_pages};
 pub use port::{
-    BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
+    Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
 };
+pub use proof::{ProofPort, StateValue};
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
     Holder, KeptRecord, LabelTable, Opened, OutstandingErasures, Partner, Pending, PendingPage,

@@ -24,7 +24,7 @@ pub type PortFuture<'a, T> = BoxFuture<'a, Result<T, NodeError>>;
 /// One node on one channel, as the HTTP interface sees it.
 ///
 /// Methods must not block the calling thread and must answer in bounded time by themselves.
-pub trait NodePort: Send + Sync + 'static {
+pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Genesis hash of the channel.
     fn channel(&self) -> Hash;
 
@@ -129,6 +129,20 @@ pub trait NodePort: Send + Sync + 'static {
 
     /// Whether the node can serve.
     fn health(&self) -> Health;
+
+    /// Returns the counts by which writes are shed. Called for each write request, so it must be cheap.
+    fn backlog(&self) -> Backlog;
+}
+
+/// Counts of a node's transactions on one channel.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Backlog {
+    /// Number of transactions that wait at the node; at the leader, including those that followers forwarded.
+    pub unfinished: u64,
+    /// Number of transactions that stopped waiting since the node started.
+    pub finished: u64,
+    /// Number of transactions that the node's own clients submitted since the node started.
+    pub submitted: u64,
 }
 
 /// Why the node did not do what was asked.

@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
-    aeo,
+    aeo, cbor,
     commitment::Disclosure,
     hash::Hash,
     proof::{MAX_BUNDLE_BYTES, ProofBundle},
@@ -24,6 +24,29 @@ use crate::{
 
 /// Media type of a `.precinto` file (docs/FORMATS.md).
 pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
+
+/// Direct state reads, with which a proof request finds its keys without a contract call.
+pub trait ProofPort {
+    /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None` if
+    /// there is none or it cannot be read; the caller then runs the contract's query, which reports why.
+    fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue>;
+}
+
+/// A value of a contract's state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StateValue {
+    /// The stored bytes.
+    pub value: Vec<u8>,
+    /// Height of the state that was read.
+    pub height: u64,
+}
+
+/// Looks up a normalized number in the contract's index. Returns the operator's tag and the height read.
+pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
+    let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
+    let found = node.state_value(aeo::CONTRACT, &key)?;
+    Some((cbor::decode(&found.value).ok()?, found.height))
+}
 
 /// Format of the requested proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]

@@ -1,23 +1,35 @@
 //! Proof bundles in the place of answers.
 
 use axum::http::header;
-use precinto_api::ProofOf;
+use precinto_api::{ProofOf, ProofPort, StateValue};
 use precinto_protocol::{
     aeo::{
         self, AsOf,
         query::{FindAnswer, FoundOperator},
     },
+    cbor,
     hash::Hash,
 };
 use serde_json::json;
 
 use crate::{
     aeo_queries::{authorization, tag},
-    fake::TIME_MS,
+    fake::{FakeNode, HEIGHT, TIME_MS},
     support::{AUDITOR, Api, api, transaction},
 };
 
 const OPERATOR: &str = "/v1/aeo/operators/uy-rut/21.403.302-0011?proof=bundle";
+
+/// Operator of the only number in the fake node's index.
+const INDEXED: Hash = Hash([6; 32]);
+
+impl ProofPort for FakeNode {
+    fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue> {
+        let key: [&[u8]; 3] = [aeo::NUMBER, b"uy-dna", b"UY-7"];
+        (contract == aeo::CONTRACT && components == key)
+            .then(|| StateValue { value: cbor::encode(&INDEXED), height: HEIGHT })
+    }
+}
 
 fn records(components: &[&[u8]]) -> ProofOf {
     let components = components.iter().map(|it| it.to_vec()).collect();
@@ -43,6 +55,21 @@ async fn an_operator_is_proven_with_its_whole_past() {
     for time in ["&effective=2026-01-01", "&known=5"] {
         api.get(&format!("{OPERATOR}{time}")).await.problem(400, "invalid-parameter");
     }
+}
+
+#[tokio::test]
+async fn a_number_is_proven_without_a_query_only_if_a_local_read_finds_it() {
+    let api = api();
+    api.node.answer("number", &Some(authorization("UY-7", "2027-01-01")));
+    let path = "/v1/aeo/numbers/uy-dna/uy-7?proof=bundle";
+    for (suffix, operator, queries) in [("", INDEXED, 0), ("&consistency=linearizable", tag(), 1)] {
+        assert_eq!(api.get(&format!("{path}{suffix}")).await.body, b"a bundle");
+        let expected = records(&[aeo::HISTORY, &operator.0, b"uy-dna", b"UY-7"]);
+        assert_eq!(api.node.seen().proofs.pop(), Some(vec![expected]));
+        assert_eq!(api.node.seen().queries.len(), queries);
+    }
+    api.node.answer("number", &None::<aeo::StandingAuthorization>);
+    api.get("/v1/aeo/numbers/uy-dna/UY-8?proof=bundle").await.problem(404, "unknown-authorization");
 }
 
 #[tokio::test]
