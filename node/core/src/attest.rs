@@ -15,7 +15,7 @@
 //! any one size, this node goes on; by half, it signs nothing until a majority backs it again, or fewer than
 //! half contradict it because a node was replaced; by more, it halts.
 
-use std::{mem, sync::Arc};
+use std::{collections::BTreeMap, mem, sync::Arc};
 
 use precinto_protocol::{
     block::{Origin, SignedHeader},
@@ -99,6 +99,7 @@ pub enum Notice {
 /// A checkpoint that is signed and not yet safe.
 pub struct Draft {
     signed: SignedCheckpoint,
+    block: BlockSummary,
     ledger: Ledger,
 }
 
@@ -112,20 +113,24 @@ impl Draft {
         let stored = stored(&self.signed);
         self.ledger.save_own_checkpoint(&stored)?;
         prune(&self.ledger, &stored)?;
-        Ok(Saved(self.signed))
+        Ok(Saved(self.signed, self.block))
     }
 }
 
 /// A checkpoint of this node that no power failure can make it forget.
-pub struct Saved(SignedCheckpoint);
+pub struct Saved(SignedCheckpoint, BlockSummary);
 
 /// Attestation under way.
 pub struct Attestation {
     parts: Attester,
     nodes: Arc<Vec<Node>>,
+    /// Parsed attestation keys of the active nodes.
+    keys: BTreeMap<NodeId, PublicKey>,
     compare: Compare,
     /// What this node signed last, perhaps before a restart.
     newest: Option<SignedCheckpoint>,
+    /// The block of `newest`, unless that was signed before a restart.
+    newest_block: Option<BlockSummary>,
     /// Nothing is signed while no majority can form on either side.
     suspended: bool,
     halted: bool,
@@ -140,13 +145,23 @@ impl Attestation {
     pub fn new(parts: Attester, nodes: Arc<Vec<Node>>) -> Result<Attestation, StorageError> {
         let mut compare = Compare::new(parts.member.clone(), &nodes);
         let newest = recall(&parts, &nodes, &mut compare)?;
-        let (suspended, halted, notices) = (false, false, Vec::new());
-        Ok(Attestation { parts, nodes, compare, newest, suspended, halted, notices })
+        Ok(Attestation {
+            parts,
+            keys: attestation_keys(&nodes),
+            nodes,
+            compare,
+            newest,
+            newest_block: None,
+            suspended: false,
+            halted: false,
+            notices: Vec::new(),
+        })
     }
 
     /// These are the registry's nodes from now on. A dispute may be over when a node is replaced.
     pub fn set_nodes(&mut self, nodes: Arc<Vec<Node>>) {
         self.compare.set_nodes(&nodes);
+        self.keys = attestation_keys(&nodes);
         self.nodes = nodes;
         self.judge();
     }
@@ -175,7 +190,15 @@ impl Attestation {
         let ledger = self.parts.ledger.get();
         let Some(Head { mut block, .. }) = ledger.head() else { return Ok(None) };
         if !quiet {
-            block = first_of_slot(&ledger.view(), block)?;
+            let view = ledger.view();
+            // The slot is signed already, unless another ledger has taken this one's place since.
+            if let Some(signed) = &self.newest_block
+                && !opens_slot(signed, &block)
+                && view.summary(signed.height)?.as_ref() == Some(signed)
+            {
+                return Ok(None);
+            }
+            block = first_of_slot(&view, block)?;
         }
         if mutated("sign-below") && block.height % 2 == 1 {
             block = ledger.view().summary(block.height.saturating_sub(2))?.unwrap_or(block);
@@ -186,7 +209,7 @@ impl Attestation {
         let done = self.newest.map_or(checkpoint.size == 0, |newest| {
             newest.checkpoint == checkpoint || !quiet && checkpoint.size < newest.checkpoint.size
         });
-        Ok((!done).then(|| Draft { signed: self.sign(checkpoint, time_s), ledger }))
+        Ok((!done).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
     }
 
     /// Leaves of the log that are attested: that as many members signed as the channel asks for.
@@ -211,8 +234,9 @@ impl Attestation {
             self.halt(format!("this node contradicts its own earlier checkpoint: {error}"));
             return Ok(None);
         }
-        let Some(Saved(signed)) = written(saved)? else { return Ok(None) };
+        let Some(Saved(signed, block)) = written(saved)? else { return Ok(None) };
         self.newest = Some(signed);
+        self.newest_block = Some(block);
         self.parts.provable.cosigned(&signed)?;
         self.prove_with(&signed)?;
         Ok(Some(signed))
@@ -223,12 +247,11 @@ impl Attestation {
     /// # Errors
     /// Those of storage, after which the node must end.
     pub fn hear(&mut self, signed: SignedCheckpoint, from: NodeId) -> Result<(), StorageError> {
-        let node = self.nodes.iter().find(|node| node.id == signed.node && node.is_active());
-        let key = node.and_then(|node| PublicKey::from_bytes(&node.attestation_key).ok());
+        let key = self.keys.get(&signed.node);
         let origin = self.parts.origin;
         let ours = signed.checkpoint.genesis == origin.channel
             && signed.checkpoint.epoch == u64::from(origin.epoch);
-        let by_other = signed.node != self.parts.node && key.is_some_and(|key| signed.verify(&key));
+        let by_other = signed.node != self.parts.node && key.is_some_and(|key| signed.verify(key));
         if !ours || !by_other {
             self.dropped("bad-checkpoint", from);
             return Ok(());
@@ -403,6 +426,12 @@ impl Attestation {
     fn dropped(&mut self, kind: &'static str, node: NodeId) {
         self.notices.push(Notice::Dropped { kind, node });
     }
+}
+
+/// Parses the attestation keys of the active nodes. A node with an invalid key is left out.
+fn attestation_keys(nodes: &[Node]) -> BTreeMap<NodeId, PublicKey> {
+    let key = |node: &Node| Some((node.id, PublicKey::from_bytes(&node.attestation_key).ok()?));
+    nodes.iter().filter(|node| node.is_active()).filter_map(key).collect()
 }
 
 /// The first block of the slot of `block`, as far back as the ledger goes.

@@ -38,9 +38,11 @@ pub(crate) fn first_block(
     reaches: impl Fn(&BlockSummary) -> bool,
 ) -> Result<Option<BlockSummary>, StorageError> {
     let Some(head) = view.head()?.map(|head| head.block).filter(&reaches) else { return Ok(None) };
-    let (mut low, mut first) = (0, head);
+    let (mut low, mut first, mut step) = (0, head, 1_u64);
     while low < first.height {
-        let middle = low + (first.height - low) / 2;
+        // Peers sign recent blocks: search back from the head in doubling steps, then bisect.
+        let middle = (low + (first.height - low) / 2).max(first.height.saturating_sub(step));
+        step = step.saturating_mul(2);
         match view.summary(middle)? {
             Some(block) if reaches(&block) => first = block,
             // A ledger that came by snapshot lacks the oldest blocks.

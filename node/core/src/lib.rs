@@ -51,6 +51,7 @@ pub mod provable;
 pub mod prove;
 pub mod recovery;
 pub mod replay;
+pub mod retained;
 mod whole;
 
 pub use event::EventRecord;

@@ -20,7 +20,7 @@ use precinto_protocol::{
 };
 use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
-use crate::{attest::opens_slot, prove::Question};
+use crate::{attest::opens_slot, prove::Question, retained::Retained};
 
 /// States that wait for signatures, at most. When there are more, every other one is dropped.
 const MAX_WAITING: usize = 64;
@@ -44,7 +44,7 @@ pub struct Version {
 #[derive(Clone)]
 pub struct SignedVersion {
     /// The ledger.
-    pub version: Version,
+    pub version: Arc<Retained>,
     /// Signatures of its log, one per node.
     pub cosignatures: Vec<SignedCheckpoint>,
 }
@@ -55,7 +55,7 @@ pub struct Provable(Arc<Mutex<Kept>>);
 
 #[derive(Default)]
 struct Kept {
-    newest: Option<Version>,
+    newest: Option<Arc<Retained>>,
     /// Ascending.
     waiting: VecDeque<SignedVersion>,
     proven: Option<SignedVersion>,
@@ -63,15 +63,20 @@ struct Kept {
     early: BTreeMap<NodeId, SignedCheckpoint>,
     /// Nodes that signed another history: their signatures show nothing.
     distrusted: BTreeSet<NodeId>,
+    /// Versions to drop once the lock is released. Empty outside [`Provable::update`].
+    released: Vec<Arc<Retained>>,
 }
 
 impl Provable {
     /// Another ledger took the old one's place.
     pub fn replaced(&self, version: Version) {
-        let mut kept = self.kept();
-        *kept = Kept { distrusted: mem::take(&mut kept.distrusted), ..Kept::default() };
-        drop(kept);
-        self.executed(version);
+        let old = self.update(|kept| {
+            let distrusted = mem::take(&mut kept.distrusted);
+            let old = mem::replace(kept, Kept { distrusted, ..Kept::default() });
+            kept.executed(version);
+            old
+        });
+        drop(old);
     }
 
     /// Signatures of this node count no more.
@@ -95,15 +100,7 @@ impl Provable {
 
     /// A block was executed.
     pub fn executed(&self, version: Version) {
-        let mut kept = self.kept();
-        let before = kept.newest.as_ref().map(|newest| newest.block.clone());
-        if before.is_none_or(|before| opens_slot(&before, &version.block)) {
-            kept.wait(version.clone());
-        }
-        let oldest = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
-        kept.proven.take_if(|proven| proven.version.block.height < oldest);
-        kept.waiting.retain(|waiting| waiting.version.block.height >= oldest);
-        kept.newest = Some(version);
+        self.update(|kept| kept.executed(version));
     }
 
     /// A node signed this node's root at a size.
@@ -111,20 +108,89 @@ impl Provable {
     /// # Errors
     /// Those of storage.
     pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+        self.update(|kept| kept.cosigned(signed))
+    }
+
+    /// Whether what can be proven of `question` is what the newest state holds.
+    ///
+    /// # Errors
+    /// Those of storage.
+    pub fn is_current(&self, question: &Question) -> Result<bool, StorageError> {
+        let kept = self.kept();
+        let (Some(newest), Some(proven)) = (&kept.newest, &kept.proven) else { return Ok(false) };
+        if Arc::ptr_eq(newest, &proven.version) {
+            return Ok(true);
+        }
+        let (newest, proven) = (newest.clone(), proven.version.clone());
+        drop(kept);
+        match question {
+            Question::Records(prefix) => {
+                Ok(newest.trie.prefix_hash(prefix) == proven.trie.prefix_hash(prefix))
+            }
+            Question::Transaction(id) => {
+                let executed = |version: &Retained| version.view.outcome(&id.0);
+                Ok(executed(&proven)?.is_some() || executed(&newest)?.is_none())
+            }
+        }
+    }
+
+    /// The newest version that more than half of the members signed.
+    pub fn proven(&self) -> Option<SignedVersion> {
+        self.kept().proven.clone()
+    }
+
+    /// Returns the version of the last executed block, signed or not.
+    pub fn newest(&self) -> Option<Arc<Retained>> {
+        self.kept().newest.clone()
+    }
+
+    /// Runs `change` under the lock, then drops the versions that it released. Dropping a version frees
+    /// tree nodes and a database snapshot, for which other threads must not wait.
+    fn update<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> T {
         let mut kept = self.kept();
-        if kept.distrusted.contains(&signed.node) {
+        let result = change(&mut kept);
+        let released = mem::take(&mut kept.released);
+        drop(kept);
+        drop(released);
+        result
+    }
+
+    fn kept(&self) -> MutexGuard<'_, Kept> {
+        // A panic under the lock is a broken invariant and ends the process.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Kept {
+    fn executed(&mut self, version: Version) {
+        let version = Retained::new(version);
+        let before = self.newest.replace(version.clone());
+        if before.as_ref().is_none_or(|before| opens_slot(&before.block, &version.block)) {
+            self.wait(&version);
+        }
+        self.released.extend(before);
+        let oldest = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
+        let is_expired = |it: &SignedVersion| it.version.block.height < oldest;
+        let proven = self.proven.take_if(|proven| is_expired(proven));
+        let waiting = self.waiting.partition_point(is_expired);
+        let expired = proven.into_iter().chain(self.waiting.drain(..waiting));
+        self.released.extend(expired.map(|it| it.version));
+    }
+
+    fn cosigned(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+        if self.distrusted.contains(&signed.node) {
             return Ok(());
         }
         let size = signed.checkpoint.size;
-        match kept.newest.clone() {
-            Some(newest) if newest.block.log_size == size => kept.wait(newest),
+        match self.newest.clone() {
+            Some(newest) if newest.block.log_size == size => self.wait(&newest),
             Some(newest) if newest.block.log_size < size => {
-                kept.early.insert(signed.node, *signed);
+                self.early.insert(signed.node, *signed);
                 return Ok(());
             }
             _ => {}
         }
-        let Kept { waiting, proven, .. } = &mut *kept;
+        let Kept { waiting, proven, .. } = self;
         let place = waiting.iter().position(|it| it.version.block.log_size == size);
         let known = match place {
             Some(place) => &mut waiting[place],
@@ -139,44 +205,14 @@ impl Provable {
         if let Some(place) = place
             && known.is_proven()?
         {
-            let signed = kept.waiting.drain(..=place).next_back();
-            kept.proven = signed;
+            let older = self.proven.take().into_iter().chain(self.waiting.drain(..place));
+            self.released.extend(older.map(|it| it.version));
+            self.proven = self.waiting.pop_front();
         }
         Ok(())
     }
 
-    /// Whether what can be proven of `question` is what the newest state holds.
-    ///
-    /// # Errors
-    /// Those of storage.
-    pub fn is_current(&self, question: &Question) -> Result<bool, StorageError> {
-        let kept = self.kept();
-        let (Some(newest), Some(proven)) = (&kept.newest, &kept.proven) else { return Ok(false) };
-        let proven = &proven.version;
-        match question {
-            Question::Records(prefix) => {
-                Ok(newest.trie.prefix_hash(prefix) == proven.trie.prefix_hash(prefix))
-            }
-            Question::Transaction(id) => {
-                let executed = |version: &Version| version.view.outcome(&id.0);
-                Ok(executed(proven)?.is_some() || executed(newest)?.is_none())
-            }
-        }
-    }
-
-    /// The newest version that more than half of the members signed.
-    pub fn proven(&self) -> Option<SignedVersion> {
-        self.kept().proven.clone()
-    }
-
-    fn kept(&self) -> MutexGuard<'_, Kept> {
-        // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Kept {
-    fn wait(&mut self, version: Version) {
+    fn wait(&mut self, version: &Arc<Retained>) {
         let size = version.block.log_size;
         let newer = |it: &SignedVersion| it.version.block.log_size < size;
         if !self.proven.iter().chain(self.waiting.back()).all(newer) {
@@ -184,14 +220,17 @@ impl Kept {
         }
         if self.waiting.len() >= MAX_WAITING {
             let mut keep = false;
-            self.waiting.retain(|_| {
+            self.waiting.retain(|it| {
                 keep = !keep;
+                if !keep {
+                    self.released.push(it.version.clone());
+                }
                 keep
             });
         }
         let mut cosignatures: Vec<_> = mem::take(&mut self.early).into_values().collect();
         cosignatures.retain(|signed| signed.checkpoint.size == size);
-        self.waiting.push_back(SignedVersion { version, cosignatures });
+        self.waiting.push_back(SignedVersion { version: version.clone(), cosignatures });
     }
 }
 
@@ -204,7 +243,7 @@ pub(crate) fn signer_set(view: &LedgerView) -> Result<SignerSet, StorageError> {
 impl SignedVersion {
     /// Whether more than half of the members signed it.
     fn is_proven(&self) -> Result<bool, StorageError> {
-        let signers = signer_set(&self.version.view)?;
+        let signers = self.version.signers()?;
         let signer = |signed: &SignedCheckpoint| signers.signer(signed.node);
         let members = self.cosignatures.iter().filter_map(signer).map(|it| &it.member);
         Ok(members.collect::<BTreeSet<_>>().len() >= signers.majority())

@@ -21,6 +21,7 @@ use precinto_storage::{LedgerView, MAX_READ_ITEMS, StorageError};
 use crate::{
     log_path,
     provable::{Provable, SignedVersion, signer_set},
+    retained::cached,
 };
 
 /// Records that one proof may list.
@@ -97,6 +98,19 @@ impl SignedVersion {
     /// # Errors
     /// See [`ProveError`].
     pub fn prove(&self, questions: &[Question]) -> Result<ProofBundle, ProveError> {
+        Ok(self.bundle(questions)?.0)
+    }
+
+    /// Returns the encoding of the bundle that [`SignedVersion::prove`] returns.
+    ///
+    /// # Errors
+    /// See [`ProveError`].
+    pub fn prove_encoded(&self, questions: &[Question]) -> Result<Vec<u8>, ProveError> {
+        Ok(self.bundle(questions)?.1)
+    }
+
+    /// Builds the bundle and its encoding.
+    fn bundle(&self, questions: &[Question]) -> Result<(ProofBundle, Vec<u8>), ProveError> {
         let mut claims = Vec::with_capacity(questions.len());
         let mut room = MAX_BUNDLE_BYTES;
         for question in questions {
@@ -107,10 +121,11 @@ impl SignedVersion {
         }
         let bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
         // Room was made for what is on record alone, not for what proves it.
-        if bundle.encode().len() > MAX_BUNDLE_BYTES {
+        let file = bundle.encode();
+        if file.len() > MAX_BUNDLE_BYTES {
             return Err(ProveError::TooLarge);
         }
-        Ok(bundle)
+        Ok((bundle, file))
     }
 
     /// The seal of the signer set that this version asks for, if it asks for another one.
@@ -123,9 +138,8 @@ impl SignedVersion {
 
     /// The checkpoint with one signature per member.
     fn head(&self) -> Result<Head, ProveError> {
-        let size = self.version.block.log_size;
-        let (block, path) = self.leaf(size - 1)?;
-        let signers = signer_set(&self.version.view)?;
+        let unsigned = cached(&self.version.unsigned_head, || self.unsigned_head())?;
+        let signers = self.version.signers()?;
         let mut signed = self.cosignatures.clone();
         signed.sort_by_key(|signed| signed.node);
         let mut members: Vec<&MemberId> = Vec::new();
@@ -136,7 +150,14 @@ impl SignedVersion {
             first
         });
         let cosignatures = signed.iter().map(Cosignature::from).collect();
-        Ok(Head { size, cosignatures, block: cbor::decode(&block)?, path })
+        Ok(Head { cosignatures, ..unsigned.clone() })
+    }
+
+    /// Reads the last block's leaf and its inclusion path.
+    fn unsigned_head(&self) -> Result<Head, ProveError> {
+        let size = self.version.block.log_size;
+        let (block, path) = self.leaf(size - 1)?;
+        Ok(Head { size, cosignatures: Vec::new(), block: cbor::decode(&block)?, path })
     }
 
     /// A leaf of the log and its inclusion path.
@@ -215,8 +236,11 @@ impl SignedVersion {
 
     /// All seals since the genesis.
     fn seals(&self) -> Result<Vec<Seal>, ProveError> {
-        let entries = log_entries(&self.version.view, &RegistryKey::seals())?;
-        entries.iter().map(|entry| Ok(cbor::decode(&entry.payload)?)).collect()
+        let read = || -> Result<Vec<Seal>, ProveError> {
+            let entries = log_entries(&self.version.view, &RegistryKey::seals())?;
+            entries.iter().map(|entry| Ok(cbor::decode(&entry.payload)?)).collect()
+        };
+        cached(&self.version.seals, read).cloned()
     }
 }
 
@@ -252,14 +276,16 @@ pub(crate) fn log_entries(
 #[cfg(test)]
 mod tests {
     use precinto_protocol::{
+        checkpoint::{Checkpoint, SignedCheckpoint},
         leaf::{LEAF_VERSION, LeafKind},
         log::{Frontier, leaf_hash},
+        registry::{ContractEntry, Signer, SignerSet},
         state::{Entry, Trie},
     };
     use precinto_storage::{BlockBatch, BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};
 
     use super::*;
-    use crate::provable::Version;
+    use crate::{provable::Version, retained::Retained};
 
     fn leaf() -> BlockLeaf {
         BlockLeaf {
@@ -315,8 +341,42 @@ mod tests {
             membership: Vec::new(),
         };
         ledger.commit_block(&batch).unwrap();
-        let version = Version { block, trie, view: ledger.view() };
+        let version = Retained::new(Version { block, trie, view: ledger.view() });
         SignedVersion { version, cosignatures: Vec::new() }
+    }
+
+    #[test]
+    fn a_cached_head_shows_the_current_cosignatures() {
+        let signer = |node: u64| Signer { node, member: format!("m{node}"), key: [0; 32] };
+        let set =
+            SignerSet { version: 1, attest_members: None, signers: [1, 2].map(signer).into() };
+        let holding_set = || holding(&RegistryKey::signer_set(), cbor::encode(&set));
+        let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 1, root: Hash::ZERO };
+        let signed = |node| SignedCheckpoint { checkpoint, node, time_s: 1, signature: [0; 64] };
+        let questions = [Question::Records(RegistryKey::signer_set())];
+        let mut reused = holding_set();
+        for nodes in [vec![2], vec![1, 2], vec![1]] {
+            reused.cosignatures = nodes.iter().copied().map(signed).collect();
+            let fresh =
+                SignedVersion { cosignatures: reused.cosignatures.clone(), ..holding_set() };
+            let bundle = fresh.prove(&questions).unwrap();
+            assert_eq!(
+                bundle.head.cosignatures.iter().map(|it| it.node).collect::<Vec<_>>(),
+                nodes
+            );
+            assert_eq!(reused.prove_encoded(&questions).unwrap(), bundle.encode());
+        }
+    }
+
+    #[test]
+    fn contract_ids_are_cached_per_version_and_name() {
+        for id in [7, 8] {
+            let (name, policies) = ("aeo".into(), Vec::new());
+            let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
+            let signed = holding(&RegistryKey::contract("aeo").unwrap(), cbor::encode(&entry));
+            let found = ["aeo", "other", "aeo"].map(|it| signed.version.contract_id(it).unwrap());
+            assert_eq!(found, [Some(id), None, Some(id)]);
+        }
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Which states stay provable while members sign them one after the other.
 
+use std::sync::Arc;
+
 use precinto_core::{
     attest::SLOT_MS,
     provable::{Provable, Version},
@@ -143,6 +145,23 @@ fn however_many_wait_some_old_and_the_newest_can_still_be_signed() {
         world.signed(2, size);
     }
     assert_eq!(world.proven().unwrap().0, 1_000);
+}
+
+#[test]
+fn an_idle_node_retains_one_version() {
+    let world = World::new();
+    let mut versions = Vec::new();
+    let mut retained = |height| {
+        world.executed([height]);
+        versions.push(Arc::downgrade(&world.provable.newest().unwrap()));
+        world.signed(1, height);
+        if height >= 200 {
+            world.signed(2, height);
+        }
+        versions.iter().filter(|version| version.strong_count() > 0).count()
+    };
+    assert_eq!((1..200).map(&mut retained).max(), Some(64), "while too few members sign");
+    assert_eq!([200, 201].map(retained), [1, 1]);
 }
 
 #[test]

@@ -85,6 +85,10 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     json(&network, "br-rfb", &["aeo", "show", "uy-rut", RUT, "--proof", &path]);
     let (nobody, path) = file(&network, "nobody");
     json(&network, "cl-sna", &["aeo", "show", "uy-rut", UNKNOWN, "--proof", &path]);
+    let by_number = precinto_client::ProofOf::Authorization { member: "uy-dna", number: "uy-1" };
+    let bundle = network.client(VOTERS[0]).proof(by_number).await.unwrap();
+    let (number, _) = file(&network, "number");
+    std::fs::write(&number, bundle).unwrap();
     for node in network.ids() {
         network.kill(node);
     }
@@ -94,6 +98,7 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     assert!(said["signed_by"].as_array().unwrap().len() >= 3, "{said}");
     let stands = |said: &Value| said["proves"][0]["authorizations"][0]["standing"].clone();
     assert_eq!(stands(&said), "withdrawn");
+    assert_eq!(stands(&verified(&network, &number, &[])), "withdrawn");
     let before = verified(&network, &operator, &["--known", &valid_ms, "--check"]);
     assert_eq!(stands(&before), "valid");
     let said = verified(&network, &nobody, &["--operator", "uy-rut", UNKNOWN]);

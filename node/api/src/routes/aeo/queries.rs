@@ -12,6 +12,7 @@ use precinto_protocol::{
         query::{FindAnswer, FindQuery, FoundOperator, NumberQuery},
     },
     cbor,
+    hash::Hash,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -217,6 +218,14 @@ pub(crate) async fn number(
     let node = state.node.clone();
     let query = NumberQuery { member, number, as_of };
     let asked = json!({ "member": query.member, "number": query.number });
+    // A proof needs only the operator's tag, which the index of numbers has.
+    if let (Some(ProofParam::Bundle), ConsistencyParam::Local) = (params.proof, params.consistency)
+        && let Ok(number) = fields::number(&query.number)
+        && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
+    {
+        reading.record(asked, height, 1)?;
+        return prove_number(&*node, &operator, &query.member, &number).await;
+    }
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
@@ -224,11 +233,21 @@ pub(crate) async fn number(
     let names = names.reported(&state, &caller).await;
     if let Some(ProofParam::Bundle) = params.proof {
         let Authorization { operator, member, number, .. } = &authorization.authorization;
-        let what = vec![proof::of_authorization(operator, member, number)];
-        return proof::bundle(&*node, &format!("{member}-{number}"), what).await;
+        return prove_number(&*node, operator, member, number).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| aeo_now(at)));
     Ok(Json(NumberAnswer { authorization: names.standing(authorization), as_of }).into_response())
+}
+
+/// Responds with the proof of one authorization's history.
+async fn prove_number(
+    node: &dyn NodePort,
+    operator: &Hash,
+    member: &str,
+    number: &str,
+) -> Result<Response, ApiError> {
+    let what = vec![proof::of_authorization(operator, member, number)];
+    proof::bundle(node, &format!("{member}-{number}"), what).await
 }
 
 /// The present of a state: both times are its ledger time.

@@ -17,8 +17,10 @@ use precinto_storage::{
 };
 
 use precinto_core::{
-    attest::stored,
+    LedgerCell,
+    attest::{Attestation, Attester, stored},
     boundary::{Boundary, boundary},
+    provable::Provable,
 };
 
 use crate::node::halt::WritesStopped;
@@ -386,6 +388,42 @@ async fn while_a_snapshot_takes_the_ledgers_place_nothing_is_signed_and_nothing_
     world.cell.replace(world.place.ledger.clone());
     world.announce();
     assert_eq!(world.hear(2, second.size).await.checkpoint, second);
+}
+
+#[test]
+fn the_first_block_of_each_slot_is_signed() {
+    let mut place = Place::new();
+    place.per_slot = 3;
+    let attester = Attester {
+        node: SUBJECT,
+        member: "uy".into(),
+        origin: ORIGIN,
+        key: attestation_key(SUBJECT),
+        ledger: LedgerCell::new(place.ledger.clone()),
+        provable: Provable::default(),
+    };
+    let mut steps = Attestation::new(attester, Arc::new(nodes())).unwrap();
+    let mut heights = Vec::new();
+    for height in 1..=10 {
+        place.grow();
+        // A pause after block 4 has it signed in the middle of its slot.
+        if let Some(draft) = steps.draft(height == 4, 1).unwrap() {
+            heights.push(steps.saved(draft.save()).unwrap().unwrap().checkpoint.size / LEAVES);
+        }
+    }
+    assert_eq!(heights, [3, 4, 6, 9]);
+}
+
+#[test]
+fn a_boundary_is_found_at_any_distance_from_the_head() {
+    let mut place = Place::new();
+    for head in 1..=20 {
+        place.grow();
+        for height in 0..=head {
+            let found = boundary(&place.ledger.view(), height * LEAVES).unwrap();
+            assert!(matches!(found, Boundary::At(it) if it.height == height), "{height} of {head}");
+        }
+    }
 }
 
 /// A ledger of three blocks, and one that came by a snapshot of it and is one block ahead.

@@ -111,6 +111,8 @@ pub(super) struct Place {
     pub(super) ledger: Ledger,
     frontier: Frontier,
     next: u64,
+    /// Blocks in each slot. With 1, every block is signed immediately.
+    pub(super) per_slot: u64,
 }
 
 impl Place {
@@ -118,7 +120,8 @@ impl Place {
         let disk = MemoryDisk::new();
         let ledger = Ledger::create_in_memory(&disk, identity()).unwrap();
         let data = tempfile::tempdir().unwrap();
-        let mut place = Place { disk, data, ledger, frontier: Frontier::new(), next: 0 };
+        let mut place =
+            Place { disk, data, ledger, frontier: Frontier::new(), next: 0, per_slot: 1 };
         place.commit(0);
         place
     }
@@ -167,8 +170,7 @@ impl Place {
                 raft_index: height,
                 raft_term: 1,
                 content: Hash([height as u8; 32]),
-                // Each is the first of its slot, and signed at once.
-                time_ms: height * SLOT_MS,
+                time_ms: height / self.per_slot * SLOT_MS,
                 state_root: Hash::ZERO,
                 log_size: self.frontier.size(),
                 log_root: self.frontier.root(),

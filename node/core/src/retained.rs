@@ -1,0 +1,83 @@
+//! A version of the ledger with the values that all of its readers need, each read at most once.
+
+use std::{
+    collections::BTreeMap,
+    ops::Deref,
+    sync::{Arc, Mutex, OnceLock, PoisonError},
+};
+
+use precinto_execution::{Registry, ViewError};
+use precinto_protocol::{
+    proof::{Head, Seal},
+    registry::SignerSet,
+};
+use precinto_storage::StorageError;
+
+use crate::{
+    StatePort,
+    provable::{Version, signer_set},
+};
+
+/// A [`Version`] that requests share. A version never changes, so its cached values never expire.
+pub struct Retained {
+    version: Version,
+    signers: OnceLock<SignerSet>,
+    /// Ids of the active contracts that were requested, by name.
+    contracts: Mutex<BTreeMap<String, u32>>,
+    /// All seals since the genesis.
+    pub(crate) seals: OnceLock<Vec<Seal>>,
+    /// The head of a proof without its cosignatures, which change as nodes sign.
+    pub(crate) unsigned_head: OnceLock<Head>,
+}
+
+impl Retained {
+    pub(crate) fn new(version: Version) -> Arc<Retained> {
+        Arc::new(Retained {
+            version,
+            signers: OnceLock::new(),
+            contracts: Mutex::default(),
+            seals: OnceLock::new(),
+            unsigned_head: OnceLock::new(),
+        })
+    }
+
+    /// Returns the id of the contract `name`; `None` if no such contract is active.
+    ///
+    /// # Errors
+    /// [`ViewError`] if the registry cannot be read.
+    pub fn contract_id(&self, name: &str) -> Result<Option<u32>, ViewError> {
+        let contracts = || self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(id) = contracts().get(name) {
+            return Ok(Some(*id));
+        }
+        let state = StatePort(self.view.clone());
+        let id = Registry::new(&state).contract(name)?.map(|contract| contract.id);
+        // Unknown names are not cached: clients choose them.
+        contracts().extend(id.map(|id| (name.to_owned(), id)));
+        Ok(id)
+    }
+
+    /// Returns the signer set in force.
+    pub(crate) fn signers(&self) -> Result<&SignerSet, StorageError> {
+        cached(&self.signers, || signer_set(&self.view))
+    }
+}
+
+impl Deref for Retained {
+    type Target = Version;
+
+    fn deref(&self) -> &Version {
+        &self.version
+    }
+}
+
+/// Returns the value of `cell`, which `read` fills if it is empty. Errors are not cached.
+pub(crate) fn cached<T, E>(
+    cell: &OnceLock<T>,
+    read: impl FnOnce() -> Result<T, E>,
+) -> Result<&T, E> {
+    match cell.get() {
+        Some(value) => Ok(value),
+        None => read().map(|value| cell.get_or_init(|| value)),
+    }
+}
