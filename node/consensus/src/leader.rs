@@ -22,7 +22,7 @@ use crate::{
     mutated::mutated,
     replica::Replica,
     settings::{
-        EMPTY_BLOCK_AFTER_MS, MAX_PROPOSALS_IN_FLIGHT, MAX_UNAPPLIED_ENTRIES,
+        EMPTY_BLOCK_AFTER_MS, MAX_FILL_MS, MAX_PROPOSALS_IN_FLIGHT, MAX_UNAPPLIED_ENTRIES,
         MAX_UNCOMMITTED_BYTES, SLOW_LINK_TICKS,
     },
 };
@@ -44,7 +44,7 @@ pub(crate) struct Stall {
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Proposes as many blocks as the adaptive rule allows: at once when nothing is in flight,
+    /// Proposes as many blocks as the adaptive rule allows: at once when every block is executed,
     /// otherwise only full batches, so that a loaded leader makes few large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
@@ -66,13 +66,19 @@ impl<L: LogStore> Replica<L> {
             return false;
         }
         match self.chain.blocks_above(raft.raft_log.committed) {
-            0 => !self.queue.is_empty() || self.ledger_time_is_old(),
-            in_flight => in_flight < MAX_PROPOSALS_IN_FLIGHT && self.queue.fills_a_batch(),
+            in_flight if self.queue.fills_a_batch() => in_flight < MAX_PROPOSALS_IN_FLIGHT,
+            0 if self.queue.is_empty() => self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS),
+            // A block would only wait for the apply thread, so the batch can still grow at no cost.
+            0 => {
+                self.chain.blocks_above(self.applied.index) == 0
+                    || self.last_block_is_older_than(MAX_FILL_MS)
+            }
+            _ => false,
         }
     }
 
-    fn ledger_time_is_old(&self) -> bool {
-        self.now_ms >= self.chain.last().time_ms.saturating_add(EMPTY_BLOCK_AFTER_MS)
+    fn last_block_is_older_than(&self, ms: u64) -> bool {
+        self.now_ms >= self.chain.last().time_ms.saturating_add(ms)
     }
 
     fn propose_block(&mut self, transactions: Vec<Vec<u8>>) {

@@ -47,6 +47,10 @@ pub const MAX_TRANSACTION_BYTES: usize = 128 * 1024;
 /// resend.
 pub const BATCH_BYTES: usize = 256 * 1024;
 
+/// Milliseconds after a block for which the leader holds back a partial batch, because it has not executed
+/// that block yet.
+pub const MAX_FILL_MS: u64 = 250;
+
 /// Own blocks proposed and not yet committed: enough to keep disks and links busy at once.
 pub const MAX_PROPOSALS_IN_FLIGHT: usize = 8;
 
