@@ -7,7 +7,9 @@ use std::{sync::Arc, time::Duration};
 
 use minicbor::{Decode, Encode};
 use precinto_consensus::Status;
-use precinto_execution::{Admission, AdmissionError, KeyCache, Registry, ViewError};
+use precinto_execution::{
+    Admission, AdmissionError, KeyCache, Registry, ViewError, precheck, precheck_decoded,
+};
 use precinto_protocol::{
     hash::Hash,
     identity::{MemberId, NodeId},
@@ -169,6 +171,11 @@ impl Intake {
         }
     }
 
+    /// See [`Pending::linger`].
+    pub fn linger(&self) -> Duration {
+        self.pending.linger()
+    }
+
     /// Delays resends, because transactions are slow in transit.
     pub fn postpone(&self, by: Duration) {
         self.pending.postpone(by);
@@ -225,20 +232,26 @@ struct Desk<'a> {
 
 impl Desk<'_> {
     fn accept(&mut self, bytes: Vec<u8>) -> Result<TransactionId, IntakeError> {
-        let Intake { pending, budgets, .. } = self.intake;
+        let Intake { pending, budgets, keys, .. } = self.intake;
         // Before the signature is checked, which is what a flood would cost most. What is no
         // transaction, or nobody's, is admission's to explain.
-        let author = self.author(&bytes)?;
-        if let Some((id, member)) = &author
-            && !pending.contains(id)
-            && !budgets.allows(member, &self.shares, self.now)
-        {
-            return Err(IntakeError::OverBudget(member.clone()));
-        }
-        let admitted = self.admission.admit(&bytes);
+        let (item, author) = match Transaction::decode(&bytes) {
+            Ok(transaction) => {
+                let id = transaction.id();
+                let member = self.admission.member(&transaction.statement.key_id())?;
+                if let Some(member) = &member
+                    && !pending.contains(&id)
+                    && !budgets.allows(member, &self.shares, self.now)
+                {
+                    return Err(IntakeError::OverBudget(member.clone()));
+                }
+                (precheck_decoded(&bytes, transaction, id, keys), member.map(|member| (id, member)))
+            }
+            Err(_) => (precheck(&bytes, keys), None),
+        };
+        let admitted = self.admission.admit_prechecked(item);
         let transaction = admitted.map_err(|refused| self.unless_known(refused, &bytes))?;
-        let id = transaction.id();
-        let (_, member) = author.expect("an admitted transaction has an author");
+        let (id, member) = author.expect("an admitted transaction has an author");
         if pending.contains(&id) {
             return Ok(id);
         }
@@ -253,13 +266,6 @@ impl Desk<'_> {
             Err(Full::Node) => Err(IntakeError::Busy),
             Err(Full::Member) => Err(IntakeError::OverBudget(member)),
         }
-    }
-
-    /// Id and author's member of an encoded transaction, if it has them.
-    fn author(&mut self, bytes: &[u8]) -> Result<Option<(TransactionId, MemberId)>, ViewError> {
-        let Ok(transaction) = Transaction::decode(bytes) else { return Ok(None) };
-        let member = self.admission.member(&transaction.statement.key_id())?;
-        Ok(member.map(|member| (transaction.id(), member)))
     }
 
     /// What has expired by now but is known here is a late retry: its status, which may be

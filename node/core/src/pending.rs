@@ -28,6 +28,12 @@ const RESEND_AFTER: Duration = Duration::from_secs(10);
 /// How long the leader has no room for what it put off (its member's share is used up).
 const PUT_OFF: Duration = Duration::from_secs(1);
 
+/// Unfinished transactions from which a node counts as loaded, and gathers new ones before it sends them.
+const LOADED_FROM: usize = 16;
+
+/// Longest time for which new transactions are gathered.
+const MAX_LINGER: Duration = Duration::from_millis(25);
+
 /// An accepted transaction.
 pub struct Accepted {
     /// Its id.
@@ -58,6 +64,8 @@ struct State {
     members: BTreeMap<MemberId, usize>,
     unsent: Vec<TransactionId>,
     next_sequence: u64,
+    /// Ledger times of the two newest blocks, the newest last.
+    block_times_ms: [u64; 2],
     expired: BTreeSet<TransactionId>,
     expired_order: VecDeque<TransactionId>,
 }
@@ -120,6 +128,23 @@ impl Pending {
         self.state().entries.len()
     }
 
+    /// How many have ended since the start.
+    pub fn finished(&self) -> u64 {
+        let state = self.state();
+        state.next_sequence - state.entries.len() as u64
+    }
+
+    /// How long new transactions should be gathered, so that one message carries many. Zero unless the node
+    /// is loaded. Under load it is a quarter of the interval between blocks, which fits any machine's speed.
+    pub fn linger(&self) -> Duration {
+        let state = self.state();
+        if state.entries.len() - state.unsent.len().min(state.entries.len()) < LOADED_FROM {
+            return Duration::ZERO;
+        }
+        let [before_ms, newest_ms] = state.block_times_ms;
+        (Duration::from_millis(newest_ms.saturating_sub(before_ms)) / 4).min(MAX_LINGER)
+    }
+
     /// A block was executed: these are finished, and those that expire before its time, too.
     /// Returns the expired ones.
     pub fn finish(
@@ -128,6 +153,9 @@ impl Pending {
         time_ms: u64,
     ) -> Vec<TransactionId> {
         let mut state = self.state();
+        if time_ms != state.block_times_ms[1] {
+            state.block_times_ms = [state.block_times_ms[1], time_ms];
+        }
         for id in executed {
             if let Some(entry) = state.remove(&id) {
                 state.by_expiry.remove(&(entry.expires_ms, id));
@@ -275,6 +303,22 @@ mod tests {
         let bytes = vec![id.0.as_bytes()[0]];
         let accepted = Accepted { id, bytes, expires_ms, member: "uy-dna".into() };
         pending.insert(accepted, MAX_PENDING)
+    }
+
+    #[test]
+    fn only_a_loaded_node_gathers_and_never_for_long() {
+        let pending = Pending::default();
+        let block_at = |time_ms| pending.finish([].into_iter(), time_ms);
+        block_at(1_000);
+        block_at(1_040);
+        (0..16).for_each(|n| insert(&pending, id(n), u64::MAX).unwrap());
+        assert_eq!(pending.linger(), Duration::ZERO, "none of them is on its way yet");
+        pending.take_unsent(1, NOW);
+        assert_eq!(pending.linger(), Duration::from_millis(10));
+        block_at(60_000);
+        assert_eq!(pending.linger(), MAX_LINGER);
+        pending.finish([id(0)].into_iter(), 60_100);
+        assert_eq!((pending.linger(), pending.finished()), (Duration::ZERO, 1));
     }
 
     #[test]

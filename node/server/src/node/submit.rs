@@ -2,7 +2,10 @@
 //! ([`precinto_core::intake`]), with this node's clock, replica and network.
 
 use std::{
-    sync::{Arc, LazyLock},
+    sync::{
+        Arc, LazyLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -32,6 +35,9 @@ const RESEND_EVERY: Duration = Duration::from_millis(250);
 /// Part of each [`RESEND_EVERY`] that does not count toward a resend while a link is slow, so that
 /// resends come ten times later: the first copy is probably still in transit.
 const POSTPONE_BY: Duration = Duration::from_millis(225);
+
+/// Transactions of one request that are sent at once, because they fill a message themselves.
+pub(super) const ENOUGH_TO_SEND: usize = 32;
 
 /// Why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
@@ -65,6 +71,8 @@ impl SubmitError {
 #[derive(Clone)]
 pub(super) struct Submitter {
     inner: Arc<SubmitterParts>,
+    /// Whether a task is about to send the new transactions.
+    gathering: Arc<AtomicBool>,
 }
 
 /// What a [`Submitter`] is made of.
@@ -86,7 +94,7 @@ pub(super) struct SubmitterParts {
 impl Submitter {
     /// Of the node that owns these parts.
     pub(super) fn new(parts: SubmitterParts) -> Submitter {
-        Submitter { inner: Arc::new(parts) }
+        Submitter { inner: Arc::new(parts), gathering: Arc::default() }
     }
 
     /// Takes a client's transactions in and counts what becomes of them. Blocks for the signature
@@ -108,8 +116,24 @@ impl Submitter {
             return transactions.iter().map(|_| Err(stopped.into())).collect();
         }
         let answers = self.inner.intake.accept(transactions, now());
-        self.send(Due::New);
+        self.send_soon(answers.len());
         answers.into_iter().map(|answer| answer.map_err(SubmitError::from)).collect()
+    }
+
+    /// Sends `count` new transactions: at once, or under load together with those of the next requests.
+    fn send_soon(&self, count: usize) {
+        let linger = self.inner.intake.linger();
+        if linger.is_zero() || count >= ENOUGH_TO_SEND {
+            self.send(Due::New);
+        } else if !self.gathering.swap(true, Ordering::SeqCst) {
+            let submitter = self.clone();
+            tokio::spawn(async move {
+                tokio::time::sleep(linger).await;
+                // Cleared first, so that a transaction that comes too late starts the next task.
+                submitter.gathering.store(false, Ordering::SeqCst);
+                submitter.send(Due::New);
+            });
+        }
     }
 
     /// Sends what is due to where it is to go.

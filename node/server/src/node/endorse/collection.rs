@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use precinto_execution::Proposal;
+use precinto_execution::{KeyCache, Proposal};
 use precinto_protocol::{
     call::Signer,
     identity::{MemberId, NodeId},
@@ -131,14 +131,14 @@ impl Collection {
     }
 
     /// Takes in what `node` said; it is not asked again.
-    pub(super) fn answered(&mut self, node: NodeId, answer: Answer) {
+    pub(super) fn answered(&mut self, node: NodeId, answer: Answer, keys: &KeyCache) {
         let Some(index) = self.candidates.iter().position(|candidate| candidate.node == node)
         else {
             return;
         };
         let Candidate { signer, key, .. } = self.candidates.remove(index);
         match answer {
-            Answer::Endorsed(endorsement) if self.is_valid(&endorsement, &key) => {
+            Answer::Endorsed(endorsement) if self.is_valid(&endorsement, &key, keys) => {
                 self.missing.retain(|missing| missing.member != signer.member);
                 self.given.push((signer, endorsement));
             }
@@ -152,10 +152,10 @@ impl Collection {
         }
     }
 
-    fn is_valid(&self, endorsement: &Endorsement, key: &PublicKey) -> bool {
+    fn is_valid(&self, endorsement: &Endorsement, key: &PublicKey, keys: &KeyCache) -> bool {
         let statement = &self.proposal.transaction.statement;
         let digest = endorsement_digest(&statement.id(), statement.call().contract_version);
-        endorsement.key_id == key.key_id() && key.verify(digest.as_bytes(), &endorsement.signature)
+        endorsement.key_id == key.key_id() && keys.verify(key, digest.as_bytes(), &endorsement.signature)
     }
 
     /// Each member is named once, with the last it said.

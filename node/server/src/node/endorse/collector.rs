@@ -8,7 +8,7 @@ use std::{
 
 use futures::{StreamExt, future::join_all, stream};
 use minicbor::bytes::ByteVec;
-use precinto_core::StatePort;
+use precinto_core::{StatePort, pending::Pending};
 use precinto_execution::{Proposal, Registry, Simulation, SimulationError, ViewError};
 use precinto_network::{NetworkHandle, RequestError, RequestLane};
 use precinto_protocol::{
@@ -24,11 +24,13 @@ use super::{
     Endorser, Present,
     collection::{Answer, Candidate, Collection, EndorsementFailed, Step},
     endorser::MAX_TRANSACTIONS,
+    gather::Gatherer,
 };
 use crate::node::{
     clients::for_each_of,
     messages::{EndorseAnswer, EndorseRequest, PeerRequest, readable},
     owner,
+    submit::ENOUGH_TO_SEND,
 };
 
 /// How long a node may take to answer: it may wait a second for the asker's last block, and makes
@@ -75,7 +77,12 @@ impl From<ViewError> for CollectError {
 /// Collects endorsements for this node's officers and clients.
 pub(in crate::node) struct Collector {
     parts: CollectorParts,
+    /// Transactions, each with whether it lacks endorsements.
+    gatherer: Gatherer<(Vec<u8>, bool), Collected>,
 }
+
+/// An encoded transaction with its endorsements, or the reason why it has none.
+type Collected = Result<Vec<u8>, CollectError>;
 
 /// What a [`Collector`] is made of.
 pub(in crate::node) struct CollectorParts {
@@ -87,6 +94,8 @@ pub(in crate::node) struct CollectorParts {
     pub endorser: Endorser,
     /// The way to the others.
     pub network: NetworkHandle,
+    /// Tells whether the node is loaded.
+    pub pending: Arc<Pending>,
 }
 
 /// Requests that are made at the same time.
@@ -109,7 +118,7 @@ enum Work {
 impl Collector {
     /// Of the node that owns these parts.
     pub(in crate::node) fn new(parts: CollectorParts) -> Collector {
-        Collector { parts }
+        Collector { parts, gatherer: Gatherer::new() }
     }
 
     /// Completes encoded transactions with the endorsements that they lack: one answer each, in
@@ -118,8 +127,28 @@ impl Collector {
     pub(in crate::node) async fn collect(
         self: &Arc<Self>,
         transactions: Vec<Vec<u8>>,
-    ) -> Vec<Result<Vec<u8>, CollectError>> {
+    ) -> Vec<Collected> {
+        let (collector, count) = (self.clone(), transactions.len());
+        let look = move || {
+            let lack = collector.lacking(&transactions);
+            transactions.into_iter().zip(lack).collect::<Vec<_>>()
+        };
+        let transactions = for_each_of(count, look).await;
+        if !transactions.iter().any(|(_, lacks)| *lacks) {
+            return transactions.into_iter().map(|(bytes, _)| Ok(bytes)).collect();
+        }
+        let (collector, linger) = (self.clone(), self.parts.pending.linger());
+        if linger.is_zero() || count >= ENOUGH_TO_SEND {
+            return collector.complete(transactions).await;
+        }
+        let gathered = self.gatherer.gather(transactions, linger, |all| collector.complete(all));
+        let stopping = |_| Err(CollectError::Unavailable("the node is stopping".into()));
+        gathered.await.unwrap_or_else(|| (0..count).map(stopping).collect())
+    }
+
+    async fn complete(self: Arc<Self>, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Collected> {
         let mut works = self.prepare(transactions).await;
+        let keys = &self.parts.present.tools.keys;
         let until = Instant::now() + COLLECT_WITHIN;
         loop {
             let asks = asks(&mut works, Instant::now() >= until);
@@ -132,7 +161,7 @@ impl Collector {
             for (node, answers) in join_all(answers).await {
                 for (index, answer) in answers {
                     if let Work::Open(collection) = &mut works[index] {
-                        collection.answered(node, answer);
+                        collection.answered(node, answer, keys);
                     }
                 }
             }
@@ -144,23 +173,14 @@ impl Collector {
         done.collect()
     }
 
-    /// Finds out which transactions lack endorsements, and simulates those.
-    async fn prepare(self: &Arc<Self>, transactions: Vec<Vec<u8>>) -> Vec<Work> {
-        let (collector, count) = (self.clone(), transactions.len());
-        let look = move || {
-            let lack = collector.lacking(&transactions);
-            (transactions, lack)
-        };
-        let (transactions, lack) = for_each_of(count, look).await;
-        if !lack.contains(&true) {
-            return transactions.into_iter().map(|bytes| Work::Done(Ok(bytes))).collect();
-        }
+    /// Simulates the transactions that lack endorsements.
+    async fn prepare(self: &Arc<Self>, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Work> {
         let place = self.parts.endorser.places().clone().acquire_owned().await;
         let place = place.expect("the semaphore is never closed");
         let collector = self.clone();
         let open = move || {
             let _place = place;
-            collector.open(transactions, &lack)
+            collector.open(transactions)
         };
         owner::blocking(open).await
     }
@@ -186,15 +206,15 @@ impl Collector {
         transactions.iter().map(lacks).collect()
     }
 
-    fn open(&self, transactions: Vec<Vec<u8>>, lack: &[bool]) -> Vec<Work> {
+    fn open(&self, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Work> {
         let count = transactions.len();
         let works = self.parts.present.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
-            let work = |(bytes, lacks): (Vec<u8>, &bool)| match lacks {
+            let work = |(bytes, lacks): (Vec<u8>, bool)| match lacks {
                 true => open(simulation, &nodes, bytes),
                 false => Work::Done(Ok(bytes)),
             };
-            Ok(transactions.into_iter().zip(lack).map(work).collect())
+            Ok(transactions.into_iter().map(work).collect())
         });
         works.unwrap_or_else(Err).unwrap_or_else(|error: ViewError| {
             (0..count).map(|_| Work::Done(Err(error.clone().into()))).collect()

@@ -52,16 +52,16 @@ impl Collection {
         let digest = endorsement_digest(&statement.id(), 3);
         let signature = key(node).sign(digest.as_bytes());
         let endorsement = Endorsement { key_id: key(node).key_id(), signature };
-        self.answered(node.into(), Answer::Endorsed(endorsement));
+        self.answered(node.into(), Answer::Endorsed(endorsement), &KeyCache::new());
     }
 
     fn refused_by(&mut self, node: NodeId) {
         let answer = Answer::Refused { code: "no".into(), message: "not by us".into() };
-        self.answered(node, answer);
+        self.answered(node, answer, &KeyCache::new());
     }
 
     fn unanswered_by(&mut self, node: NodeId) {
-        self.answered(node, Answer::Nothing("away".into()));
+        self.answered(node, Answer::Nothing("away".into()), &KeyCache::new());
     }
 
     fn completed(&self) -> Vec<Endorsement> {
@@ -154,13 +154,13 @@ fn a_failure_names_every_member_and_passes_only_if_one_was_silent() {
 fn a_signature_that_does_not_verify_is_no_endorsement() {
     let mut forged = collection("2 of members", &["br", "py"]);
     let theirs = Endorsement { key_id: key(1).key_id(), signature: [7; 64] };
-    forged.answered(1, Answer::Endorsed(theirs));
+    forged.answered(1, Answer::Endorsed(theirs), &KeyCache::new());
     assert_eq!(forged.step(), Step::Ask(vec![2]));
     // Another's key, though it signed well.
     let digest = endorsement_digest(&forged.transaction().id(), 3);
     let signature = key(9).sign(digest.as_bytes());
     let others = Endorsement { key_id: key(9).key_id(), signature };
-    forged.answered(2, Answer::Endorsed(others));
+    forged.answered(2, Answer::Endorsed(others), &KeyCache::new());
     assert!(forged.failed().retryable());
 }
 
