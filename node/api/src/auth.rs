@@ -90,15 +90,11 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     }
 }
 
-/// Lets a request pass if its token is an account's.
-pub(crate) async fn require_account(
-    State(state): State<AppState>,
-    mut request: Request,
-    next: Next,
-) -> Result<Response, ApiError> {
-    let caller = log_in(&state, &request)?;
+/// Adds the [`Caller`] to a request whose token is an account's, and refuses any other request.
+pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
+    let caller = log_in(state, request)?;
     request.extensions_mut().insert(caller);
-    Ok(next.run(request).await)
+    Ok(())
 }
 
 /// Lets a request for `/metrics` pass: an auditor's, or one from this machine where the node's

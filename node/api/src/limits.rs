@@ -48,6 +48,24 @@ pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;
 /// requests are refused with `overloaded`, not queued. Health checks do not count.
 pub const MAX_REQUESTS: usize = 1_024;
 
+/// Concurrent requests to the routes that shed load, of [`MAX_REQUESTS`]: the rest is left for queries and governance.
+pub const MAX_WRITES: usize = 960;
+
+/// Unfinished transactions below which the backlog never causes a refusal, however slowly the backlog drains.
+pub const BACKLOG_FLOOR: u64 = 3_000;
+
+/// Concurrent write requests below which [`BACKLOG_FLOOR_FEW_WRITES`] applies instead.
+pub const FEW_WRITES: usize = 32;
+
+/// The floor for a few clients that wait for large batches, and so limit themselves: ten full requests.
+pub const BACKLOG_FLOOR_FEW_WRITES: u64 = 10 * MAX_BATCH as u64;
+
+/// Body of an admin's write that can pass in spite of overload, in bytes: enough for a governance call.
+pub const MAX_EXEMPT_BYTES: u64 = 64 * 1024;
+
+/// How long the node reads the body of a refused write request to keep the connection usable.
+pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// Requests of parties without an account served at once, of [`MAX_REQUESTS`]: strangers who read the open
 /// log never take the place of officers.
 pub const MAX_STRANGERS: usize = 16;

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, IntGauge, Opts, Registry};
+use axum::http::StatusCode;
+use prometheus::{
+    HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
+};
 
 /// The interface's metrics could not be registered.
 #[derive(Debug, thiserror::Error)]
@@ -15,6 +18,7 @@ pub struct HttpMetrics {
     requests: IntCounterVec,
     seconds: HistogramVec,
     streams: IntGauge,
+    shed: IntCounter,
 }
 
 impl HttpMetrics {
@@ -36,10 +40,20 @@ impl HttpMetrics {
             &["route"],
         )?;
         let streams = IntGauge::new("precinto_http_event_streams", "Event streams that are open.")?;
+        let shed = IntCounter::new(
+            "precinto_http_writes_shed_total",
+            "Write requests refused by load shedding.",
+        )?;
+        registry.register(Box::new(shed.clone()))?;
         registry.register(Box::new(streams.clone()))?;
         registry.register(Box::new(requests.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
-        Ok(HttpMetrics { requests, seconds, streams })
+        Ok(HttpMetrics { requests, seconds, streams, shed })
+    }
+
+    /// Counts a write request that load shedding refused.
+    pub(crate) fn shed(&self) {
+        self.shed.inc();
     }
 
     /// Counts an event stream as open until the answer is dropped.
@@ -49,8 +63,8 @@ impl HttpMetrics {
     }
 
     /// `route` is the matched pattern, never the path: that would be a label per identifier.
-    pub(crate) fn observe(&self, method: &str, route: &str, status: u16, took: Duration) {
-        self.requests.with_label_values(&[method, route, &status.to_string()]).inc();
+    pub(crate) fn observe(&self, method: &str, route: &str, status: StatusCode, took: Duration) {
+        self.requests.with_label_values(&[method, route, status.as_str()]).inc();
         self.seconds.with_label_values(&[route]).observe(took.as_secs_f64());
     }
 }

@@ -46,6 +46,8 @@ pub async fn serve_with(
     router: Router,
     shutdown: impl Future<Output = ()>,
 ) {
+    // Builds the services of all routes once; axum would otherwise build some for each request.
+    let router: Router = router.with_state(());
     // Dropping the set ends the task.
     let mut reloading = JoinSet::new();
     if let Some(tls) = &tls {

@@ -41,8 +41,8 @@ use std::sync::LazyLock;
 use axum::{
     Json, Router,
     extract::DefaultBodyLimit,
-    http::{HeaderValue, Method, Uri, header},
-    middleware::{from_fn, from_fn_with_state},
+    http::{Method, Uri},
+    middleware::from_fn_with_state,
 };
 use utoipa::{
     Modify, OpenApi,
@@ -51,12 +51,11 @@ use utoipa::{
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
-    auth::{require_account, require_metrics_access},
+    auth::require_metrics_access,
     codes,
     error::ApiError,
-    limits::{MAX_BODY_BYTES, MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
-    middleware::{bound, bound_strangers, observe},
-    reading::require_reading,
+    limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
+    middleware::{bound, bound_strangers, for_account, for_reader, for_writer, observe},
     state::{ApiConfig, AppState},
 };
 
@@ -147,13 +146,23 @@ fn import_routes() -> OpenApiRouter<AppState> {
         .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 
-/// Routes that need the token of an account.
-fn account_routes() -> OpenApiRouter<AppState> {
+/// Routes that need the token of an account, and that clients call in bulk: an overloaded node refuses them. Governance,
+/// suspensions and revocations are not among them, so that a flood cannot lock those out.
+fn write_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(transactions::submit))
         .routes(routes!(aeo::commands::certify))
         .routes(routes!(aeo::batch::run))
         .routes(routes!(aeo::commands::amend))
+        .routes(routes!(documents::commands::issue))
+        .routes(routes!(documents::commands::transfer))
+        .routes(routes!(documents::commands::record_movement))
+        .routes(routes!(records::filing::file))
+}
+
+/// Other routes that need the token of an account.
+fn account_routes() -> OpenApiRouter<AppState> {
+    OpenApiRouter::default()
         .routes(routes!(aeo::commands::suspend))
         .routes(routes!(aeo::commands::reinstate))
         .routes(routes!(aeo::commands::withdraw))
@@ -168,10 +177,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::mras::accept))
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
-        .routes(routes!(documents::commands::issue))
         .routes(routes!(documents::commands::revoke))
-        .routes(routes!(documents::commands::transfer))
-        .routes(routes!(documents::commands::record_movement))
         .routes(routes!(agreements::propose, agreements::list))
         .routes(routes!(agreements::show))
         .routes(routes!(agreements::change))
@@ -185,7 +191,6 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(tables::in_force))
         .routes(routes!(tables::versions))
         .routes(routes!(tables::read))
-        .routes(routes!(records::filing::file))
         .routes(routes!(records::filing::withdraw))
         .routes(routes!(records::approving::approve))
         .routes(routes!(records::agreeing::agree))
@@ -259,6 +264,7 @@ static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 /// Makes the OpenAPI document of the interface.
 pub fn openapi() -> utoipa::openapi::OpenApi {
     OpenApiRouter::<AppState>::with_openapi(Document::openapi())
+        .merge(write_routes())
         .merge(account_routes())
         .merge(record_routes())
         .merge(login_routes())
@@ -275,26 +281,29 @@ pub fn router(config: ApiConfig) -> Router {
         true => (tlog::frame().merge(tlog::tiles()), Router::new(), Router::new()),
         false => (Router::new(), tlog::frame(), tlog::tiles()),
     };
+    let writes: Router<AppState> = write_routes().into();
+    let writes = writes.route_layer(from_fn_with_state(state.clone(), for_writer));
     let records = Router::from(record_routes()).merge(recorded);
-    let accounts = Router::from(account_routes()).merge(known);
-    let accounts = accounts
-        .merge(records.route_layer(from_fn(require_reading)))
+    let records = records.route_layer(from_fn_with_state(state.clone(), for_reader));
+    let accounts = Router::from(account_routes())
+        .merge(known)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
-        .route_layer(from_fn_with_state(state.clone(), require_account));
+        .route_layer(from_fn_with_state(state.clone(), for_account));
     let metrics: Router<AppState> = metrics_routes().into();
     let metrics = metrics.route_layer(from_fn_with_state(state.clone(), require_metrics_access));
     let login: Router<AppState> = login_routes().into();
     let login = login.layer(DefaultBodyLimit::max(MAX_LOGIN_BYTES));
     let strangers = strangers.layer(from_fn_with_state(state.clone(), bound_strangers));
-    let bounded = accounts.merge(metrics).merge(login).merge(strangers);
+    let bounded = metrics.merge(login).merge(strangers);
     let bounded = bounded.layer(from_fn_with_state(state.clone(), bound));
     let open: Router<AppState> = open_routes().into();
-    open.merge(bounded)
+    open.merge(writes)
+        .merge(accounts)
+        .merge(records)
+        .merge(bounded)
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
-        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
         .layer(from_fn_with_state(state.clone(), observe))
-        .layer(from_fn(guard))
         .with_state(state)
 }
 
@@ -309,17 +318,4 @@ async fn unknown_path(uri: Uri) -> ApiError {
 async fn method_not_allowed(method: Method, uri: Uri) -> ApiError {
     let detail = format!("{} does not support the method {method}", uri.path());
     ApiError::new(codes::METHOD_NOT_ALLOWED, detail)
-}
-
-/// Answers are as of a moment and for one account: no cache on the way may keep them. No browser
-/// may take them for anything but what they say they are. Nothing allows other origins (CORS).
-async fn guard(
-    request: axum::extract::Request,
-    next: axum::middleware::Next,
-) -> axum::response::Response {
-    let mut response = next.run(request).await;
-    let headers = response.headers_mut();
-    headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
-    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    response
 }

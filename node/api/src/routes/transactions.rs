@@ -261,7 +261,9 @@ async fn submit_and_settle(
         Some(Endorse::Collect) => node.endorse(transactions).await,
         None => transactions.into_iter().map(Ok).collect(),
     };
-    let good = complete.iter().filter_map(|item| item.as_ref().ok().cloned()).collect();
+    let mut good = Vec::with_capacity(count);
+    let complete: Vec<_> =
+        complete.into_iter().map(|item| item.map(|bytes| good.push(bytes))).collect();
     let mut accepted = node.submit(good).await.into_iter();
     let accepted = complete.into_iter().map(|item| {
         item?;

@@ -7,7 +7,7 @@ use std::{
 
 use futures::FutureExt;
 use precinto_api::{
-    BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
+    Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, Tile, TlogPort, TransactionView, Wait,
     codes,
@@ -58,6 +58,7 @@ pub(crate) struct Seen {
     pub(crate) heights: Vec<u64>,
     /// First height whose events it has.
     pub(crate) first_height: u64,
+    pub(crate) backlog: Backlog,
     events: Vec<EventView>,
 }
 
@@ -465,6 +466,10 @@ impl NodePort for FakeNode {
     fn heights(&self) -> watch::Receiver<u64> {
         let heights = self.heights.lock().unwrap();
         heights.as_ref().map_or_else(|| self.closed.clone(), watch::Sender::subscribe)
+    }
+
+    fn backlog(&self) -> Backlog {
+        self.seen().backlog
     }
 
     fn health(&self) -> Health {

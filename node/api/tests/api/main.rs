@@ -27,6 +27,7 @@ mod problems;
 mod proofs;
 mod records;
 mod session;
+mod shedding;
 mod sso;
 mod sso_provider;
 mod support;

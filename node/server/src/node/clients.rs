@@ -17,8 +17,9 @@ use tokio::{
 
 use super::owner;
 
-/// Threads per core: some wait for the disk while others compute.
-const THREADS_PER_CORE: usize = 2;
+/// Threads beyond one per core, so that the cores stay busy while a request waits for the disk. More would take the
+/// cores from the apply thread, for which every write waits.
+const SPARE_THREADS: usize = 1;
 
 /// Threads at most. The engine has room for 32 calls of contracts: the apply thread must never wait
 /// for a place.
@@ -49,7 +50,7 @@ impl Clients {
     ) -> anyhow::Result<Clients> {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
         let runtime = Builder::new_multi_thread()
-            .worker_threads((THREADS_PER_CORE * cores).min(MAX_THREADS))
+            .worker_threads((cores + SPARE_THREADS).min(MAX_THREADS))
             .thread_name("clients")
             .enable_all()
             .build()

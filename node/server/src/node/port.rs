@@ -1,6 +1,7 @@
 //! What the HTTP interface asks of a node, answered from storage, execution and consensus.
 
 mod proofs;
+mod submissions;
 mod transactions;
 mod writes;
 
@@ -8,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use futures::{FutureExt, future::ready};
 use precinto_api::{
-    BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
+    Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait, codes,
 };
@@ -36,6 +37,7 @@ use precinto_storage::{Head, LedgerView, Position};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
+use self::submissions::Submissions;
 use super::{
     attest::Signed,
     boot::CodeDirectory,
@@ -74,6 +76,8 @@ pub(super) struct Port {
     pub signer: NodeSigner,
     /// Accepted and unfinished transactions.
     pub pending: Arc<Pending>,
+    /// Counts of the transactions of this node's own clients.
+    pub submissions: Submissions,
     /// Clients that wait.
     pub waiters: Arc<Waiters>,
     /// The replica.
@@ -159,14 +163,22 @@ impl NodePort for SharedPort {
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
-        self.take_in(transactions.into_iter().map(Ok).collect()).boxed()
+        async move {
+            let _preparing = self.0.submissions.submit(transactions.len());
+            self.take_in(transactions.into_iter().map(Ok).collect()).await
+        }
+        .boxed()
     }
 
     fn endorse(
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<Vec<u8>, NodeError>>> {
-        self.collect(transactions.into_iter().map(Ok).collect()).boxed()
+        async move {
+            let _preparing = self.0.submissions.prepare(transactions.len());
+            self.collect(transactions.into_iter().map(Ok).collect()).await
+        }
+        .boxed()
     }
 
     fn call_as(
@@ -175,6 +187,7 @@ impl NodePort for SharedPort {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         async move {
+            let _preparing = self.0.submissions.submit(calls.len());
             let signed = self.sign(officer, calls).await;
             self.take_in(self.collect(signed).await).await
         }
@@ -340,6 +353,10 @@ impl NodePort for SharedPort {
 
     fn heights(&self) -> watch::Receiver<u64> {
         self.0.heights.clone()
+    }
+
+    fn backlog(&self) -> Backlog {
+        self.0.submissions.backlog(&self.0.pending)
     }
 
     fn health(&self) -> Health {

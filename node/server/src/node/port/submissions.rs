@@ -1,0 +1,61 @@
+//! Counts of the transactions that this node's own clients submit, for load shedding.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use precinto_api::Backlog;
+use precinto_core::pending::Pending;
+
+/// Counters of one channel.
+#[derive(Default)]
+pub(in crate::node) struct Submissions {
+    /// Number of transactions that are being signed, endorsed or checked.
+    preparing: AtomicU64,
+    /// Number of transactions submitted since the node started.
+    total: AtomicU64,
+}
+
+/// Transactions that count as being prepared until this value is dropped.
+pub(super) struct Preparing<'a>(&'a AtomicU64, u64);
+
+impl Submissions {
+    /// Counts transactions as being prepared.
+    pub(super) fn prepare(&self, count: usize) -> Preparing<'_> {
+        self.preparing.fetch_add(count as u64, Ordering::Relaxed);
+        Preparing(&self.preparing, count as u64)
+    }
+
+    /// Counts transactions as submitted, and as being prepared.
+    pub(super) fn submit(&self, count: usize) -> Preparing<'_> {
+        self.total.fetch_add(count as u64, Ordering::Relaxed);
+        self.prepare(count)
+    }
+
+    /// Returns the node's backlog.
+    pub(super) fn backlog(&self, pending: &Pending) -> Backlog {
+        // Not the sum: a resubmitted batch, or a partly checked one, is in both counts.
+        let unfinished = self.preparing.load(Ordering::Relaxed).max(pending.unfinished() as u64);
+        let submitted = self.total.load(Ordering::Relaxed);
+        Backlog { unfinished, finished: pending.finished(), submitted }
+    }
+}
+
+impl Drop for Preparing<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(self.1, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn transactions_count_as_backlog_while_they_are_prepared() {
+        let (submissions, pending) = (Submissions::default(), Pending::default());
+        let held = (submissions.prepare(5), submissions.submit(100));
+        let busy = Backlog { unfinished: 105, finished: 0, submitted: 100 };
+        assert_eq!(submissions.backlog(&pending), busy);
+        drop(held);
+        assert_eq!(submissions.backlog(&pending), Backlog { unfinished: 0, ..busy });
+    }
+}
