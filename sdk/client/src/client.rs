@@ -14,7 +14,7 @@ use reqwest::{
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    error::{ClientError, Problem},
+    error::{ClientError, Problem, Retry},
     proxy, tls,
     types::{
         BlockDetail, BlocksAnswer, ChannelsAnswer, CheckpointsAnswer, ContractsAnswer, Integrity,
@@ -29,6 +29,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a response may pause: longer than the node's own deadline (45 s) and than three of the
 /// keep-alive comments of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
+
+/// How often a request is repeated after `overloaded`.
+const OVERLOAD_RETRIES: usize = 5;
+
+/// Longest `Retry-After` for which the client waits; after a longer one the caller gets the error.
+const LONGEST_OVERLOAD_PAUSE: Duration = Duration::from_secs(5);
 
 /// How fresh an answer must be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
@@ -325,7 +331,8 @@ impl Client {
         wait: Option<Duration>,
         body: &impl Serialize,
     ) -> Result<T, ClientError> {
-        answer(self.request(Method::POST, path).query(&wait_params(wait)).json(body)).await
+        let request = self.request(Method::POST, path).query(&wait_params(wait));
+        answer_with_retries(request.json(body)).await
     }
 
     /// A request for the path of these segments, which are percent-encoded.
@@ -383,6 +390,25 @@ fn timeout_param(limit: Duration) -> (&'static str, String) {
 
 pub(crate) async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, ClientError> {
     decode(accepted(request.send().await?).await?).await
+}
+
+/// Like [`answer`], but repeats a request that an overloaded node refused. Such a request had no effect.
+pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
+    request: RequestBuilder,
+) -> Result<T, ClientError> {
+    for _ in 0..OVERLOAD_RETRIES {
+        let Some(attempt) = request.try_clone() else { break };
+        let error = match answer(attempt).await {
+            Err(error) if error.code() == Some("overloaded") => error,
+            other => return other,
+        };
+        let Retry::After(pause) = error.retry() else { return Err(error) };
+        if pause > LONGEST_OVERLOAD_PAUSE {
+            return Err(error);
+        }
+        tokio::time::sleep(pause).await;
+    }
+    answer(request).await
 }
 
 /// The response, unless it is a problem.

@@ -9,6 +9,8 @@
 //! # Invariants
 //! * A time-out never means "failed": the transaction may have been ordered. Submitting the same
 //!   bytes again is safe (the id is the same); see [`ClientError::retryable`].
+//! * Commands that the node signs are repeated up to five times after `overloaded`. `submit` and its
+//!   variants return that error immediately, so that the caller can slow down: see [`ClientError::retry`].
 //! * Answers of newer nodes with fields this client does not know are read all the same.
 //!
 //! # What this crate must never depend on

@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::{
-    client::{Client, accepted, answer, wait_params},
+    client::{Client, accepted, answer_with_retries, wait_params},
     error::ClientError,
     types::{
         BatchMode, Coverage, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord,
@@ -53,7 +53,7 @@ impl Client {
     ) -> Result<FiledAnswer, ClientError> {
         let request = self.request(Method::POST, &["v1", "records", "control-result"]);
         let request = request.query(&wait_params(wait)).query(&[("complete", true)]);
-        answer(request.json(&FilingForm { records, mode })).await
+        answer_with_retries(request.json(&FilingForm { records, mode })).await
     }
 
     /// A page of records, the newest first; `cursor` is `next` of the page before.
