@@ -9,7 +9,8 @@
 //! too far behind; the ledger made from it takes the old one's place in one atomic step.
 //!
 //! Storage does not look into what it stores: keys, blocks, leaves and outcomes are byte strings.
-//! Only [`verify`], which checks a stopped node's disk, knows what they are.
+//! Only [`verify`], which checks a stopped node's disk, knows what they are. Views of an open ledger
+//! serve the head, the registry's keys and the newest blocks from bounded caches.
 //! Beneath both stores lies one small seam, ordered tables with atomic batches, with two engines:
 //! RocksDB and a [simulated disk](memory::MemoryDisk) that can lose power.
 //!

@@ -130,6 +130,8 @@ pub(crate) trait Engine: Send + Sync {
     fn figures(&self) -> StoreFigures;
     /// Whether a view keeps it open.
     fn is_read(&self) -> bool;
+    /// Whether a write copies the tables that a live view shows.
+    fn copies_on_write(&self) -> bool;
 }
 
 /// What an operator wants to know of a database.
@@ -193,6 +195,11 @@ impl Store {
 
     pub(crate) fn figures(&self) -> StoreFigures {
         self.engine.figures()
+    }
+
+    /// Whether a write copies the tables that a live view shows.
+    pub(crate) fn copies_on_write(&self) -> bool {
+        self.engine.copies_on_write()
     }
 
     /// Whether dropping this handle closes the database.

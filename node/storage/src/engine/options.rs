@@ -9,11 +9,21 @@ use rocksdb::{
 
 use super::Table;
 
-/// Blocks, indexes and filters of all databases of the process: an idle node stays below 150 MB.
-const BLOCK_CACHE_BYTES: usize = 64 * 1024 * 1024;
+/// Blocks, indexes and filters of all ledgers and Raft logs of the process. The operating system caches the files too.
+const BLOCK_CACHE_BYTES: usize = 32 * 1024 * 1024;
 
-/// Unflushed writes of one database, over all its tables.
+/// Unflushed writes of a ledger, over all its tables.
 const WRITE_BUFFER_BYTES: usize = 32 * 1024 * 1024;
+
+/// Unflushed writes of a Raft log. Its keys ascend, so small files cause no extra compaction.
+pub(crate) const RAFT_WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
+
+/// Size of a memtable's Bloom filter, relative to [`WRITE_BUFFER_BYTES`]: 160 KiB, or 10 bits for each of 130,000 keys.
+const MEMTABLE_BLOOM_RATIO: f64 = 0.005;
+
+/// Level-0 files that start a compaction of a table with scattered keys. Each such compaction rewrites the whole next
+/// level, so twice RocksDB's default of 4 halves that work.
+const SCATTERED_LEVEL_ZERO_FILES: i32 = 8;
 
 /// Write-ahead log kept before RocksDB flushes tables that hold it back: bounds replay at start.
 const WAL_BYTES: u64 = 128 * 1024 * 1024;
@@ -115,6 +125,14 @@ impl Table {
         let mut options = Options::default();
         options.set_block_based_table_factory(&blocks);
         options.set_level_compaction_dynamic_level_bytes(true);
+        options.set_write_buffer_size(WRITE_BUFFER_BYTES);
+        if layout.bloom {
+            options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
+            options.set_memtable_whole_key_filtering(true);
+        }
+        if layout.bloom || self == Table::RecordEntries {
+            options.set_level_zero_file_num_compaction_trigger(SCATTERED_LEVEL_ZERO_FILES);
+        }
         // Hashes and signatures do not shrink, but there is as much around them that repeats itself:
         // files get half as large, for some 3 us per KiB written.
         options.set_compression_type(DBCompressionType::Lz4);

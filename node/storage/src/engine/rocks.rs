@@ -77,7 +77,11 @@ impl RocksEngine {
         create: bool,
     ) -> Result<RocksEngine, StorageError> {
         let families = tables.iter().map(|table| table.descriptor());
-        let opened = DB::open_cf_descriptors(&options::database(create), path, families);
+        let mut database = options::database(create);
+        if is_raft_log(tables) {
+            database.set_db_write_buffer_size(options::RAFT_WRITE_BUFFER_BYTES);
+        }
+        let opened = DB::open_cf_descriptors(&database, path, families);
         let db = opened.map_err(|error| match error.kind() {
             rocksdb::ErrorKind::IOError if error.as_ref().contains(LOCK_FILE) => {
                 StorageError::InUse { path: path.into() }
@@ -102,6 +106,11 @@ fn family(db: &DB, table: Table) -> &ColumnFamily {
     db.cf_handle(table.name()).expect("a store reads and writes only the tables it was opened with")
 }
 
+/// RocksDB counts every key comparison by default. The setting belongs to the calling thread.
+fn disable_perf_counters() {
+    set_perf_stats(PerfStatsLevel::Disable);
+}
+
 impl Engine for RocksEngine {
     fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError> {
         let mut writes = WriteBatch::default();
@@ -114,8 +123,7 @@ impl Engine for RocksEngine {
                 }
             }
         }
-        // Else it counts every comparison of keys, for nobody.
-        set_perf_stats(PerfStatsLevel::Disable);
+        disable_perf_counters();
         if let (Some(watermark), Durability::Synced) = (&self.watermark, durability) {
             return Ok(watermark.write_synced(&self.db, writes)?);
         }
@@ -146,6 +154,10 @@ impl Engine for RocksEngine {
         Arc::strong_count(&self.db) > 1
     }
 
+    fn copies_on_write(&self) -> bool {
+        false
+    }
+
     fn view(&self) -> Arc<dyn Reader> {
         let snapshot = self.db.snapshot();
         // SAFETY: the snapshot borrows the database behind the `Arc`, whose address is stable.
@@ -165,16 +177,19 @@ struct RocksView {
 
 impl Reader for RocksView {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        disable_perf_counters();
         Ok(self.snapshot.get_cf(family(&self.db, table), key)?)
     }
 
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError> {
+        disable_perf_counters();
         let family = family(&self.db, table);
         let values = self.snapshot.multi_get_cf(keys.iter().map(|key| (family, key)));
         values.into_iter().map(|value| Ok(value?)).collect()
     }
 
     fn floor(&self, table: Table, key: &[u8]) -> Result<Option<Pair>, StorageError> {
+        disable_perf_counters();
         let mut iterator = self.snapshot.raw_iterator_cf(family(&self.db, table));
         iterator.seek_for_prev(key);
         iterator.status()?;
@@ -182,6 +197,7 @@ impl Reader for RocksView {
     }
 
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a> {
+        disable_perf_counters();
         let mut options = ReadOptions::default();
         options.fill_cache(!scan.bulk);
         if let Some(upper) = &scan.upper {

@@ -67,7 +67,7 @@ impl Ledger {
         batch.put(Table::Meta, meta::SIGNED, &cbor::encode(&next));
         put_checkpoint(&mut batch, checkpoint);
         if mutated("sign-before-durable") {
-            return self.shared.store.write(batch, Durability::Buffered);
+            return self.shared.current.write(batch, None);
         }
         self.write_synced(Some(batch))?;
         Ok(())
@@ -90,7 +90,7 @@ impl Ledger {
     pub fn save_peer_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
         let mut batch = Batch::default();
         put_checkpoint(&mut batch, checkpoint);
-        self.shared.store.write(batch, Durability::Buffered)
+        self.shared.current.write(batch, None)
     }
 
     /// Drops a node's checkpoints below `size`. What was signed last is remembered nevertheless.
@@ -104,7 +104,7 @@ impl Ledger {
         let (from, to) = (keys::checkpoint(node, 0), keys::checkpoint(node, size));
         let mut batch = Batch::default();
         batch.delete_range(Table::Checkpoints, from, to);
-        self.shared.store.write(batch, Durability::Buffered)
+        self.shared.current.write(batch, None)
     }
 
     /// Stores, synced, what speaks against a node, and returns its number. Storing it again changes
@@ -188,7 +188,7 @@ impl Ledger {
                 let Ok(body) = row.body else { continue };
                 batch.put(table, row.key, &body);
                 if batch.ops.len() >= COPIED_PAIRS {
-                    self.shared.store.write(std::mem::take(&mut batch), Durability::Buffered)?;
+                    self.shared.current.write(std::mem::take(&mut batch), None)?;
                 }
             }
         }

@@ -4,7 +4,7 @@ use precinto_protocol::{cbor, hash::Hash};
 
 use super::{Applied, BlockBatch, Head, HeadRecord, Ledger, LogNode, RecordLogHead};
 use crate::{
-    engine::{Batch, Durability, Table},
+    engine::{Batch, Table},
     error::StorageError,
     identity::decode,
     keys::{self, meta},
@@ -26,7 +26,7 @@ impl Ledger {
     pub fn commit_block(&self, block: &BlockBatch) -> Result<(), StorageError> {
         let mut batch = Batch::default();
         put_history(&mut batch, block);
-        self.commit(batch, block, check_whole)
+        self.commit(batch, block, true)
     }
 
     /// Commits what a block makes of the state, and its summary: enough to execute the next one, with
@@ -39,16 +39,17 @@ impl Ledger {
     /// # Panics
     /// As [`commit_block`](Ledger::commit_block).
     pub fn commit_state(&self, block: &BlockBatch) -> Result<(), StorageError> {
-        self.commit(Batch::default(), block, check_state)
+        self.commit(Batch::default(), block, false)
     }
 
     fn commit(
         &self,
         mut batch: Batch,
         block: &BlockBatch,
-        check: fn(Option<&Head>, &BlockBatch),
+        with_history: bool,
     ) -> Result<(), StorageError> {
         let mut progress = self.progress();
+        let check = if with_history { check_whole } else { check_state };
         check(progress.head.as_ref(), block);
         let summary = &block.summary;
         batch.put(Table::Summaries, keys::number(summary.height), &cbor::encode(summary));
@@ -70,11 +71,14 @@ impl Ledger {
             membership: block.membership.clone(),
         };
         put_head(&mut batch, &head);
+        if with_history {
+            self.shared.recent.push(block);
+        }
         if mutated("split-commit") {
             let ops = batch.ops.split_off(batch.ops.len() - 1);
-            self.shared.store.write(Batch { ops }, Durability::Buffered)?;
+            self.shared.current.write(Batch { ops }, Some(&head))?;
         }
-        self.shared.store.write(batch, Durability::Buffered)?;
+        self.shared.current.write(batch, Some(&head))?;
         progress.head = Some(head);
         Ok(())
     }
@@ -94,7 +98,7 @@ impl Ledger {
         head.membership = membership.to_vec();
         let mut batch = Batch::default();
         put_head(&mut batch, &head);
-        self.shared.store.write(batch, Durability::Buffered)?;
+        self.shared.current.write(batch, Some(&head))?;
         progress.head = Some(head);
         Ok(())
     }
@@ -108,7 +112,7 @@ impl Ledger {
         let table = Table::RecordLogs;
         let state_keys: Vec<&[u8]> =
             block.record_logs.iter().map(|log| log.key.as_slice()).collect();
-        let stored = self.shared.store.view().get_many(table, &state_keys)?;
+        let stored = self.view().view.get_many(table, &state_keys)?;
         for (append, stored) in block.record_logs.iter().zip(stored) {
             let count = match stored {
                 Some(bytes) => decode::<RecordLogHead>(table, &append.key, &bytes)?.count,

@@ -6,6 +6,9 @@
 
 mod checkpoints;
 mod commit;
+mod current;
+mod recent;
+mod registry;
 mod types;
 mod view;
 
@@ -14,8 +17,9 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
+use self::{current::Current, recent::RecentBlocks};
 use crate::{
-    engine::{Batch, Durability, Store, StoreFigures, Table},
+    engine::{Batch, Store, StoreFigures, Table},
     error::StorageError,
     identity::StorageIdentity,
     memory::MemoryDisk,
@@ -40,6 +44,9 @@ struct Progress {
 
 struct Shared {
     store: Store,
+    /// Performs all writes to `store`.
+    current: Current,
+    recent: Arc<RecentBlocks>,
     identity: StorageIdentity,
     /// Held while a block is written, so that blocks are written in order.
     progress: Mutex<Progress>,
@@ -116,8 +123,11 @@ impl Ledger {
         store.sync()?;
         let head = LedgerView::new(store.view()).head()?;
         let synced = head.as_ref().map(|head| head.applied).unwrap_or_default();
+        let recent = Arc::new(RecentBlocks::default());
         let shared = Shared {
+            current: Current::new(store.clone(), head.clone(), Arc::clone(&recent)),
             store,
+            recent,
             identity,
             progress: Mutex::new(Progress { head, synced }),
             signing: Mutex::new(()),
@@ -132,7 +142,7 @@ impl Ledger {
 
     /// A consistent view of this moment. Cheap; but an old one keeps replaced values on disk.
     pub fn view(&self) -> LedgerView {
-        LedgerView::new(self.shared.store.view())
+        self.shared.current.view()
     }
 
     /// Figures of its database.
@@ -166,7 +176,7 @@ impl Ledger {
         let head = self.head();
         let reached = head.map(|head| head.applied).unwrap_or_default();
         if let Some(batch) = batch {
-            self.shared.store.write(batch, Durability::Buffered)?;
+            self.shared.current.write(batch, None)?;
         }
         if !mutated("skip-ledger-fsync") {
             self.shared.store.sync()?;

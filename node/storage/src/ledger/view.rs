@@ -1,11 +1,17 @@
 //! Reading the ledger as of one moment.
 
+use std::sync::Arc;
+
 use precinto_protocol::{
     hash::Hash,
     log::{self, Frontier},
 };
 
-use super::{BlockSummary, Head, HeadRecord, Position, RecordLogHead, StoredEvent, StoredOutcome};
+use super::{
+    BlockSummary, Head, HeadRecord, Position, RecordLogHead, StoredEvent, StoredOutcome,
+    current::Cached,
+    recent::{RecentBlock, RecentBlocks},
+};
 use crate::{
     engine::{Table, View},
     error::StorageError,
@@ -33,11 +39,23 @@ pub type RecordLogs<'a> =
 #[derive(Clone)]
 pub struct LedgerView {
     pub(super) view: View,
+    /// `None` if every read goes to the tables, as in checks and repairs.
+    pub(super) cached: Option<Arc<Cached>>,
 }
 
 impl LedgerView {
     pub(crate) fn new(view: View) -> LedgerView {
-        LedgerView { view }
+        LedgerView { view, cached: None }
+    }
+
+    /// Returns the blocks in memory, and the height of this view.
+    fn recent(&self) -> Option<(&RecentBlocks, u64)> {
+        let cached = self.cached.as_ref()?;
+        Some((&*cached.recent, cached.head.as_ref()?.block.height))
+    }
+
+    fn recent_block(&self, height: u64) -> Option<Arc<RecentBlock>> {
+        self.recent().and_then(|(recent, top)| recent.block(height, top))
     }
 
     pub(crate) fn tables(&self) -> &View {
@@ -46,6 +64,9 @@ impl LedgerView {
 
     /// Where the ledger is; `None` before the genesis.
     pub fn head(&self) -> Result<Option<Head>, StorageError> {
+        if let Some(cached) = &self.cached {
+            return Ok(cached.head.clone());
+        }
         let Some(bytes) = self.view.get(Table::Meta, meta::HEAD)? else {
             return Ok(None);
         };
@@ -59,7 +80,11 @@ impl LedgerView {
 
     /// The value of a plain state entry.
     pub fn state(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        self.view.get(Table::State, key)
+        let read = || self.view.get(Table::State, key);
+        match &self.cached {
+            Some(cached) => cached.registry.get(key, read),
+            None => read(),
+        }
     }
 
     /// The values of plain state entries, in the order of `keys`. Cheaper than single reads.
@@ -77,10 +102,15 @@ impl LedgerView {
     ) -> Result<Vec<StateEntry>, StorageError> {
         let lower =
             after.map_or_else(|| prefix.to_vec(), |key| prefix.to_vec().max(keys::after(key)));
-        self.view
-            .scan(Table::State, lower, keys::after_prefix(prefix))
-            .take(limit.min(MAX_READ_ITEMS))
-            .collect()
+        let limit = limit.min(MAX_READ_ITEMS);
+        let read = || -> Result<Vec<StateEntry>, StorageError> {
+            let entries = self.view.scan(Table::State, lower.clone(), keys::after_prefix(prefix));
+            entries.take(limit).collect()
+        };
+        match &self.cached {
+            Some(cached) => cached.registry.scan(prefix, &lower, limit, read),
+            None => read(),
+        }
     }
 
     /// Every plain entry, to build the state tree from.
@@ -130,11 +160,25 @@ impl LedgerView {
 
     /// The encoded block at `height`.
     pub fn block(&self, height: u64) -> Result<Option<Vec<u8>>, StorageError> {
-        self.view.get(Table::Blocks, &keys::number(height))
+        match self.recent_block(height) {
+            Some(block) => Ok(Some(block.encoded.to_vec())),
+            None => self.view.get(Table::Blocks, &keys::number(height)),
+        }
+    }
+
+    /// The encoded block at `height`, without a copy if the block is recent.
+    pub fn shared_block(&self, height: u64) -> Result<Option<Arc<[u8]>>, StorageError> {
+        match self.recent_block(height) {
+            Some(block) => Ok(Some(Arc::clone(&block.encoded))),
+            None => Ok(self.block(height)?.map(Arc::from)),
+        }
     }
 
     /// The summary of the block at `height`.
     pub fn summary(&self, height: u64) -> Result<Option<BlockSummary>, StorageError> {
+        if let Some(block) = self.recent_block(height) {
+            return Ok(Some(block.summary.clone()));
+        }
         let key = keys::number(height);
         let bytes = self.view.get(Table::Summaries, &key)?;
         bytes.map(|bytes| decode(Table::Summaries, &key, &bytes)).transpose()
@@ -200,6 +244,9 @@ impl LedgerView {
 
     /// The outcome of a transaction.
     pub fn outcome(&self, id: &Hash) -> Result<Option<StoredOutcome>, StorageError> {
+        if let Some(outcome) = self.recent().and_then(|(recent, top)| recent.outcome(id, top)) {
+            return Ok(Some(outcome));
+        }
         let table = Table::Transactions;
         let Some(bytes) = self.view.get(table, id.as_bytes())? else {
             return Ok(None);
@@ -237,9 +284,14 @@ impl LedgerView {
 
     /// Up to `limit` events from the cursor on, across blocks.
     pub fn events(&self, from: Position, limit: usize) -> Result<Vec<StoredEvent>, StorageError> {
+        let limit = limit.min(MAX_READ_ITEMS);
+        let recent = self.recent().and_then(|(recent, top)| recent.events(from, limit, top));
+        if let Some(events) = recent {
+            return Ok(events);
+        }
         let prefix = keys::number(from.height);
         let from = (&prefix[..], u64::from(from.index));
-        pages::read(&self.view, Table::Events, from, None, limit.min(MAX_READ_ITEMS))?
+        pages::read(&self.view, Table::Events, from, None, limit)?
             .into_iter()
             .map(|item| {
                 Ok(StoredEvent { position: position(Table::Events, &item)?, bytes: item.bytes })

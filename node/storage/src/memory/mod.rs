@@ -217,6 +217,10 @@ impl Engine for MemoryDisk {
         // A view is a copy.
         false
     }
+
+    fn copies_on_write(&self) -> bool {
+        true
+    }
 }
 
 fn pair((key, value): (&Bytes, &Bytes)) -> Pair {

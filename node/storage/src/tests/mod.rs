@@ -1,5 +1,6 @@
 //! The suites: one of conformance on both engines, and what only one of them can do.
 
+mod cached;
 mod chain;
 mod conformance_ledger;
 mod conformance_raft;

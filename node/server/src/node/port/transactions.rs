@@ -1,5 +1,7 @@
 //! What became of transactions.
 
+use std::sync::Arc;
+
 use precinto_api::{BoxFuture, NodeError, TransactionView, Wait, codes};
 use precinto_core::{Found, Look, find};
 use precinto_protocol::{
@@ -113,14 +115,14 @@ fn finished_view(
 /// Encoded blocks of a ledger. What was submitted together mostly stands in one, which is read once.
 struct Blocks<'v> {
     view: &'v LedgerView,
-    newest: Option<(u64, Vec<u8>)>,
+    newest: Option<(u64, Arc<[u8]>)>,
 }
 
 impl Blocks<'_> {
     /// An item of a block, where the ledger has it.
     fn item(&mut self, height: u64, index: u32) -> anyhow::Result<Option<&[u8]>> {
         if self.newest.as_ref().is_none_or(|(newest, _)| *newest != height) {
-            self.newest = self.view.block(height)?.map(|block| (height, block));
+            self.newest = self.view.shared_block(height)?.map(|block| (height, block));
         }
         Ok(self.newest.as_ref().and_then(|(_, block)| Block::item_of(block, index)))
     }

@@ -1,0 +1,73 @@
+//! The newest view of a ledger, and the data that views serve from memory.
+
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
+
+use super::{Head, LedgerView, recent::RecentBlocks, registry::RegistryCache};
+use crate::{
+    engine::{Batch, Durability, Store},
+    error::StorageError,
+};
+
+/// Data in memory that matches one view of the tables.
+pub(super) struct Cached {
+    pub(super) head: Option<Head>,
+    /// Shared with the views that have the same registry.
+    pub(super) registry: Arc<RegistryCache>,
+    /// Shared with all views, so it may contain blocks above `head`.
+    pub(super) recent: Arc<RecentBlocks>,
+}
+
+/// Writes to a ledger's store, and keeps the cached data in step with the tables.
+pub(super) struct Current {
+    store: Store,
+    /// Locked during every write, so that the tables match it whenever the lock is free.
+    cached: Mutex<Arc<Cached>>,
+    /// The view after the last write: readers neither wait for a write nor take a snapshot. Always `None` for a store whose
+    /// writes a retained view would slow down.
+    view: RwLock<Option<LedgerView>>,
+}
+
+impl Current {
+    /// Starts with empty caches. From now on, every write to `store` must go through [`Current::write`].
+    pub(super) fn new(store: Store, head: Option<Head>, recent: Arc<RecentBlocks>) -> Current {
+        let cached = Arc::new(Cached { head, registry: Arc::default(), recent });
+        let view = RwLock::new(retained_view(&store, &cached));
+        Current { store, cached: Mutex::new(cached), view }
+    }
+
+    /// Returns the view after the last write that succeeded.
+    pub(super) fn view(&self) -> LedgerView {
+        let retained = self.view.read().unwrap_or_else(PoisonError::into_inner).clone();
+        retained.unwrap_or_else(|| {
+            let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+            LedgerView { view: self.store.view(), cached: Some(Arc::clone(&cached)) }
+        })
+    }
+
+    /// Writes `batch` without syncing. `head` is the new head, if the batch contains one.
+    pub(super) fn write(&self, batch: Batch, head: Option<&Head>) -> Result<(), StorageError> {
+        let changes_registry = RegistryCache::is_changed_by(&batch);
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        self.store.write(batch, Durability::Buffered)?;
+        if head.is_some() || changes_registry {
+            let next = Cached {
+                head: head.or(cached.head.as_ref()).cloned(),
+                registry: if changes_registry { Arc::default() } else { cached.registry.clone() },
+                recent: cached.recent.clone(),
+            };
+            *cached = Arc::new(next);
+        }
+        let view = retained_view(&self.store, &cached);
+        let mut newest = self.view.write().unwrap_or_else(PoisonError::into_inner);
+        let replaced = std::mem::replace(&mut *newest, view);
+        // Releasing a snapshot takes RocksDB's mutex, for which readers must not wait.
+        drop(newest);
+        drop(replaced);
+        Ok(())
+    }
+}
+
+fn retained_view(store: &Store, cached: &Arc<Cached>) -> Option<LedgerView> {
+    let view = || LedgerView { view: store.view(), cached: Some(Arc::clone(cached)) };
+    (!store.copies_on_write()).then(view)
+}

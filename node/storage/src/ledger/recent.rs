@@ -1,0 +1,107 @@
+//! The newest blocks in memory: waiting clients and event followers read each block right after its commit.
+//!
+//! A committed block never changes, so all views of a ledger share one list. Every look-up takes the height of its view, `top`,
+//! and ignores the blocks above it.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
+};
+
+use precinto_protocol::hash::Hash;
+
+use super::{BlockBatch, BlockSummary, Position, StoredEvent, StoredOutcome};
+
+/// Maximum number of blocks. A look-up of an unknown transaction searches each of them.
+const MAX_BLOCKS: usize = 32;
+
+/// Maximum size of all blocks with their outcomes and events.
+const MAX_BYTES: usize = 8 * 1024 * 1024;
+
+/// Estimated memory of an outcome or event apart from its bytes.
+const ITEM_BYTES: usize = 96;
+
+pub(super) struct RecentBlock {
+    pub(super) summary: BlockSummary,
+    pub(super) encoded: Arc<[u8]>,
+    /// Index and encoded outcome, by transaction id.
+    outcomes: BTreeMap<Hash, (u32, Vec<u8>)>,
+    events: Vec<Vec<u8>>,
+    bytes: usize,
+}
+
+/// Blocks of consecutive heights, oldest first.
+#[derive(Default)]
+pub(super) struct RecentBlocks(RwLock<VecDeque<Arc<RecentBlock>>>);
+
+impl RecentBlocks {
+    /// Adds the next block and evicts the oldest ones. Must be called before any view shows the block.
+    pub(super) fn push(&self, block: &BlockBatch) {
+        let items = block.outcomes.iter().map(|(_, bytes)| bytes).chain(&block.events);
+        let outcomes = block.outcomes.iter().zip(0u32..);
+        let recent = Arc::new(RecentBlock {
+            summary: block.summary.clone(),
+            encoded: block.block.as_slice().into(),
+            outcomes: outcomes.map(|((id, bytes), index)| (*id, (index, bytes.clone()))).collect(),
+            events: block.events.clone(),
+            bytes: block.block.len() + items.map(|item| ITEM_BYTES + item.len()).sum::<usize>(),
+        });
+        let mut blocks = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if blocks.back().is_some_and(|last| last.summary.height + 1 != block.summary.height) {
+            blocks.clear();
+        }
+        blocks.push_back(recent);
+        while blocks.len() > MAX_BLOCKS
+            || blocks.iter().map(|block| block.bytes).sum::<usize>() > MAX_BYTES
+        {
+            blocks.pop_front();
+        }
+    }
+
+    /// Returns the block at `height`, if it is in memory.
+    pub(super) fn block(&self, height: u64, top: u64) -> Option<Arc<RecentBlock>> {
+        let blocks = self.blocks();
+        let offset = height.checked_sub(blocks.front()?.summary.height)?;
+        blocks.get(usize::try_from(offset).ok()?).filter(|_| height <= top).cloned()
+    }
+
+    /// Returns the outcome of a transaction, if its block is in memory.
+    pub(super) fn outcome(&self, id: &Hash, top: u64) -> Option<StoredOutcome> {
+        let blocks = self.blocks();
+        blocks.iter().rev().filter(|block| block.summary.height <= top).find_map(|block| {
+            let (index, bytes) = block.outcomes.get(id)?;
+            let position = Position { height: block.summary.height, index: *index };
+            Some(StoredOutcome { id: *id, position, bytes: bytes.clone() })
+        })
+    }
+
+    /// Returns up to `limit` events from a cursor on, or `None` if the cursor is before the oldest block in memory.
+    pub(super) fn events(
+        &self,
+        from: Position,
+        limit: usize,
+        top: u64,
+    ) -> Option<Vec<StoredEvent>> {
+        let blocks = self.blocks();
+        if from.height < blocks.front()?.summary.height {
+            return None;
+        }
+        let wanted = from.height..=top;
+        let events = blocks
+            .iter()
+            .filter(|block| wanted.contains(&block.summary.height))
+            .flat_map(|block| {
+                let height = block.summary.height;
+                let events = block.events.iter().zip(0u32..);
+                events.map(move |(bytes, index)| (Position { height, index }, bytes))
+            })
+            .filter(|(position, _)| *position >= from)
+            .take(limit)
+            .map(|(position, bytes)| StoredEvent { position, bytes: bytes.clone() });
+        Some(events.collect())
+    }
+
+    fn blocks(&self) -> RwLockReadGuard<'_, VecDeque<Arc<RecentBlock>>> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+}

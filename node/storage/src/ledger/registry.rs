@@ -1,0 +1,145 @@
+//! A read-through cache of the registry, which every request, query and block reads and few blocks change.
+//!
+//! Views share one cache until a write changes the registry, so an entry is correct for all views that can reach it.
+
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard},
+};
+
+use precinto_protocol::{
+    registry::{GOVERNANCE_CONTRACT, SystemKey},
+    state::StateKey,
+};
+
+use super::StateEntry;
+use crate::{
+    engine::{Batch, Op, Table},
+    error::StorageError,
+};
+
+/// Size at which the cache is emptied: about 5,000 identities.
+const MAX_BYTES: usize = 2 * 1024 * 1024;
+
+/// Estimated memory of an entry apart from its key and value.
+const ENTRY_BYTES: usize = 128;
+
+const PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
+
+/// System keys that are read and changed like the registry's.
+static SYSTEM_KEYS: LazyLock<[StateKey; 2]> =
+    LazyLock::new(|| [SystemKey::epoch(), SystemKey::recovery()]);
+
+fn is_cached(key: &[u8]) -> bool {
+    key.starts_with(&PREFIX) || SYSTEM_KEYS.iter().any(|system| system.as_bytes() == key)
+}
+
+/// Prefix, lower bound and limit of a scan.
+type ScanRange = (Vec<u8>, Vec<u8>, usize);
+
+#[derive(Default)]
+struct Entries {
+    /// `None` for an absent key.
+    values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    scans: BTreeMap<ScanRange, Vec<StateEntry>>,
+    bytes: usize,
+}
+
+/// Results of reads of one version of the registry. Errors are not cached.
+#[derive(Default)]
+pub(super) struct RegistryCache(RwLock<Entries>);
+
+impl RegistryCache {
+    /// Whether `batch` may change a key that is eligible for the cache.
+    pub(super) fn is_changed_by(batch: &Batch) -> bool {
+        batch.ops.iter().any(|op| match op {
+            Op::Put(table, key, _) | Op::Delete(table, key) => {
+                *table == Table::State && is_cached(key)
+            }
+            Op::DeleteRange(table, ..) => *table == Table::State,
+        })
+    }
+
+    /// Returns the value of any state key, from `read` unless it is cached.
+    pub(super) fn get(
+        &self,
+        key: &[u8],
+        read: impl FnOnce() -> Result<Option<Vec<u8>>, StorageError>,
+    ) -> Result<Option<Vec<u8>>, StorageError> {
+        if !is_cached(key) {
+            return read();
+        }
+        if let Some(value) = self.entries().values.get(key) {
+            return Ok(value.clone());
+        }
+        let value = read()?;
+        let bytes = key.len() + value.as_ref().map_or(0, Vec::len);
+        self.add(bytes, |entries| {
+            entries.values.insert(key.to_vec(), value.clone());
+        });
+        Ok(value)
+    }
+
+    /// Returns the result of any prefix scan, from `read` unless it is cached.
+    pub(super) fn scan(
+        &self,
+        prefix: &[u8],
+        lower: &[u8],
+        limit: usize,
+        read: impl FnOnce() -> Result<Vec<StateEntry>, StorageError>,
+    ) -> Result<Vec<StateEntry>, StorageError> {
+        if !prefix.starts_with(&PREFIX) {
+            return read();
+        }
+        let range = (prefix.to_vec(), lower.to_vec(), limit);
+        if let Some(found) = self.entries().scans.get(&range) {
+            return Ok(found.clone());
+        }
+        let found = read()?;
+        let sizes = found.iter().map(|(key, value)| ENTRY_BYTES + key.len() + value.len());
+        self.add(prefix.len() + lower.len() + sizes.sum::<usize>(), |entries| {
+            entries.scans.insert(range, found.clone());
+        });
+        Ok(found)
+    }
+
+    fn entries(&self) -> RwLockReadGuard<'_, Entries> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Makes room for an entry of `bytes` and calls `insert`, unless the entry exceeds the whole cache.
+    fn add(&self, bytes: usize, insert: impl FnOnce(&mut Entries)) {
+        let bytes = ENTRY_BYTES + bytes;
+        if bytes > MAX_BYTES {
+            return;
+        }
+        let mut entries = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if entries.bytes + bytes > MAX_BYTES {
+            *entries = Entries::default();
+        }
+        entries.bytes += bytes;
+        insert(&mut entries);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_cached_within_the_bound_and_errors_are_not() {
+        let cache = RegistryCache::default();
+        let key = |number: u32| [PREFIX, number.to_be_bytes()].concat();
+        let failing = || Err(StorageError::Io("injected".into()));
+        assert!(cache.get(&key(0), failing).is_err());
+        assert_eq!(cache.get(&key(0), || Ok(None)).unwrap(), None);
+        assert_eq!(cache.get(&key(0), failing).unwrap(), None);
+        let value = Some(vec![1; MAX_BYTES / 4]);
+        for number in 1..10 {
+            cache.get(&key(number), || Ok(value.clone())).unwrap();
+            assert_eq!(cache.get(&key(number), failing).unwrap(), value);
+            let held: usize = cache.entries().values.values().flatten().map(Vec::len).sum();
+            assert!(held <= MAX_BYTES);
+        }
+    }
+}
