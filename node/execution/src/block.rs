@@ -1,6 +1,6 @@
 //! One block's execution, item by item.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::LazyLock};
 
 use precinto_protocol::{
     block::Origin,
@@ -37,6 +37,9 @@ use crate::{
 /// Four times what a block can add, so removal always catches up. An entry that stays a while
 /// longer changes nothing: its transaction is found expired before it is found a duplicate.
 const MAX_PRUNED: usize = 4 * MAX_BLOCK_ITEMS;
+
+/// Digest of an empty list of endorsements, which most transactions have.
+static NO_ENDORSEMENTS: LazyLock<Hash> = LazyLock::new(|| endorsements_digest(&[]));
 
 /// Where a block stands.
 #[derive(Clone, Copy)]
@@ -87,7 +90,7 @@ impl End {
     fn new(outcome: Outcome) -> End {
         End {
             outcome,
-            endorsements: endorsements_digest(&[]),
+            endorsements: *NO_ENDORSEMENTS,
             events: Vec::new(),
             result: Vec::new(),
             message: String::new(),
@@ -220,7 +223,9 @@ impl<'a> BlockRun<'a> {
                 End::rejected(failure.code(), failure.to_string())
             }
         };
-        end.endorsements = transaction.endorsements_digest();
+        if !transaction.endorsements.is_empty() {
+            end.endorsements = transaction.endorsements_digest();
+        }
         end.fuel = called.fuel_used;
         Ok(end)
     }

@@ -114,7 +114,7 @@ pub(crate) struct Admitted<'a> {
     pub(crate) signers: Vec<Signer>,
     pub(crate) contract: Arc<ContractEntry>,
     /// What the method asks for.
-    pub(crate) policy: Policy,
+    pub(crate) policy: Arc<Policy>,
     /// The root statement that execution applies in place of a call.
     pub(crate) root: Option<Box<VerifiedStatement>>,
 }
@@ -126,17 +126,26 @@ pub(crate) struct Judge<'k> {
     keys: &'k KeyCache,
     identities: BTreeMap<KeyId, Option<Arc<Identity>>>,
     contracts: BTreeMap<String, Option<Arc<ContractEntry>>>,
+    /// Parsed policies by their text.
+    policies: BTreeMap<String, Option<Arc<Policy>>>,
 }
 
 impl<'k> Judge<'k> {
     pub(crate) fn new(terms: Terms, keys: &'k KeyCache) -> Judge<'k> {
-        Judge { terms, keys, identities: BTreeMap::new(), contracts: BTreeMap::new() }
+        Judge {
+            terms,
+            keys,
+            identities: BTreeMap::new(),
+            contracts: BTreeMap::new(),
+            policies: BTreeMap::new(),
+        }
     }
 
     /// To be called when the registry changed.
     pub(crate) fn forget(&mut self) {
         self.identities.clear();
         self.contracts.clear();
+        self.policies.clear();
     }
 
     /// Checks 1 to 14 of the table.
@@ -226,9 +235,8 @@ impl<'k> Judge<'k> {
         if contract.version != call.contract_version {
             return rejected(author, code::CONTRACT_CHANGED);
         }
-        let policy =
-            if root.is_some() { "anyone".parse().ok() } else { policy(&contract, &call.method) };
-        let Some(policy) = policy else {
+        let text = if root.is_some() { Some("anyone") } else { contract.policy(&call.method) };
+        let Some(policy) = text.and_then(|text| self.policy(text)) else {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {
@@ -293,6 +301,16 @@ impl<'k> Judge<'k> {
         self.contracts.insert(name.to_owned(), contract.clone());
         Ok(contract)
     }
+
+    /// Parses a policy. One that does not parse gives nobody a right.
+    fn policy(&mut self, text: &str) -> Option<Arc<Policy>> {
+        if let Some(known) = self.policies.get(text) {
+            return known.clone();
+        }
+        let policy = text.parse::<Policy>().ok().map(Arc::new);
+        self.policies.insert(text.to_owned(), policy.clone());
+        policy
+    }
 }
 
 /// Whether an identity may sign at a time; if not, why.
@@ -304,11 +322,6 @@ fn in_force(identity: &Identity, time_ms: u64) -> Result<(), &'static str> {
         return Err(code::IDENTITY_EXPIRED);
     }
     Ok(())
-}
-
-/// A method's policy. One that does not parse gives nobody a right.
-fn policy(contract: &ContractEntry, method: &str) -> Option<Policy> {
-    contract.policy(method)?.parse().ok()
 }
 
 /// Who signs with an identity, in its own roles.

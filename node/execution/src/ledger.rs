@@ -22,7 +22,7 @@ use crate::{
     Fatal,
     block::{BlockAt, BlockRun, Tools, Written},
     effects::{BlockEffects, GenesisEffects, StateWrites},
-    overlay::{Change, Changes},
+    overlay::{self, Change, Changes},
     precheck::{KeyCache, PreparedBlock},
     registry::Registry,
     runtime::Runtime,
@@ -91,7 +91,7 @@ impl Ledger {
         }
         let changes = genesis_changes(genesis);
         let mut trie = Trie::new();
-        trie.update(changes.iter().map(|(key, change)| (key, change.entry())));
+        trie.update(overlay::entries(&changes));
         let effects = GenesisEffects {
             writes: StateWrites::new(changes, &Trie::new()),
             state_root: trie.root(),
@@ -223,7 +223,7 @@ impl Ledger {
         }
         let (changes, written, signer_set) = run.close()?;
         let mut trie = self.trie.clone();
-        trie.update(changes.iter().map(|(key, change)| (key, change.entry())));
+        trie.update(overlay::entries(&changes));
         let writes = StateWrites::new(changes, &self.trie);
         let effects = self.effects(prepared, at, written, (trie.root(), signer_set), writes);
         self.tip = Tip {

@@ -50,6 +50,19 @@ impl Change {
 /// Changes by key.
 pub(crate) type Changes = BTreeMap<StateKey, Change>;
 
+/// Returns the state tree's entry for each change. A run of equal values, such as a block's replay entries, is hashed once.
+pub(crate) fn entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Option<Entry>)> {
+    let mut last: Option<(&Change, Option<Entry>)> = None;
+    changes.iter().map(move |(key, change)| {
+        let entry = match last {
+            Some((previous, entry)) if previous == change => entry,
+            _ => change.entry(),
+        };
+        last = Some((change, entry));
+        (key, entry)
+    })
+}
+
 /// A state with changes on top; reads see them.
 pub(crate) struct Overlay<'a> {
     base: &'a dyn StateView,
@@ -258,6 +271,16 @@ mod tests {
             first.absorb(changes);
             prop_assert_eq!(first.scan(&StateKey::new(7), None, 100), model.scan(&StateKey::new(7), None, 100));
         }
+    }
+
+    #[test]
+    fn equal_neighbours_share_an_entry_and_others_do_not() {
+        let values = [Some(1), Some(1), Some(2), None, None, Some(2), Some(1)];
+        let change = |(number, value): (u32, Option<u8>)| {
+            (StateKey::new(number), Change::Plain(value.map(|byte| vec![byte])))
+        };
+        let changes: Changes = (0..).zip(values).map(change).collect();
+        assert!(entries(&changes).eq(changes.iter().map(|(key, change)| (key, change.entry()))));
     }
 
     fn change(overlay: &mut Overlay<'_>, model: &mut Map, changes: &[(StateKey, Option<u8>)]) {

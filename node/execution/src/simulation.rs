@@ -102,6 +102,7 @@ impl<'a> Simulation<'a> {
         let item = precheck(bytes, self.keys);
         let verdict = self.judge.judge_so_far(&item, self.state)?;
         let Admitted { item, signers, contract, policy, root } = admitted(verdict, &item)?;
+        let policy = (*policy).clone();
         if root.is_some() {
             return Ok(Proposal { transaction: item.transaction.clone(), signers, policy });
         }

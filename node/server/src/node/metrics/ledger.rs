@@ -75,12 +75,13 @@ impl LedgerMetrics {
             self.block_interval.observe(now.duration_since(last).as_secs_f64());
         }
         self.stands_at(effects.height, effects.time_ms, effects.log.size());
-        for (_, record) in &effects.outcomes {
-            let outcome = match record.outcome {
-                Outcome::Committed => "committed",
-                Outcome::Rejected { .. } => "rejected",
-            };
-            self.transactions.with_label_values(&[outcome]).inc();
+        let outcomes = effects.outcomes.iter();
+        let committed = outcomes.filter(|(_, record)| record.outcome == Outcome::Committed).count();
+        let rejected = effects.outcomes.len() - committed;
+        for (outcome, count) in [("committed", committed), ("rejected", rejected)] {
+            if count > 0 {
+                self.transactions.with_label_values(&[outcome]).inc_by(count as u64);
+            }
         }
         for fate in &effects.fates {
             let left_nothing = match fate {
