@@ -14,6 +14,15 @@ use tokio::runtime;
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+/// Options that jemalloc reads at start; `MALLOC_CONF` overrides them. Without a background thread, jemalloc returns freed
+/// pages only while the process allocates, so an idle node would retain its peak. Few arenas limit fragmentation.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[used]
+#[unsafe(export_name = "malloc_conf")]
+static ALLOCATOR_OPTIONS: &u8 =
+    &c"background_thread:true,max_background_threads:1,narenas:4,dirty_decay_ms:2000"
+        .to_bytes_with_nul()[0];
+
 /// Threads for tasks: a node's work is done by its owner threads.
 const WORKER_THREADS: usize = 2;
 
