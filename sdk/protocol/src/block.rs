@@ -220,7 +220,17 @@ impl Block {
 
     /// Ledger time of the block, milliseconds since 1970.
     pub fn time_ms(&self) -> u64 {
-        self.content().time_ms
+        // Contracts, which are built without `signatures`, must keep their code.
+        #[cfg(not(feature = "signatures"))]
+        {
+            self.content().time_ms
+        }
+        #[cfg(feature = "signatures")]
+        {
+            let mut content = Decoder::new(&self.content);
+            let time_ms = content.array().and_then(|_| content.u32()).and_then(|_| content.u64());
+            time_ms.expect("content was checked when the block was made")
+        }
     }
 
     /// Whether the leader's `key` signed the header.
@@ -299,6 +309,10 @@ mod tests {
         let decoded = Block::decode(&block.encode()).expect("valid");
         assert_eq!(decoded, block);
         assert_eq!(decoded.content().items.len(), 1);
+        for time_ms in [0, 24, 1 << 40, u64::MAX] {
+            let content = BlockContent { version: 300, time_ms, items: vec![] };
+            assert_eq!(Block::sign(&content, place(), &key).time_ms(), time_ms);
+        }
         assert_eq!(Block::header_of(&block.encode()), Some(block.signed_header()));
         assert_eq!(Block::header_of(&block.encode()[..60]), None);
         assert_eq!(decoded.verify(&key.public()), Ok(()));

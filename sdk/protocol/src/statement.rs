@@ -210,6 +210,14 @@ fn protected_header(key_id: KeyId, call: &Call) -> Vec<u8> {
     cbor::encode(&Protected { algorithm: EDDSA, content_type: CONTENT_TYPE, key_id, claims })
 }
 
+#[cfg(feature = "signatures")]
+impl Statement {
+    /// Returns the author's signature, the only part of a statement that its id does not cover.
+    pub fn signature(&self) -> &crate::keys::Signature {
+        &self.signature
+    }
+}
+
 #[cfg(all(test, feature = "signatures"))]
 mod tests {
     use super::*;
