@@ -38,6 +38,7 @@ mod effects;
 mod fatal;
 mod host;
 mod judge;
+mod key_tables;
 mod ledger;
 mod mutated;
 mod overlay;
@@ -54,7 +55,9 @@ pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemFate, LogNode,
 pub use fatal::Fatal;
 pub use ledger::{Ledger, Persisted, Tip};
 pub use overlay::RecordLogAppend;
-pub use precheck::{KeyCache, MAX_CACHED_KEYS, Prechecked, PreparedBlock, precheck};
+pub use precheck::{
+    KeyCache, MAX_CACHED_KEYS, Prechecked, PreparedBlock, precheck, precheck_decoded,
+};
 pub use query::{Queries, Query, QueryAt, QueryError};
 pub use registry::Registry;
 pub use root::{VerifiedStatement, verify_root_statement};

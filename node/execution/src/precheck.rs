@@ -3,7 +3,7 @@
 //!
 //! A key id is the hash of its key, so whether a signature is valid *under a key id* is a fact
 //! that no state changes. Whether that key may sign is judged later, against the state. So a node
-//! checks an item's signatures once, where it is admitted, and knows it again in a block.
+//! checks each signature once, at endorsement or admission, and recognizes it in a block.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,42 +17,46 @@ use precinto_protocol::{
     hash::{Hash, sha256},
     identity::KeyId,
     keys::{PublicKey, Signature},
+    statement::Statement,
     transaction::{Transaction, TransactionError, TransactionId, endorsement_digest},
 };
+
+use crate::key_tables::KeyTables;
 
 /// Parsed keys kept: at about 250 bytes each, four megabytes; more identities than sign at a time
 /// in any network.
 pub const MAX_CACHED_KEYS: usize = 16_384;
 
-/// Items remembered as well signed, at least: as many as may wait for a block at one node. At
-/// 32 bytes each, twice as many take some six megabytes.
-const MIN_KNOWN_ITEMS: usize = 65_536;
+/// Minimum number of valid signatures remembered: one for each item that may wait for a block at one
+/// node. At 32 bytes each, twice as many take some six megabytes.
+const MIN_KNOWN_SIGNATURES: usize = 65_536;
 
-/// Parsed public keys by id, and the items that were found well signed. Parsing decompresses a
-/// curve point, which costs a fifth of a signature check.
+/// Parsed public keys by id, tables for the most used keys, and the signatures that were found valid.
+/// Parsing decompresses a curve point, which costs a fifth of a signature check.
 #[derive(Default)]
 pub struct KeyCache {
     keys: RwLock<BTreeMap<KeyId, PublicKey>>,
-    known: Mutex<KnownItems>,
+    tables: KeyTables,
+    known: Mutex<KnownSignatures>,
 }
 
-/// SHA-256 of items all of whose signatures are good: of the newest ones, and of those before them.
+/// Digests of valid signatures, in two generations. A digest covers key, message and signature.
 #[derive(Default)]
-struct KnownItems {
+struct KnownSignatures {
     newest: BTreeSet<Hash>,
     before: BTreeSet<Hash>,
 }
 
-impl KnownItems {
-    fn contains(&self, item: &Hash) -> bool {
-        self.newest.contains(item) || self.before.contains(item)
+impl KnownSignatures {
+    fn contains(&self, digest: &Hash) -> bool {
+        self.newest.contains(digest) || self.before.contains(digest)
     }
 
-    fn insert(&mut self, item: Hash) {
-        if self.newest.len() >= MIN_KNOWN_ITEMS {
+    fn insert(&mut self, digest: Hash) {
+        if self.newest.len() >= MIN_KNOWN_SIGNATURES {
             self.before = mem::take(&mut self.newest);
         }
-        self.newest.insert(item);
+        self.newest.insert(digest);
     }
 }
 
@@ -83,18 +87,55 @@ impl KeyCache {
         Some(key)
     }
 
-    fn is_known(&self, item: &Hash) -> bool {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).contains(item)
+    /// Returns the verdict of [`PublicKey::verify`], faster for a frequently used key or for a valid
+    /// signature that was checked recently.
+    pub fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
+        let digest = sha256(&[b"m", &key.to_bytes(), signature, message]);
+        self.check_once(digest, || Some(self.tables.verify(key, message, signature))) == Some(true)
     }
 
-    fn note_known(&self, item: Hash) {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).insert(item);
+    /// Whether the author signed the statement with this id. `None` if the signature is not known and
+    /// `key` does not return the author's key.
+    fn verify_author(
+        &self,
+        statement: &Statement,
+        id: &TransactionId,
+        key: impl FnOnce() -> Option<PublicKey>,
+    ) -> Option<bool> {
+        // The id covers the key id and the message, so the statement is not hashed a second time.
+        let digest = sha256(&[b"s", id.0.as_bytes(), statement.signature()]);
+        self.check_once(digest, || {
+            let key = key()?;
+            Some(statement.verify_with(&key.to_bytes(), &|_, message, signature| {
+                self.tables.verify(&key, message, signature)
+            }))
+        })
+    }
+
+    /// Runs `check` unless the signature with this digest is known, and remembers a valid signature.
+    fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
+        let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if known().contains(&digest) {
+            return Some(true);
+        }
+        let valid = check()?;
+        if valid {
+            known().insert(digest);
+        }
+        Some(valid)
     }
 }
 
 /// A block's item, decoded and with its signatures checked as far as their keys were known.
 pub struct Prechecked {
     pub(crate) content: Result<Checked, TransactionError>,
+}
+
+impl Prechecked {
+    /// Returns the transaction and its id, or `None` if the item is malformed. Its signatures may be invalid.
+    pub fn transaction(&self) -> Option<(&TransactionId, &Transaction)> {
+        self.content.as_ref().ok().map(|checked| (&checked.id, &checked.transaction))
+    }
 }
 
 /// A transaction and what is known about its signatures: `None` where the key was not cached.
@@ -105,54 +146,49 @@ pub(crate) struct Checked {
     endorsers: Vec<Option<bool>>,
 }
 
-/// Decodes an item and checks the signatures whose keys are in `keys`, unless it is known to be well
-/// signed. The same for every state, so it may run on any thread at any time before the block is
+/// Decodes an item and checks the signatures whose keys are in `keys`, except those known to be
+/// valid. The same for every state, so it may run on any thread at any time before the block is
 /// executed.
 pub fn precheck(item: &[u8], keys: &KeyCache) -> Prechecked {
-    let content = Transaction::decode(item).map(|transaction| {
-        let digest = sha256(&[item]);
-        if keys.is_known(&digest) {
-            return Checked::known(transaction);
-        }
-        let checked = Checked::new(transaction, keys);
-        if checked.is_well_signed() {
-            keys.note_known(digest);
-        }
-        checked
-    });
+    let content = Transaction::decode(item)
+        .map(|transaction| Checked::new(transaction.id(), transaction, keys));
     Prechecked { content }
+}
+
+/// Does the work of [`precheck`] for a caller that has already decoded `item`.
+///
+/// `transaction` must come from [`Transaction::decode`] of `item`, and `id` from [`Transaction::id`],
+/// never from a peer or a client: valid signatures are remembered by id.
+pub fn precheck_decoded(
+    item: &[u8],
+    transaction: Transaction,
+    id: TransactionId,
+    keys: &KeyCache,
+) -> Prechecked {
+    debug_assert!(transaction.encode() == item && transaction.id() == id);
+    Prechecked { content: Ok(Checked::new(id, transaction, keys)) }
 }
 
 impl Checked {
     /// Checks the signatures whose keys are in `keys`.
-    fn new(transaction: Transaction, keys: &KeyCache) -> Checked {
-        let id = transaction.id();
+    fn new(id: TransactionId, transaction: Transaction, keys: &KeyCache) -> Checked {
         let statement = &transaction.statement;
-        let author = keys.get(&statement.key_id()).map(|key| statement.verify(&key));
-        let digest = endorsement_digest(&id, statement.call().contract_version);
+        let author = keys.verify_author(statement, &id, || keys.get(&statement.key_id()));
+        let digest = || endorsement_digest(&id, statement.call().contract_version);
         let endorsers = transaction
             .endorsements
             .iter()
-            .map(|e| Some(keys.get(&e.key_id)?.verify(digest.as_bytes(), &e.signature)))
+            .map(|e| Some(keys.verify(&keys.get(&e.key_id)?, digest().as_bytes(), &e.signature)))
             .collect();
         Checked { id, transaction, author, endorsers }
-    }
-
-    /// One whose signatures were found good before.
-    fn known(transaction: Transaction) -> Checked {
-        let endorsers = vec![Some(true); transaction.endorsements.len()];
-        Checked { id: transaction.id(), transaction, author: Some(true), endorsers }
-    }
-
-    fn is_well_signed(&self) -> bool {
-        self.author == Some(true) && self.endorsers.iter().all(|endorser| *endorser == Some(true))
     }
 
     /// Whether the author signed, given the public key that the state has under its key id.
     pub(crate) fn is_signed(&self, public_key: &[u8; 32], keys: &KeyCache) -> bool {
         let statement = &self.transaction.statement;
         self.author.unwrap_or_else(|| {
-            keys.resolve(&statement.key_id(), public_key).is_some_and(|key| statement.verify(&key))
+            let key = || keys.resolve(&statement.key_id(), public_key);
+            keys.verify_author(statement, &self.id, key) == Some(true)
         })
     }
 
@@ -164,7 +200,7 @@ impl Checked {
             let digest = endorsement_digest(&self.id, version);
             let signature: &Signature = &endorsement.signature;
             keys.resolve(&endorsement.key_id, public_key)
-                .is_some_and(|key| key.verify(digest.as_bytes(), signature))
+                .is_some_and(|key| keys.verify(&key, digest.as_bytes(), signature))
         })
     }
 }
@@ -206,10 +242,7 @@ impl PreparedBlock {
 
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::{
-        keys::SigningKey,
-        statement::{Call, Statement},
-    };
+    use precinto_protocol::{keys::SigningKey, statement::Call, transaction::Endorsement};
 
     use super::*;
 
@@ -253,15 +286,43 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_items_are_remembered_and_memory_is_bounded() {
-        let mut known = KnownItems::default();
+    fn a_known_signature_vouches_for_no_other_key_message_or_endorsement() {
+        let [author, endorser] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
+        let keys = KeyCache::new();
+        for key in [&author, &endorser] {
+            keys.resolve(&key.key_id(), &key.public().to_bytes());
+        }
+        let id = Transaction::decode(&item(&author, 1)).unwrap().id();
+        let digest = endorsement_digest(&id, 1);
+        let good = endorser.sign(digest.as_bytes());
+        assert!(keys.verify(&endorser.public(), digest.as_bytes(), &good));
+        assert!(!keys.verify(&author.public(), digest.as_bytes(), &good));
+        let mut forged = good;
+        forged[40] ^= 1;
+        for (nonce, signature, valid) in [(1, good, true), (1, forged, false), (2, good, false)] {
+            let mut transaction = Transaction::decode(&item(&author, nonce)).unwrap();
+            transaction.endorsements.push(Endorsement { key_id: endorser.key_id(), signature });
+            let (bytes, id) = (transaction.encode(), transaction.id());
+            let decoded = precheck_decoded(&bytes, transaction.clone(), id, &keys);
+            for item in [decoded, precheck(&bytes, &keys)] {
+                assert_eq!(item.transaction(), Some((&id, &transaction)));
+                let checked = item.content.unwrap();
+                assert_eq!((checked.author, checked.endorsers), (Some(true), vec![Some(valid)]));
+            }
+        }
+        assert_eq!(precheck(&[0x80], &keys).transaction(), None);
+    }
+
+    #[test]
+    fn the_newest_signatures_are_remembered_and_memory_is_bounded() {
+        let mut known = KnownSignatures::default();
         let digest = |n: usize| sha256(&[&n.to_be_bytes()]);
-        let count = 3 * MIN_KNOWN_ITEMS;
+        let count = 3 * MIN_KNOWN_SIGNATURES;
         for n in 0..count {
             known.insert(digest(n));
         }
-        assert!((count - MIN_KNOWN_ITEMS..count).all(|n| known.contains(&digest(n))));
-        assert!(known.newest.len() + known.before.len() <= 2 * MIN_KNOWN_ITEMS);
+        assert!((count - MIN_KNOWN_SIGNATURES..count).all(|n| known.contains(&digest(n))));
+        assert!(known.newest.len() + known.before.len() <= 2 * MIN_KNOWN_SIGNATURES);
         assert!(!known.contains(&digest(0)));
     }
 

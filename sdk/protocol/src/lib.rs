@@ -16,7 +16,7 @@
 //!   [`cbor::decode`], which refuses any byte string that re-encodes differently.
 //! * Every hash is SHA-256 with a domain tag ([`hash::tagged`]), except the RFC 6962 log, whose
 //!   0x00/0x01 prefixes are its own domain separation.
-//! * Every signature check is [`keys::PublicKey::verify`] (strict Ed25519).
+//! * Every signature check gives the verdict of [`keys::PublicKey::verify`] (strict Ed25519).
 //!
 //! # What this crate must never depend on
 //! I/O, async, clocks, randomness, floats, threads, or any other crate of the workspace. It is
