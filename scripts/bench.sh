@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Measures everything that docs/BENCHMARKS.md shows, on this machine, built with optimization.
 #
-#   BENCH_SIZES="10000 100000"   records of the growth runs
+#   BENCH_SIZES="10000 100000"   records of the growth runs; by default also 1000000
 #   QUICK=1                      a short form that shows that it works; docs/BENCHMARKS.md stays as it is
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh chaos bench
+scripts/setup.sh chaos bench bench
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
 quick=() links=() given=20000 pooled=100000
 if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) links=(--round-trip-ms 50 --mbit 20 --seconds 2) given=500 pooled=4000; fi
-sizes="${BENCH_SIZES:-10000 100000}"
+sizes="${BENCH_SIZES:-10000 100000 1000000}"
 [ ${#quick[@]} -eq 0 ] || sizes=2000
 
 bench="$CARGO_TARGET_DIR/bench"
@@ -23,6 +23,9 @@ scripts/build-explorer.sh
 # Of the whole workspace, here and below: with some of its packages, dependencies have other features and
 # are compiled again.
 cargo build --release --workspace --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
+baseline="$CARGO_TARGET_DIR/baseline"
+# A smoke test uses the baseline only if it is already built.
+if [ ${#quick[@]} -eq 0 ]; then scripts/bench-baseline.sh || echo "bench: the baseline was NOT built" >&2; fi
 
 # Figures of an earlier run must not stand beside those of this one.
 rm -rf "$results" "$bench/tmp" "$criterion"
@@ -38,6 +41,15 @@ if [ -d benches/steps ]; then
   cargo bench --workspace --bench '*' -- "${quick[@]}"
 fi
 load network "${quick[@]}" --out "$results/network.json"
+if [ -x "$baseline/precinto" ]; then
+  load compare --baseline "$baseline" "${quick[@]}" --out "$results/compare.json"
+else
+  echo "bench: the ratios to the baseline were NOT measured: run scripts/bench-baseline.sh first" >&2
+fi
+load overload "${quick[@]}" --out "$results/overload.json"
+load members "${quick[@]}" --out "$results/members.json"
+# This measurement needs etcd. The other tables do not depend on it.
+load etcd "${quick[@]}" --out "$results/etcd.json" || echo "bench: etcd was NOT measured" >&2
 # This measurement needs user namespaces. The other tables do not depend on it.
 load links "${links[@]}" --out "$results/links.json" || echo "bench: slow links were NOT measured" >&2
 load import --rows "$((pooled * 10))" --out "$results/import.json"

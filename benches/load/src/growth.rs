@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use precinto_bench_report::results::{Arrival, At, GrowthRun, Keys, Kind, Mix, Workload};
+use precinto_bench_report::results::{Arrival, At, Filled, GrowthRun, Keys, Kind, Mix, Workload};
 use precinto_cluster_tests::{LEARNER, VOTERS, eventually};
 use serde_json::Value;
 use tokio::{
@@ -54,14 +54,20 @@ const REST_WITHIN: Duration = Duration::from_secs(120);
 /// How long the idle network is watched.
 const IDLE: Duration = Duration::from_secs(4);
 
-/// Fills a new network and measures it, each workload for so many seconds.
-pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<GrowthRun> {
-    let mut bench = Bench::start(None).await?;
+/// Fills a new network, and measures its disk use and memory once it is idle.
+pub(crate) async fn fill(records: u64) -> anyhow::Result<(Bench, Filled)> {
+    let bench = Bench::start(None).await?;
     let fill_per_second = bench.fill(records).await?;
     say(format_args!("{records} records: filled, {fill_per_second:.0} a second"))?;
     rest(&bench).await?;
-    let disk = bench.disk(VOTERS[0]);
-    let idle_rss_bytes = bench.rss_bytes()?;
+    let (disk, idle_rss_bytes) = (bench.disk(VOTERS[0]), bench.rss_bytes()?);
+    say(format_args!("{records} records: {} MB of memory when idle", idle_rss_bytes / 1_000_000))?;
+    Ok((bench, Filled { records, fill_per_second, disk, idle_rss_bytes }))
+}
+
+/// Fills a new network and measures it, each workload for so many seconds.
+pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<GrowthRun> {
+    let (mut bench, Filled { fill_per_second, disk, idle_rss_bytes, .. }) = fill(records).await?;
     let idle_cpu_us_per_second = idle_cpu(&bench).await?;
     let sync = machine::sync_time(bench.network.root())?;
 

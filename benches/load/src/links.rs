@@ -1,6 +1,6 @@
 //! Commit latency, throughput and elections over the slow links of the chaos test.
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, value_parser};
@@ -13,7 +13,6 @@ use precinto_chaos::{
     links::{Links, SlowLink},
     slow,
 };
-use precinto_cluster_tests::Program;
 
 use crate::{
     network::{Bench, fill_workload},
@@ -26,9 +25,6 @@ const SINGLES: Arrival = Arrival::Open { per_second: 20.0 };
 /// Options of `precinto-load links`.
 #[derive(Debug, Args)]
 pub(crate) struct LinkArgs {
-    /// Binary that the nodes run; default: the one beside this program
-    #[arg(long)]
-    binary: Option<PathBuf>,
     /// Round-trip times between nodes, separated by commas
     #[arg(long, value_delimiter = ',', default_value = "50,200", value_parser = value_parser!(u64).range(..=2_000))]
     round_trip_ms: Vec<u64>,
@@ -44,17 +40,14 @@ pub(crate) struct LinkArgs {
 }
 
 /// Restarts this process in new namespaces, and measures a new network for each round-trip time and rate.
-pub(crate) async fn measure(args: &LinkArgs) -> anyhow::Result<SlowLinks> {
+pub(crate) async fn measure(args: &LinkArgs, other_binary: bool) -> anyhow::Result<SlowLinks> {
     let (means, reason) = inside::enter()?;
     let reason = reason.unwrap_or_default();
     let links = means.links.with_context(|| format!("namespaces are not allowed ({reason})"))?;
-    let build = match &args.binary {
-        Some(binary) => {
-            Program::choose(binary).with_context(|| format!("cannot use {}", binary.display()))?;
-            "binary from --binary"
-        }
-        None if cfg!(debug_assertions) => "development build",
-        None => "release build",
+    let build = match other_binary {
+        true => "binary from --binary",
+        false if cfg!(debug_assertions) => "development build",
+        false => "release build",
     };
     let mut rows = Vec::new();
     for &round_trip_ms in &args.round_trip_ms {

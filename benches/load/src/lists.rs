@@ -8,8 +8,11 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context, bail};
-use precinto_bench_report::results::{Lists, News};
+use anyhow::{Context, bail, ensure};
+use precinto_bench_report::{
+    compare::Records,
+    results::{Lists, News},
+};
 use precinto_cluster_tests::{Network, VOTERS, built};
 use tokio::task::spawn_blocking;
 
@@ -17,6 +20,12 @@ use crate::network::Bench;
 
 /// The member whose list it is: that of the first node.
 const MEMBER: &str = "uy-dna";
+
+/// Arguments that file control results.
+const FILE: [&str; 3] = ["record", "file", "control-result"];
+
+/// Arguments that export control results.
+const EXPORT: [&str; 4] = ["record", "find", "control-result", "--export"];
 
 /// Imports a list of so many rows twice, and exports it.
 pub(crate) async fn measure(bench: &Bench, rows: usize) -> anyhow::Result<Lists> {
@@ -38,18 +47,41 @@ pub(crate) async fn measure(bench: &Bench, rows: usize) -> anyhow::Result<Lists>
 /// Files so many made-up control results twice, and exports them.
 pub(crate) async fn records(bench: &Bench, rows: usize) -> anyhow::Result<Lists> {
     let results = sample(&bench.network, rows).await?;
-    let file = || command(&bench.network, &["record", "file", "control-result"], Some(&results));
+    let file = || command(&bench.network, &FILE, Some(&results));
     let first_import_s = seconds(file()).await?;
     let second_import_s = seconds(file()).await?;
-    let export = command(&bench.network, &["record", "find", "control-result", "--export"], None);
+    let export = command(&bench.network, &EXPORT, None);
     Ok(Lists { rows, first_import_s, second_import_s, export_s: seconds(export).await? })
+}
+
+/// Files the control results of a JSON Lines file once, and checks that the export has all of them.
+pub(crate) async fn file_and_export(bench: &Bench, results: &Path) -> anyhow::Result<Records> {
+    let lines = |file: &Path| fs::read_to_string(file).map(|text| text.lines().count());
+    let count = lines(results)?;
+    let filed_s = seconds(command(&bench.network, &FILE, Some(results))).await?;
+    let exported = bench.network.root().join("exported.jsonl");
+    let mut export = command(&bench.network, &EXPORT, None);
+    export.stdout(fs::File::create(&exported)?);
+    let exported_s = seconds(export).await?;
+    let exported = lines(&exported)?;
+    ensure!(exported == count, "{exported} of {count} control results were exported");
+    Ok(Records { count, filed_s, exported_s })
 }
 
 /// Makes up so many control results; the file that has them.
 pub(crate) async fn sample(network: &Network, count: usize) -> anyhow::Result<PathBuf> {
-    let folder = network.root().join("sample");
+    sample_with(network.program().command::<&str>([]), network.root(), count).await
+}
+
+/// Like [`sample`], below `directory`. `sample` is a command of the binary, without arguments.
+pub(crate) async fn sample_with(
+    mut sample: Command,
+    directory: &Path,
+    count: usize,
+) -> anyhow::Result<PathBuf> {
+    let folder = directory.join("sample");
     let count = count.to_string();
-    let mut sample = network.program().command(["sample", "--images", "0"]);
+    sample.args(["sample", "--images", "0"]);
     sample.args(["--control-results", &count, "--declarations", &count]).arg(&folder);
     seconds(sample).await?;
     Ok(folder.join("control-results.jsonl"))

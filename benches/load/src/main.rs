@@ -9,7 +9,7 @@
 //! ([`process`]), and the disk is measured just before ([`machine`]).
 //!
 //! Clients sign their transactions themselves, as they go; the generator's own CPU time is part of each
-//! result, because it shares the cores with the nodes.
+//! result, because it shares the cores with the nodes. Only [`overload`] signs beforehand.
 //!
 //! # Invariants
 //! * A transaction counts once it was answered `committed`; what was not is counted by its code.
@@ -17,7 +17,10 @@
 #![forbid(unsafe_code)]
 
 mod analytics;
+mod binary;
+mod compare;
 mod drive;
+mod etcd;
 mod exchange;
 mod explorer;
 mod failover;
@@ -27,7 +30,9 @@ mod keys;
 mod links;
 mod lists;
 mod machine;
+mod members;
 mod network;
+mod overload;
 mod pace;
 mod process;
 mod request;
@@ -45,7 +50,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use precinto_bench_report::results::{Arrival, At, Keys, Mix, Point, Workload};
 use serde_json::Value;
 
-use crate::{network::Bench, suite::Extent};
+use crate::{binary::BuildArgs, network::Bench, suite::Extent};
 
 /// Measure networks that are started for it. Their data goes to the directory for temporary files
 /// (TMPDIR): it should be on the disk that is to be measured.
@@ -54,6 +59,8 @@ struct Cli {
     /// Write the result to this file, as JSON
     #[arg(long, global = true)]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    build: BuildArgs,
     #[command(subcommand)]
     command: Command,
 }
@@ -73,7 +80,33 @@ enum Command {
         /// Records
         #[arg(long)]
         records: u64,
+        /// Measure only the fill, and the disk use and memory afterwards; name the result fill-RECORDS.json
+        #[arg(long)]
+        fill_only: bool,
         /// Only show that it works
+        #[arg(long)]
+        quick: bool,
+    },
+    /// Run a baseline build and this build alternately, and compare their medians
+    Compare(compare::CompareArgs),
+    /// Measure one run of `compare`
+    #[command(hide = true)]
+    CompareRun(compare::RunArgs),
+    /// Offer three times the peak load without retries
+    Overload {
+        /// Run a short smoke test
+        #[arg(long)]
+        quick: bool,
+    },
+    /// Measure an etcd cluster of three members: Raft with fsync, but without signatures
+    Etcd {
+        /// Run a short smoke test
+        #[arg(long)]
+        quick: bool,
+    },
+    /// Measure networks of 3, 5 and 8 members
+    Members {
+        /// Run a short smoke test
         #[arg(long)]
         quick: bool,
     },
@@ -138,6 +171,9 @@ struct PointArgs {
     /// Nodes do not sign what they computed: to see what that costs
     #[arg(long)]
     unsigned: bool,
+    /// Require a second member's signature on each certification; the node collects it
+    #[arg(long, conflicts_with = "unsigned")]
+    endorse: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -174,7 +210,7 @@ impl From<&PointArgs> for Workload {
                 AtArg::Follower => At::Follower,
                 AtArg::Spread => At::Spread,
             },
-            endorse: false,
+            endorse: args.endorse,
             attest: !args.unsigned,
             seconds: args.seconds,
         }
@@ -184,15 +220,24 @@ impl From<&PointArgs> for Workload {
 #[tokio::main(worker_threads = 2)]
 async fn main() -> anyhow::Result<()> {
     let cli = Cli::parse();
+    cli.build.choose()?;
     let result = match &cli.command {
         Command::Machine => serde_json::to_value(machine::describe(&std::env::temp_dir())?)?,
         Command::Network { quick } => {
             serde_json::to_value(suite::measure(Extent::new(*quick)).await?)?
         }
-        Command::Growth { records, quick } => {
+        Command::Growth { records, fill_only: true, .. } => {
+            serde_json::to_value(growth::fill(*records).await?.1)?
+        }
+        Command::Growth { records, fill_only: false, quick } => {
             let seconds = Extent::new(*quick).seconds;
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
+        Command::Compare(args) => serde_json::to_value(compare::measure(args, &cli.build).await?)?,
+        Command::CompareRun(args) => serde_json::to_value(compare::run(args).await?)?,
+        Command::Overload { quick } => serde_json::to_value(overload::measure(*quick).await?)?,
+        Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
+        Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,
         Command::Exchange { records } => serde_json::to_value(exchange::measure(*records).await?)?,
         Command::Import { rows } => serde_json::to_value(import::measure(*rows as usize).await?)?,
         Command::Analytics { results } => {
@@ -203,7 +248,9 @@ async fn main() -> anyhow::Result<()> {
         Command::Explorer { records } => {
             serde_json::to_value(explorer::measure(*records as usize).await?)?
         }
-        Command::Links(args) => serde_json::to_value(links::measure(args).await?)?,
+        Command::Links(args) => {
+            serde_json::to_value(links::measure(args, cli.build.binary.is_some()).await?)?
+        }
         Command::Failover => {
             let mut bench = Bench::start(None).await?;
             bench.fill(Extent::new(false).records).await?;
@@ -212,8 +259,11 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(failover)?
         }
         Command::Point(args) => {
-            let bench =
-                if args.unsigned { Bench::unsigned().await } else { Bench::start(None).await? };
+            let bench = match args {
+                PointArgs { unsigned: true, .. } => Bench::unsigned().await,
+                PointArgs { endorse: true, .. } => suite::with_endorsement(args.records).await?,
+                _ => Bench::start(None).await?,
+            };
             bench.fill(args.records).await?;
             let point = bench.measure(&args.into()).await?;
             say_point(&point)?;
@@ -264,4 +314,25 @@ pub(crate) fn say_point(point: &Point) -> anyhow::Result<()> {
         "  generator: {:.0} us each; fdatasync p50 {:.0} us",
         point.generator_cpu_us, point.sync.p50_us
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_binary_can_be_named_before_or_after_any_command() {
+        for line in [
+            "load links --binary old",
+            "load --binary old point --endorse",
+            "load --binary old compare --baseline base --only single batches --runs 1",
+            "load --binary old compare-run --out run.json --quick --only fill --only records",
+        ] {
+            let cli = Cli::try_parse_from(line.split(' ')).unwrap();
+            assert_eq!(cli.build.binary, Some(PathBuf::from("old")), "{line}");
+        }
+        for line in ["load point --endorse --unsigned", "load compare --baseline base --runs 0"] {
+            assert!(Cli::try_parse_from(line.split(' ')).is_err(), "{line}");
+        }
+    }
 }

@@ -7,7 +7,7 @@ use precinto_bench_report::results::{
     Arrival, At, DiskUse, Keys, Kind, Mix, NodeCost, Point, Workload,
 };
 use precinto_client::Client;
-use precinto_cluster_tests::{Network, VOTERS, audit};
+use precinto_cluster_tests::{Network, VOTERS, audit, network_configs};
 use tokio::time::Instant;
 
 use crate::{
@@ -198,11 +198,11 @@ fn pace(workload: &Workload, time: Duration) -> Pace {
 
 /// The development network with another policy of `certify`.
 async fn with_policy(policy: &str) -> anyhow::Result<Network> {
-    let shipped = concat!(env!("CARGO_MANIFEST_DIR"), "/../../network-configs/dev.toml");
-    let text = std::fs::read_to_string(shipped)?;
+    let shipped = network_configs().join("dev.toml");
+    let text = std::fs::read_to_string(&shipped)?;
     let table = "[contracts.aeo]\n";
     if !text.contains(table) {
-        bail!("{shipped} has no table of the contract");
+        bail!("{} has no table of the contract", shipped.display());
     }
     let edited = text.replace(table, &format!("{table}certify = {policy:?}\n"));
     let name = format!("precinto-bench-{}", std::process::id());

@@ -51,7 +51,8 @@ impl Outcome {
     }
 }
 
-fn code(error: &ClientError) -> &str {
+/// Returns the code under which an error is counted.
+pub(crate) fn code(error: &ClientError) -> &str {
     error.code().unwrap_or(NO_ANSWER)
 }
 
@@ -77,7 +78,7 @@ pub(crate) async fn submit(client: &Client, mut open: Vec<Vec<u8>>, endorse: boo
     let mut outcome = Outcome::default();
     let deadline = Instant::now() + PATIENCE;
     loop {
-        match send(client, &open, endorse).await {
+        match send(client, &open, endorse, WAIT).await {
             Ok(answers) => {
                 let sent = std::mem::take(&mut open);
                 for (transaction, answer) in sent.into_iter().zip(answers) {
@@ -126,15 +127,16 @@ fn fate(answer: Result<TransactionAnswer, ClientError>) -> Fate {
 }
 
 /// Submits once; one result each.
-async fn send(
+pub(crate) async fn send(
     client: &Client,
     transactions: &[Vec<u8>],
     endorse: bool,
+    wait: Duration,
 ) -> Result<Vec<Result<TransactionAnswer, ClientError>>, ClientError> {
     let answers = match transactions {
-        many if endorse => client.endorse_and_submit_many(many.to_vec(), Some(WAIT)).await?,
-        [one] => return Ok(vec![client.submit_encoded(one.clone(), Some(WAIT)).await]),
-        many => client.submit_many(many.to_vec(), Some(WAIT)).await?,
+        many if endorse => client.endorse_and_submit_many(many.to_vec(), Some(wait)).await?,
+        [one] => return Ok(vec![client.submit_encoded(one.clone(), Some(wait)).await]),
+        many => client.submit_many(many.to_vec(), Some(wait)).await?,
     };
     let result = |answer: precinto_client::types::ItemAnswer| {
         answer.into_result().map_err(ClientError::from)

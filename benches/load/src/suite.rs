@@ -1,8 +1,16 @@
 //! The measurements that docs/BENCHMARKS.md shows, in their order.
 
+use anyhow::ensure;
 use precinto_bench_report::results::{Arrival, At, Keys, Kind, Mix, NetworkRun, Point, Workload};
+use precinto_cluster_tests::VOTERS;
 
-use crate::{failover, lists, network::Bench, say_point};
+use crate::{
+    drive::drive,
+    failover, lists,
+    network::{Bench, fill_workload},
+    pace::Pace,
+    say_point,
+};
 
 /// Who signs a certification where two members have to.
 const TWO_MEMBERS: &str = "owner.officer and 1 of others";
@@ -19,7 +27,7 @@ pub(crate) struct Extent {
     /// Rows of a list.
     rows: usize,
     /// Control results filed at once.
-    filed: usize,
+    pub(crate) filed: usize,
     suspensions: usize,
 }
 
@@ -40,7 +48,8 @@ impl Extent {
         }
     }
 
-    fn closed(self, kind: Kind, clients: usize, at: At) -> Workload {
+    /// Returns a closed loop of single requests.
+    pub(crate) fn closed(self, kind: Kind, clients: usize, at: At) -> Workload {
         Workload {
             arrival: Arrival::Closed,
             clients,
@@ -146,6 +155,20 @@ async fn measure_all(bench: &Bench, workloads: &[Workload]) -> anyhow::Result<Ve
         points.push(point);
     }
     Ok(points)
+}
+
+/// Starts a network on which two members must sign each certification, and fills it with `records` or a few more.
+pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
+    let bench = Bench::start(Some(TWO_MEMBERS)).await?;
+    let batch = records.clamp(1, 100);
+    let workload = Workload { endorse: true, batch: batch as usize, ..fill_workload() };
+    let nodes = bench.asked(At::Spread, VOTERS[0]);
+    let pace = Pace::requests(records.div_ceil(batch));
+    let failed = drive(&workload, &bench.stock, &nodes, pace).await?.failed();
+    ensure!(failed.is_empty(), "the network was not filled: {failed:?}");
+    // No record is missing now, so this only waits until every node has them all.
+    bench.fill(records).await?;
+    Ok(bench)
 }
 
 /// The same with one signature and with two.

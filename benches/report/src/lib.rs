@@ -4,7 +4,7 @@
 //! `precinto-load` measures and writes [`results`] as JSON, one file per run; criterion keeps those of
 //! the single steps in its own directory ([`steps`]). [`tables`] makes Markdown of them, and
 //! [`document`] puts each table between its markers in docs/BENCHMARKS.md, so that no figure there is
-//! typed by hand. [`targets`] holds what is to be reached, and is the one place for it.
+//! typed by hand. [`targets`] holds the absolute targets, and [`compare`] those that are ratios.
 //!
 //! # Invariants
 //! * A figure that was not measured is shown as missing, never as the one of an earlier run.
@@ -12,11 +12,15 @@
 #![forbid(unsafe_code)]
 
 pub mod analytics;
+pub mod compare;
 pub mod document;
+pub mod etcd;
 pub mod explorer;
 pub mod import;
 pub mod library;
 pub mod links;
+pub mod members;
+pub mod overload;
 pub mod results;
 pub mod steps;
 pub mod tables;

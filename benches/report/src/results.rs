@@ -360,6 +360,26 @@ pub struct DiskUse {
     pub raft_bytes: u64,
 }
 
+/// The first part of a [`GrowthRun`], which can be measured separately.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Filled {
+    /// Number of records.
+    pub records: u64,
+    /// Committed transactions per second during the fill.
+    pub fill_per_second: f64,
+    /// Disk use of an idle voter afterwards.
+    pub disk: DiskUse,
+    /// Memory of the largest idle voter afterwards.
+    pub idle_rss_bytes: u64,
+}
+
+impl From<&GrowthRun> for Filled {
+    fn from(run: &GrowthRun) -> Filled {
+        let GrowthRun { records, fill_per_second, disk, idle_rss_bytes, .. } = *run;
+        Filled { records, fill_per_second, disk, idle_rss_bytes }
+    }
+}
+
 /// A network with so many records.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct GrowthRun {

@@ -4,17 +4,21 @@ use std::{collections::BTreeSet, fmt::Display};
 
 use crate::{
     analytics::Analytics,
+    compare::{self, Comparison},
+    etcd::Etcd,
     explorer::Explorer,
+    members::Members,
+    overload::Overload,
     results::{
-        Arrival, At, Done, Exchange, Failover, GrowthRun, Keys, Kind, Latency, Lists, Machine,
-        NetworkRun, NodeCost, Point,
+        Arrival, At, Done, Exchange, Failover, Filled, GrowthRun, Keys, Kind, Latency, Lists,
+        Machine, NetworkRun, NodeCost, Point,
     },
     steps::Step,
     targets::{self, whole},
 };
 
 /// What stands where nothing was measured.
-const MISSING: &str = "not measured";
+pub(crate) const MISSING: &str = "not measured";
 
 /// What stands between a step's name and its budget.
 const BUDGET: &str = "/budget ";
@@ -44,6 +48,16 @@ pub struct Results {
     pub training_sets: Option<crate::library::TrainingSets>,
     /// Growing networks, by their records.
     pub growth: Vec<GrowthRun>,
+    /// Separate fills, which take precedence over those in `growth`.
+    pub fills: Vec<Filled>,
+    /// This build against the baseline.
+    pub comparison: Option<Comparison>,
+    /// Load beyond capacity.
+    pub overload: Option<Overload>,
+    /// An etcd cluster.
+    pub etcd: Option<Etcd>,
+    /// Networks with more members.
+    pub members: Option<Members>,
 }
 
 impl Results {
@@ -55,6 +69,14 @@ impl Results {
         Some(match name {
             "machine" => self.machine.as_ref().map_or_else(|| MISSING.to_owned(), machine),
             "targets" => self.targets(),
+            "ratios" => {
+                compare::ratios(self.comparison.as_ref(), &self.all_fills(), self.overload.as_ref())
+            }
+            "profile" => or_missing(self.comparison.as_ref(), Comparison::profile),
+            "overload" => or_missing(self.overload.as_ref(), Overload::table),
+            "etcd" => or_missing(self.etcd.as_ref(), Etcd::table),
+            "members" => or_missing(self.members.as_ref(), Members::table),
+            "sizing" => or_missing(self.members.as_ref(), Members::sizing),
             "steps" => steps(&self.steps),
             "transactions" => network(|run| points(&run.points, |point| only(point, true))),
             "queries" => network(|run| points(&run.points, |point| only(point, false))),
@@ -87,9 +109,14 @@ impl Results {
         })
     }
 
+    fn all_fills(&self) -> Vec<Filled> {
+        self.fills.iter().copied().chain(self.growth.iter().map(Filled::from)).collect()
+    }
+
     fn targets(&self) -> String {
         let mut table = Table::new(&["target", "measured", ""]);
-        for target in targets::all(self.network.as_ref(), self.exchange.as_ref(), &self.growth) {
+        let (network, exchange) = (self.network.as_ref(), self.exchange.as_ref());
+        for target in targets::all(network, exchange, &self.growth, &self.all_fills()) {
             let (figure, mark) = match target.measured {
                 None => (MISSING.to_owned(), ""),
                 Some(measured) if measured.reached => (measured.figure, "reached"),
@@ -101,18 +128,22 @@ impl Results {
     }
 }
 
+fn or_missing<T>(results: Option<&T>, table: fn(&T) -> String) -> String {
+    results.map_or_else(|| MISSING.to_owned(), table)
+}
+
 /// A Markdown table in the making.
-struct Table(String);
+pub(crate) struct Table(String);
 
 impl Table {
-    fn new(heads: &[&str]) -> Table {
+    pub(crate) fn new(heads: &[&str]) -> Table {
         let mut table = Table(String::new());
         table.row(heads);
         table.row(heads.iter().map(|_| "---"));
         table
     }
 
-    fn row(&mut self, cells: impl IntoIterator<Item = impl Display>) {
+    pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = impl Display>) {
         self.0 += "|";
         for cell in cells {
             self.0 += &format!(" {cell} |");
@@ -120,7 +151,7 @@ impl Table {
         self.0 += "\n";
     }
 
-    fn finish(self) -> String {
+    pub(crate) fn finish(self) -> String {
         self.0
     }
 }
@@ -191,7 +222,7 @@ fn at(point: &Point) -> &'static str {
     }
 }
 
-fn ms(value: f64) -> String {
+pub(crate) fn ms(value: f64) -> String {
     match value {
         small if small < 10.0 => format!("{small:.2}"),
         middle if middle < 100.0 => format!("{middle:.1}"),
@@ -247,7 +278,7 @@ fn points(points: &[Point], of: impl Fn(&Point) -> bool) -> String {
     table.finish()
 }
 
-fn failed<'a>(failed: impl Iterator<Item = (&'a String, &'a u64)>) -> String {
+pub(crate) fn failed<'a>(failed: impl Iterator<Item = (&'a String, &'a u64)>) -> String {
     let failed: Vec<String> = failed.map(|(code, count)| format!("{count} {code}")).collect();
     if failed.is_empty() { "0".into() } else { failed.join(", ") }
 }
@@ -409,7 +440,7 @@ mod tests {
             tables += 1;
             assert!(name.contains(MISSING), "{name}");
         }
-        assert_eq!(tables, 21, "a table is missing from the document");
+        assert_eq!(tables, 27, "a table is missing from the document");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! What is to be reached: on two cores, shared by three voters and the load generator, everything
 //! checked at every node and synced.
 
-use crate::results::{At, Done, Exchange, GrowthRun, Kind, NetworkRun, Point};
+use crate::results::{At, Done, Exchange, Filled, GrowthRun, Kind, NetworkRun, Point};
 
 /// Records of the largest growth run, for which the targets of size are meant.
 pub const LARGEST: u64 = 1_000_000;
@@ -49,14 +49,16 @@ pub fn whole(value: f64) -> String {
     text
 }
 
-/// All of them.
+/// Returns all targets. Memory is taken from the first of `fills` with [`LARGEST`] records.
 pub fn all(
     network: Option<&NetworkRun>,
     exchange: Option<&Exchange>,
     growth: &[GrowthRun],
+    fills: &[Filled],
 ) -> Vec<Target> {
     let points = network.map_or(&[][..], |run| &run.points);
     let largest = growth.iter().find(|run| run.records == LARGEST);
+    let filled = fills.iter().find(|run| run.records == LARGEST);
     let last = growth.iter().max_by_key(|run| run.records);
     let target = |what, measured| Target { what, measured };
     vec![
@@ -89,7 +91,7 @@ pub fn all(
         ),
         target(
             "the same with 10^6 records: under 400 MB",
-            largest.map(|run| at_most(400.0, run.idle_rss_bytes as f64 / 1e6, 0, "MB")),
+            filled.map(|run| at_most(400.0, run.idle_rss_bytes as f64 / 1e6, 0, "MB")),
         ),
         target(
             "restart with 10^6 records under 30 s",
@@ -208,7 +210,8 @@ mod tests {
     }
 
     fn measured(what: &str, growth: &[GrowthRun]) -> Option<Measured> {
-        let targets = all(None, None, growth);
+        let fills: Vec<Filled> = growth.iter().map(Filled::from).collect();
+        let targets = all(None, None, growth, &fills);
         targets.into_iter().find(|target| target.what.contains(what)).unwrap().measured
     }
 

@@ -40,6 +40,6 @@ pub use load::{Acknowledged, Load, longest_pause};
 pub use metrics::Figures;
 pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS, share_compiled_contracts};
 pub use node::{Node, can_make_small_disks};
-pub use program::{Program, built, contracts};
+pub use program::{Program, built, contracts, network_configs};
 pub use skip::skip;
 pub use wait::eventually;

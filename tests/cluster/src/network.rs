@@ -19,12 +19,9 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::{
     node::Node,
-    program::{Program, build_directory, contracts},
+    program::{Program, build_directory, contracts, network_configs},
     wait::eventually,
 };
-
-/// The networks that ship.
-const NETWORK_FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../network-configs");
 
 /// The network that users run first is the one that is tested most.
 const DEVELOPMENT: &str = "dev";
@@ -141,7 +138,7 @@ impl Network {
         parameters: &[(&str, u64)],
         address: impl Fn(u64) -> Ipv4Addr,
     ) -> PathBuf {
-        let config = Path::new(NETWORK_FILES).join(name).with_extension("toml");
+        let config = network_configs().join(name).with_extension("toml");
         let config = std::fs::read_to_string(config).expect("a network that ships");
         let file = root.join("network.toml");
         let mut config = placed(&config, &address);

@@ -11,6 +11,15 @@ use std::{
 /// The binary that [`Program::choose`] selected.
 static CHOSEN: OnceLock<PathBuf> = OnceLock::new();
 
+/// The directory that [`Program::choose_contracts`] selected.
+static CHOSEN_CONTRACTS: OnceLock<PathBuf> = OnceLock::new();
+
+/// The directory that [`Program::choose_network_configs`] selected.
+static CHOSEN_NETWORK_CONFIGS: OnceLock<PathBuf> = OnceLock::new();
+
+/// The networks that ship.
+const NETWORK_CONFIGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../network-configs");
+
 /// The built `precinto`.
 #[derive(Debug)]
 pub struct Program {
@@ -23,8 +32,23 @@ impl Program {
     /// # Errors
     /// If the file does not exist, or a binary was already selected.
     pub fn choose(path: &Path) -> io::Result<()> {
-        let chosen = CHOSEN.set(path.canonicalize()?);
-        chosen.map_err(|_| io::Error::other("a binary was already selected"))
+        choose_once(&CHOSEN, path, "a binary")
+    }
+
+    /// Selects the directory of built contracts for all networks that this process creates from now on.
+    ///
+    /// # Errors
+    /// If the directory does not exist, or one was already selected.
+    pub fn choose_contracts(directory: &Path) -> io::Result<()> {
+        choose_once(&CHOSEN_CONTRACTS, directory, "a directory of contracts")
+    }
+
+    /// Selects the directory of network files for all networks that this process creates from now on.
+    ///
+    /// # Errors
+    /// If the directory does not exist, or one was already selected.
+    pub fn choose_network_configs(directory: &Path) -> io::Result<()> {
+        choose_once(&CHOSEN_NETWORK_CONFIGS, directory, "a directory of network files")
     }
 
     /// Returns the selected binary, or else that of the same build as the running test.
@@ -67,6 +91,16 @@ impl Program {
     }
 }
 
+fn choose_once(choice: &OnceLock<PathBuf>, path: &Path, what: &str) -> io::Result<()> {
+    let chosen = choice.set(path.canonicalize()?);
+    chosen.map_err(|_| io::Error::other(format!("{what} was already selected")))
+}
+
+/// Returns the directory of the network files: the selected one, or else the repository's.
+pub fn network_configs() -> &'static Path {
+    CHOSEN_NETWORK_CONFIGS.get().map_or(Path::new(NETWORK_CONFIGS), PathBuf::as_path)
+}
+
 /// A command of another program of the same build: a bench, or `examples/<name>`.
 pub fn built(name: &str) -> Command {
     let path = build_directory().join(name);
@@ -80,8 +114,9 @@ pub fn built(name: &str) -> Command {
 
 /// Directory of the built contracts.
 pub fn contracts() -> PathBuf {
-    let target = build_directory().parent().map(Path::to_owned);
-    let contracts = target.expect("a build is in a target directory").join("contracts");
+    let contracts = CHOSEN_CONTRACTS.get().cloned().unwrap_or_else(|| {
+        build_directory().parent().expect("a build is in a target directory").join("contracts")
+    });
     assert!(
         contracts.join("aeo.wasm").exists(),
         "there is no aeo.wasm in {}: build the contracts with `make contracts` (make test does)",

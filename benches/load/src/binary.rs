@@ -1,0 +1,68 @@
+//! Selection of the build that the nodes run.
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::Context;
+use clap::Args;
+use precinto_cluster_tests::Program;
+
+// Not a doc comment: clap would show it as the description of the program.
+#[derive(Debug, Args)]
+pub(crate) struct BuildArgs {
+    /// Binary that the nodes run; default: the one beside this program
+    #[arg(long, global = true)]
+    pub(crate) binary: Option<PathBuf>,
+    /// Directory of the built contracts; default: contracts/ beside --binary if it exists, else this build's
+    #[arg(long, global = true)]
+    contracts: Option<PathBuf>,
+    /// Directory of the network files; default: network-configs/ beside --binary if it exists, else this build's
+    #[arg(long, global = true)]
+    network_configs: Option<PathBuf>,
+}
+
+impl BuildArgs {
+    /// Returns the build in `directory`, which has the layout of scripts/bench-baseline.sh.
+    pub(crate) fn of_directory(directory: &Path) -> BuildArgs {
+        BuildArgs {
+            binary: Some(directory.join("precinto")),
+            contracts: Some(directory.join("contracts")),
+            network_configs: Some(directory.join("network-configs")),
+        }
+    }
+
+    /// Selects this build for all networks that this process creates.
+    pub(crate) fn choose(&self) -> anyhow::Result<()> {
+        let or_beside = |given: Option<&PathBuf>, name: &str| {
+            let beside = self.binary.as_ref().map(|binary| binary.with_file_name(name));
+            given.cloned().or(beside.filter(|directory| directory.is_dir()))
+        };
+        select(self.binary.clone(), Program::choose)?;
+        select(or_beside(self.contracts.as_ref(), "contracts"), Program::choose_contracts)?;
+        let network_configs = or_beside(self.network_configs.as_ref(), "network-configs");
+        select(network_configs, Program::choose_network_configs)
+    }
+
+    /// Returns a command that starts this program again, for this build.
+    pub(crate) fn child(&self) -> io::Result<Command> {
+        let mut command = Command::new(std::env::current_exe()?);
+        for (flag, path) in [
+            ("--binary", &self.binary),
+            ("--contracts", &self.contracts),
+            ("--network-configs", &self.network_configs),
+        ] {
+            if let Some(path) = path {
+                command.arg(flag).arg(path);
+            }
+        }
+        Ok(command)
+    }
+}
+
+fn select(path: Option<PathBuf>, choose: fn(&Path) -> io::Result<()>) -> anyhow::Result<()> {
+    let Some(path) = path else { return Ok(()) };
+    choose(&path).with_context(|| format!("cannot use {}", path.display()))
+}

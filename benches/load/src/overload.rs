@@ -1,0 +1,289 @@
+//! A load beyond the network's capacity, without retries.
+//!
+//! The peak and the overload each get a new network and transactions that were signed beforehand.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+    time::{Duration, Instant},
+    vec::IntoIter,
+};
+
+use anyhow::{Context, ensure};
+use futures::future::try_join_all;
+use precinto_bench_report::{
+    overload::{FACTOR, Overload, OverloadRun},
+    results::Workload,
+};
+use precinto_client::{
+    Client, ClientError,
+    types::{Status, TransactionAnswer},
+};
+use precinto_cluster_tests::VOTERS;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::task::spawn_blocking;
+
+use crate::{
+    drive::distribution,
+    network::{Bench, fill_workload},
+    pace::{Pace, Turn},
+    request::{self, code},
+    say,
+};
+
+/// Transactions per request, and the clients at each voter that reach the peak with such requests.
+const LOADS: [(usize, usize); 2] = [(1, 85), (100, 8)];
+
+/// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its connections.
+const CONNECTIONS: usize = 1_500;
+
+/// How long a node may wait for a commit before it responds `pending`.
+const WAIT: Duration = Duration::from_secs(15);
+
+/// Duration of the closed loop that warms a new network up.
+const WARM_UP_SECONDS: f64 = 2.0;
+
+/// First share of a run, in which queues fill. Its commits do not count towards the rate.
+const RAMP: f64 = 0.2;
+
+/// The encoded transactions of one request.
+type Request = Vec<Vec<u8>>;
+
+/// Measures the peak and then the overload, for each request size.
+pub(crate) async fn measure(quick: bool) -> anyhow::Result<Overload> {
+    // The usual soft limit is 1,024 open files. The nodes inherit the new limit.
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum })
+        .context("failed to raise the limit of open files")?;
+    let time = Duration::from_secs(if quick { 3 } else { 10 });
+    let mut rows = Vec::new();
+    for (batch, clients) in LOADS {
+        rows.push(row(batch, clients, time).await?);
+    }
+    let overload = Overload { rows };
+    say(format_args!("{}", overload.table()))?;
+    Ok(overload)
+}
+
+async fn row(batch: usize, clients: usize, time: Duration) -> anyhow::Result<OverloadRun> {
+    // Requests per second at each voter, for `FACTOR` times a rate of transactions.
+    let request_rate = |rate: f64| FACTOR * rate / (batch * VOTERS.len()) as f64;
+    let count = |rate: f64| (request_rate(rate) * time.as_secs_f64()).ceil() as usize;
+
+    let (bench, estimate) = warm_network(batch, clients).await?;
+    let requests = sign(&bench, batch, count(estimate)).await?;
+    let peak = send_all(&bench, requests, clients, time, || Pace::closed(time)).await?.rate();
+    ensure!(peak > 0.0, "the closed loop committed nothing with {batch} transactions per request");
+    say(format_args!("{batch} per request: peak {peak:.0}/s, offering {:.0}/s", FACTOR * peak))?;
+    drop(bench);
+
+    let (bench, _) = warm_network(batch, clients).await?;
+    let requests = sign(&bench, batch, count(peak)).await?;
+    let pace = || Pace::open(request_rate(peak), time, CONNECTIONS);
+    let log = send_all(&bench, requests, CONNECTIONS, time, pace).await?;
+    Ok(log.summary(batch, peak, time))
+}
+
+/// Starts a network and warms it up. Returns it with its commit rate during the warm-up.
+async fn warm_network(batch: usize, clients: usize) -> anyhow::Result<(Bench, f64)> {
+    let bench = Bench::start(None).await?;
+    let clients = clients * VOTERS.len();
+    let workload = Workload { batch, clients, seconds: WARM_UP_SECONDS, ..fill_workload() };
+    let point = bench.measure(&workload).await?;
+    Ok((bench, point.done.iter().map(|done| done.per_second).sum()))
+}
+
+/// Signs `count` requests for each voter, in the order of [`VOTERS`].
+async fn sign(bench: &Bench, batch: usize, count: usize) -> anyhow::Result<Vec<Vec<Request>>> {
+    let tasks = VOTERS.map(|voter| {
+        let stock = bench.stock.clone();
+        spawn_blocking(move || {
+            let request = || (0..batch).map(|_| stock.certification(voter)).collect::<Request>();
+            std::iter::repeat_with(request).take(count).collect::<Vec<Request>>()
+        })
+    });
+    Ok(try_join_all(tasks).await?)
+}
+
+/// The requests of one voter.
+struct Lane {
+    client: Client,
+    pace: Pace,
+    end: Instant,
+    requests: Mutex<IntoIter<Request>>,
+}
+
+/// Sends each voter's requests through `clients` concurrent clients, for at most `time`.
+async fn send_all(
+    bench: &Bench,
+    requests: Vec<Vec<Request>>,
+    clients: usize,
+    time: Duration,
+    pace: impl Fn() -> Pace,
+) -> anyhow::Result<Log> {
+    let nodes = VOTERS.map(|voter| bench.network.client(voter));
+    let began = Instant::now();
+    let mut lanes = Vec::new();
+    for (client, requests) in nodes.into_iter().zip(requests) {
+        let requests = Mutex::new(requests.into_iter());
+        let lane = Arc::new(Lane { client, pace: pace(), end: began + time, requests });
+        lanes.push((0..clients).map(|_| tokio::spawn(send_each(lane.clone()))).collect::<Vec<_>>());
+    }
+    let mut log = Log { began, ended: began + time, responses: Vec::new() };
+    for tasks in lanes {
+        let mut last_sent = began;
+        for task in tasks {
+            for response in task.await? {
+                last_sent = last_sent.max(response.sent);
+                log.responses.push(response);
+            }
+        }
+        log.ended = log.ended.min(last_sent);
+    }
+    Ok(log)
+}
+
+/// One client, which sends each request once. A request that is still waiting at the end is not sent.
+async fn send_each(lane: Arc<Lane>) -> Vec<Response> {
+    let mut responses = Vec::new();
+    while let Some(turn) = lane.pace.turn().await {
+        let sent = Instant::now();
+        let request = lane.requests.lock().expect("taking a request does not panic").next();
+        let Some(request) = request.filter(|_| sent < lane.end) else { break };
+        let results = request::send(&lane.client, &request, false, WAIT).await;
+        let lag = match turn {
+            Turn::Now => Duration::ZERO,
+            Turn::Due(at) => sent.saturating_duration_since(at),
+        };
+        let mut response = Response { sent, lag, took: sent.elapsed(), fates: BTreeMap::new() };
+        match results {
+            Ok(results) => {
+                for result in results {
+                    *response.fates.entry(Fate::of(result)).or_default() += 1;
+                }
+            }
+            Err(error) => response.fates = [(Fate::of(Err(error)), request.len() as u64)].into(),
+        }
+        responses.push(response);
+    }
+    responses
+}
+
+/// The result of one transaction.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Fate {
+    Committed,
+    Refused {
+        code: String,
+        /// Whether the refusal is retryable and has `Retry-After`.
+        retry_after: bool,
+    },
+    /// Another status, or no response from the node.
+    Unfinished(String),
+}
+
+impl Fate {
+    fn of(result: Result<TransactionAnswer, ClientError>) -> Fate {
+        match result {
+            Ok(answer) if answer.status == Status::Committed => Fate::Committed,
+            Ok(answer) => Fate::Unfinished(answer.status.to_string()),
+            Err(ClientError::Problem(problem)) => {
+                let retry_after = problem.retryable && problem.retry_after.is_some();
+                Fate::Refused { code: problem.code, retry_after }
+            }
+            Err(error) => Fate::Unfinished(code(&error).to_owned()),
+        }
+    }
+}
+
+/// The response to one request.
+struct Response {
+    sent: Instant,
+    /// Delay between the scheduled time and `sent`.
+    lag: Duration,
+    took: Duration,
+    /// Number of transactions with each result.
+    fates: BTreeMap<Fate, u64>,
+}
+
+/// All responses of one run.
+struct Log {
+    began: Instant,
+    /// End of the time in which every voter received requests.
+    ended: Instant,
+    responses: Vec<Response>,
+}
+
+impl Log {
+    /// Returns the commits per second, between the end of the ramp and the end of the load.
+    fn rate(&self) -> f64 {
+        let from = self.began + (self.ended - self.began).mul_f64(RAMP);
+        let within = |it: &&Response| (from..self.ended).contains(&(it.sent + it.took));
+        let responses = self.responses.iter().filter(within);
+        let committed: u64 = responses.filter_map(|it| it.fates.get(&Fate::Committed)).sum();
+        if committed == 0 { 0.0 } else { committed as f64 / (self.ended - from).as_secs_f64() }
+    }
+
+    fn summary(&self, batch: usize, peak_per_second: f64, time: Duration) -> OverloadRun {
+        let latency = |of: fn(&Fate) -> bool| {
+            let responses = self.responses.iter().filter(|it| it.fates.keys().any(of));
+            distribution(responses.map(|it| it.took))
+        };
+        let mut run = OverloadRun {
+            batch,
+            peak_per_second,
+            offered_per_second: (self.responses.len() * batch) as f64 / time.as_secs_f64(),
+            lag: distribution(self.responses.iter().map(|it| it.lag)),
+            committed_per_second: self.rate(),
+            commit_latency: latency(|fate| matches!(fate, Fate::Committed)),
+            refused: BTreeMap::new(),
+            with_retry_after: 0,
+            refusal_latency: latency(|fate| matches!(fate, Fate::Refused { .. })),
+            unfinished: BTreeMap::new(),
+        };
+        for (fate, &count) in self.responses.iter().flat_map(|it| &it.fates) {
+            match fate {
+                Fate::Committed => {}
+                Fate::Refused { code, retry_after } => {
+                    *run.refused.entry(code.clone()).or_default() += count;
+                    run.with_retry_after += if *retry_after { count } else { 0 };
+                }
+                Fate::Unfinished(cause) => {
+                    *run.unfinished.entry(cause.clone()).or_default() += count;
+                }
+            }
+        }
+        run
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rate_excludes_ramp_and_drain_and_refusals_are_counted_by_code() {
+        let (began, time) = (Instant::now(), Duration::from_secs(10));
+        let response = |took_s, fate| Response {
+            sent: began,
+            lag: Duration::ZERO,
+            took: Duration::from_secs(took_s),
+            fates: [(fate, 80)].into(),
+        };
+        let refused = |retry_after| Fate::Refused { code: "overloaded".into(), retry_after };
+        let responses = vec![
+            response(1, Fate::Committed),
+            response(5, Fate::Committed),
+            response(11, Fate::Committed),
+            response(1, refused(true)),
+            response(1, refused(false)),
+            response(5, Fate::Unfinished("pending".into())),
+        ];
+        let run = Log { began, ended: began + time, responses }.summary(80, 20.0, time);
+        assert!((run.committed_per_second - 10.0).abs() < 1e-6, "{run:?}");
+        assert_eq!(run.offered_per_second, 48.0);
+        assert_eq!((run.refused["overloaded"], run.with_retry_after), (160, 80));
+        assert_eq!(run.unfinished["pending"], 80);
+        assert!(run.refusal_latency.max < 1_002.0 && run.commit_latency.max > 10_000.0, "{run:?}");
+    }
+}
