@@ -6,13 +6,34 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::aeo::normalize_number;
+use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Value, value::RawValue};
 
 use crate::rules::HS_EDITIONS;
 
+/// A control result that omits nothing. Recognizing one takes a single pass over the text.
+#[derive(Deserialize)]
+struct Complete {
+    #[serde(rename = "entered")]
+    _entered: IgnoredAny,
+    #[serde(rename = "hs_edition")]
+    _hs_edition: IgnoredAny,
+    #[serde(rename = "author")]
+    _author: Author,
+}
+
+#[derive(Deserialize)]
+struct Author {
+    #[serde(rename = "pseudonym")]
+    _pseudonym: IgnoredAny,
+}
+
 /// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if the
 /// result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
 pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
+    if serde_json::from_str::<Complete>(document).is_ok() {
+        return document.to_owned();
+    }
     let mut completed =
         with_replaced(document, "author", |it| Some(with_default(it, "pseudonym", pseudonym)));
     if let Some(edition) = default_edition(document) {
@@ -100,6 +121,18 @@ mod tests {
             (r#"{"author":{"pseudonym":0}}"#, r#"{"entered":"T","author":{"pseudonym":0}}"#),
             (r#"{"entered":null,"author":[{}]}"#, r#"{"entered":null,"author":[{}]}"#),
             ("[{}]", "[{}]"),
+            (
+                r#"{"entered":1,"hs_edition":1,"author":{}}"#,
+                r#"{"entered":1,"hs_edition":1,"author":{"pseudonym":"P"}}"#,
+            ),
+            (
+                r#"{"hs_edition":1,"author":{"pseudonym":0}}"#,
+                r#"{"entered":"T","hs_edition":1,"author":{"pseudonym":0}}"#,
+            ),
+            (
+                r#"{"entered":1,"author":{"pseudonym":0},"controlled":"2026"}"#,
+                r#"{"hs_edition":"2022","entered":1,"author":{"pseudonym":0},"controlled":"2026"}"#,
+            ),
             (
                 r#"{"controlled":"2021-12-31"}"#,
                 r#"{"entered":"T","hs_edition":"2017","controlled":"2021-12-31"}"#,

@@ -1,8 +1,8 @@
 //! What the versions of a record tell: how late it was, and what a correction changed.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt};
 
-use serde::Deserialize;
+use serde::de::{Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
 use crate::{place::below, time};
@@ -17,21 +17,46 @@ pub struct Delay {
     pub recording_ms: u64,
 }
 
-#[derive(Deserialize)]
+/// The two times of a document. The visitor stops as soon as it has both.
+#[derive(Default)]
 struct Times {
-    #[serde(alias = "captured")]
-    controlled: String,
-    entered: String,
+    happened: Option<String>,
+    entered: Option<String>,
+}
+
+impl<'de> Visitor<'de> for &mut Times {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<(), A::Error> {
+        while self.happened.is_none() || self.entered.is_none() {
+            match fields.next_key::<String>()?.as_deref() {
+                Some("controlled" | "captured") => self.happened = Some(fields.next_value()?),
+                Some("entered") => self.entered = Some(fields.next_value()?),
+                Some(_) => {
+                    fields.next_value::<IgnoredAny>()?;
+                }
+                None => break,
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Delay {
     /// Of a document that was recorded at this time, milliseconds since 1970; `None` if it does not have both other
     /// times.
     pub fn of(document: &str, recorded_ms: u64) -> Option<Delay> {
-        let times: Times = serde_json::from_str(document).ok()?;
-        let entered_ms = time::parse(&times.entered)?;
+        let (mut times, mut source) =
+            (Times::default(), serde_json::Deserializer::from_str(document));
+        // The parser reports the unread rest as an error. After any other error a time is missing.
+        let _ = source.deserialize_map(&mut times);
+        let entered_ms = time::parse(&times.entered?)?;
         Some(Delay {
-            entry_ms: entered_ms.saturating_sub(time::parse(&times.controlled)?),
+            entry_ms: entered_ms.saturating_sub(time::parse(&times.happened?)?),
             recording_ms: recorded_ms.saturating_sub(entered_ms),
         })
     }
@@ -123,5 +148,19 @@ mod tests {
         ];
         assert_eq!(changes(&before, &after), expected);
         assert_eq!(changes(&after, &after), []);
+    }
+
+    #[test]
+    fn the_times_are_found_at_any_position_of_the_top_level() {
+        let (happened, entered) = ("\"1970-01-01T00:00:01Z\"", "\"1970-01-01T00:00:03Z\"");
+        let nested = format!(r#""a":{{"entered":{happened}}}"#);
+        let delay = Some(Delay { entry_ms: 2000, recording_ms: 4000 });
+        for (fields, expected) in [
+            (format!(r#""controlled":{happened},"entered":{entered},{nested}"#), delay),
+            (format!(r#"{nested},"entered":{entered},"b":1,"captured":{happened}"#), delay),
+            (format!(r#"{nested},"controlled":{happened}"#), None),
+        ] {
+            assert_eq!(Delay::of(&format!("{{{fields}}}"), 7000), expected, "{fields}");
+        }
     }
 }

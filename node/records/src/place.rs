@@ -1,5 +1,7 @@
 //! A value of a record with its place, and the way there.
 
+use std::fmt::Write;
+
 use serde_json::Value;
 
 /// A value, and the JSON pointer to it.
@@ -28,7 +30,7 @@ impl<'r> Place<'r> {
     /// The entries of a list; none if it is something else.
     pub(crate) fn all(self) -> impl Iterator<Item = Place<'r>> + use<'r> {
         let Place { value, pointer } = self;
-        let entry = move |(index, value)| Place { value, pointer: format!("{pointer}/{index}") };
+        let entry = move |(index, value)| Place { value, pointer: nth(&pointer, index) };
         value.as_array().into_iter().flatten().enumerate().map(entry)
     }
 
@@ -66,12 +68,38 @@ impl Way<'_> {
         match self {
             Way::Root => String::new(),
             Way::Field(to, name) => below(&to.pointer(), name),
-            Way::Entry(to, index) => format!("{}/{index}", to.pointer()),
+            Way::Entry(to, index) => nth(&to.pointer(), *index),
         }
     }
 }
 
 /// The pointer to a field of what `pointer` leads to (RFC 6901).
 pub(crate) fn below(pointer: &str, name: &str) -> String {
-    format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"))
+    if name.bytes().any(|it| it == b'~' || it == b'/') {
+        return format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
+    }
+    [pointer, "/", name].concat()
+}
+
+/// Returns the pointer to an entry of the list at `pointer`.
+fn nth(pointer: &str, index: usize) -> String {
+    let mut entry = String::with_capacity(pointer.len() + 4);
+    write!(entry, "{pointer}/{index}").expect("writing to a string does not fail");
+    entry
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pointers_escape_tildes_and_slashes() {
+        let lines = Way::Field(&Way::Root, "lines");
+        let entry = Way::Entry(&lines, 12);
+        for (name, pointer) in
+            [("hs", "/lines/12/hs"), ("a/", "/lines/12/a~1"), ("~", "/lines/12/~0")]
+        {
+            assert_eq!(Way::Field(&entry, name).pointer(), pointer);
+        }
+    }
 }

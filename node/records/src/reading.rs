@@ -119,7 +119,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 
     fn visit_str<E: Error>(mut self, text: &str) -> Result<Value, E> {
-        if let Some(character) = text.chars().find(|c| is_invisible(*c)) {
+        if let Some(character) = first_invisible(text) {
             let hint = format!("contains the invisible character {character:?}: retype the value");
             self.add(Fault::Invisible, hint);
         }
@@ -143,7 +143,7 @@ impl<'de> Visitor<'de> for Reader<'_> {
     fn visit_map<A: MapAccess<'de>>(mut self, mut source: A) -> Result<Value, A::Error> {
         let mut fields = Map::new();
         while let Some(name) = source.next_key::<String>()? {
-            let good = name.len() <= MAX_NAME_BYTES && !name.chars().any(is_invisible);
+            let good = name.len() <= MAX_NAME_BYTES && first_invisible(&name).is_none();
             if !good {
                 self.add(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
             }
@@ -162,6 +162,11 @@ impl<'de> Visitor<'de> for Reader<'_> {
         }
         Ok(Value::Object(fields))
     }
+}
+
+fn first_invisible(text: &str) -> Option<char> {
+    let is_printable_ascii = text.bytes().all(|it| (b' '..=b'~').contains(&it));
+    if is_printable_ascii { None } else { text.chars().find(|it| is_invisible(*it)) }
 }
 
 /// Control characters other than ends of lines and tabs, and those that make a text read in another

@@ -123,7 +123,7 @@ impl Terms {
     }
 
     fn add(&mut self, kind: &str, value: &str) {
-        self.indexed.insert(format!("{kind}:{value}"));
+        self.indexed.insert([kind, ":", value].concat());
     }
 }
 

@@ -64,13 +64,13 @@ fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Prob
         (_, Ok(scheme)) => scheme.normalize(value),
         _ => return,
     };
+    let Err(error) = normalized else { return };
     let value = quoted(value);
-    let (code, hint) = match normalized {
-        Ok(_) => return,
-        Err(IdentifierError::Shape { expected, .. }) => {
+    let (code, hint) = match error {
+        IdentifierError::Shape { expected, .. } => {
             (Fault::WrongForm, format!("{value} is not a valid {scheme}: expected {expected}"))
         }
-        Err(IdentifierError::CheckDigit { .. }) => {
+        IdentifierError::CheckDigit { .. } => {
             let hint = format!("{value} is not valid: wrong check digit");
             (Fault::CheckDigit, hint)
         }
@@ -93,7 +93,7 @@ fn check_hs(
         return problems.add("/hs_edition", Fault::Missing, hint);
     };
     let chapter = code.get(..2).unwrap_or(code);
-    let table = format!("hs-{edition}");
+    let table = ["hs-", edition].concat();
     let refusal = tables.refusal("hs-chapters", chapter).or_else(|| tables.refusal(&table, code));
     if refusal.is_some() {
         let hint = format!("{} is not in the Harmonized System of {edition}", quoted(code));
