@@ -1,7 +1,9 @@
 //! `record find` and what shows a record.
 
+use std::sync::Arc;
+
 use clap::Args;
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 use precinto_client::{
     Client,
     types::{Delay, KeptRecord, RecordFilter, RecordScope},
@@ -113,7 +115,7 @@ impl Find {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (kind, filter) = self.filter.read();
         let limit = if self.export { usize::MAX } else { self.limit };
-        let (mut found, mut cursor): (Vec<KeptRecord>, Option<String>) = (Vec::new(), None);
+        let (mut found, mut is_complete): (Vec<KeptRecord>, bool) = (Vec::new(), false);
         let (mut count, mut excluded, mut resume) = (0, 0, None);
         if self.export {
             let member = filter.member.as_deref();
@@ -122,26 +124,31 @@ impl Find {
         }
         let purpose = self.purpose.map(|it| it.to_string());
         let scope = RecordScope { purpose, changed_since: self.changed_since };
-        loop {
-            let wanted = PAGE.min(u32::try_from(limit - count).unwrap_or(PAGE));
-            let page = client
-                .find_records_in(kind, (&filter, &scope), cursor.as_deref(), Some(wanted))
-                .await?;
+        let query = Arc::new((filter, scope));
+        let request = |cursor: Option<String>, room: usize| {
+            let (client, query) = (client.clone(), query.clone());
+            let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
+            tokio::spawn(async move {
+                client.find_records_in(kind, (&query.0, &query.1), cursor.as_deref(), wanted).await
+            })
+        };
+        let mut requested = Some(request(None, limit));
+        while let Some(response) = requested.take() {
+            let page = response.await??;
             excluded += page.excluded;
             resume = resume.or(page.resume);
             count += page.records.len();
-            if self.export {
-                let rows = page.records.iter().map(|it| row(client, it, self.receipts));
-                let mut rows = stream::iter(rows).buffered(AT_ONCE);
-                while let Some(row) = rows.next().await {
-                    output::line(format_args!("{}", row?));
-                }
-            } else {
-                found.extend(page.records);
+            is_complete = page.next.is_none();
+            if !is_complete && count < limit {
+                // The node reads the next page while this one is written.
+                requested = Some(request(page.next, limit - count));
             }
-            cursor = page.next;
-            if cursor.is_none() || count >= limit {
-                break;
+            if !self.export {
+                found.extend(page.records);
+            } else if !page.records.is_empty() {
+                let rows = page.records.iter().map(|it| row(client, it, self.receipts));
+                let rows: Vec<String> = stream::iter(rows).buffered(AT_ONCE).try_collect().await?;
+                output::line(format_args!("{}", rows.join("\n")));
             }
         }
         if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
@@ -155,10 +162,10 @@ impl Find {
                 output::notice(format_args!("For later changes: --changed-since {it}"))
             });
         } else if json {
-            output::json(&serde_json::json!({ "records": found, "complete": cursor.is_none() }));
+            output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
         } else {
             output::table(&table(&found));
-            let rest = if cursor.is_some() { "; increase --limit to see more" } else { "" };
+            let rest = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{rest}"));
         }

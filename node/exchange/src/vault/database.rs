@@ -7,8 +7,8 @@ use std::{ops::Deref, path::Path};
 
 use precinto_durability::Watermark;
 use rocksdb::{
-    AsColumnFamilyRef, DB, DBCompressionType, DEFAULT_COLUMN_FAMILY_NAME, LogLevel, Options,
-    WriteBatch,
+    AsColumnFamilyRef, BlockBasedOptions, DB, DBCompressionType, DEFAULT_COLUMN_FAMILY_NAME,
+    LogLevel, Options, WriteBatch,
     perf::{PerfStatsLevel, set_perf_stats},
 };
 use rustix::fs::statvfs;
@@ -24,6 +24,9 @@ const WRITE_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 
 /// Open files; RocksDB reopens others on demand.
 const OPEN_FILES: i32 = 256;
+
+/// Size of the Bloom filters of records and keys: one look-up in a hundred reads a file in vain.
+const BLOOM_BITS_PER_KEY: f64 = 10.0;
 
 /// The vault's RocksDB instance.
 pub(super) struct Database {
@@ -84,6 +87,12 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let sealed = [KEYS, RECORDS].contains(&name);
         let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
+        if sealed {
+            // Commitments are random, so the key range of every new file contains each of them.
+            let mut blocks = BlockBasedOptions::default();
+            blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
+            table.set_block_based_table_factory(&blocks);
+        }
         (name, table)
     })
 }

@@ -4,17 +4,23 @@
 //! without values: token, [`Place`]. The same record has the same place under each of its terms, so whether it
 //! has another one, too, is one look-up. A record has a dozen terms and more: every byte here counts as many times.
 
-use hmac::Mac;
-use precinto_protocol::hash::Hash;
+use std::collections::HashMap;
+
+use hmac::{Hmac, Mac};
+use precinto_protocol::{hash::Hash, records::RecordId};
+use sha2::Sha256;
 use zeroize::Zeroizing;
 
-use super::{TERMS, VaultError, seal::keyed};
+use super::{Entry, TERMS, VaultError, seal::keyed};
 
 /// Two of a vault's terms in 2^64 are taken for one another.
-const TOKEN_BYTES: usize = 8;
+pub(super) const TOKEN_BYTES: usize = 8;
 
 /// Milliseconds since 1970 until the year 10889.
 const TIME_BYTES: usize = 6;
+
+/// Length of a key: token, time, and the head of a commitment.
+const KEY_BYTES: usize = TOKEN_BYTES + TIME_BYTES + 8;
 
 /// The last time that has a place.
 const MAX_TIME_MS: u64 = (1 << (8 * TIME_BYTES)) - 1;
@@ -45,16 +51,49 @@ impl Index {
 
     /// What the keys of all records of a kind with this term begin with. The empty term is everybody's.
     pub(super) fn token(&self, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
-        let length = (kind.len() as u32).to_be_bytes();
-        let mac = keyed(&self.0).chain_update(length).chain_update(kind).chain_update(term);
-        let digest: [u8; 32] = mac.finalize().into_bytes().into();
-        *digest.first_chunk().expect("a digest is longer than a token")
+        token(keyed(&self.0), kind, term)
+    }
+
+    /// Returns all keys of these records. A term that several records share is hashed once.
+    pub(super) fn keys(&self, entries: &[Entry]) -> Vec<[u8; KEY_BYTES]> {
+        let (mac, mut tokens, mut keys) = (keyed(&self.0), HashMap::new(), Vec::new());
+        for entry in entries {
+            let (kind, place) = (entry.kind.as_str(), Place::new(entry.time_ms, &entry.commitment));
+            for term in entry.terms.iter().map(String::as_str).chain([""]) {
+                let known = tokens.entry((kind, term));
+                keys.push(key(known.or_insert_with(|| token(mac.clone(), kind, term)), &place));
+            }
+            let own = token(mac.clone(), kind, &record_term(&entry.member, &entry.id));
+            keys.push(key(&own, &place));
+        }
+        keys
     }
 }
 
-pub(super) fn key(token: &[u8], place: &Place) -> Vec<u8> {
+fn token(mac: Hmac<Sha256>, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
+    let length = (kind.len() as u32).to_be_bytes();
+    let mac = mac.chain_update(length).chain_update(kind).chain_update(term);
+    let digest: [u8; 32] = mac.finalize().into_bytes().into();
+    *digest.first_chunk().expect("a digest is longer than a token")
+}
+
+/// Returns the term that all versions of a record have, and nothing else.
+pub(super) fn record_term(member: &str, id: &RecordId) -> String {
+    format!("{member} {id}")
+}
+
+pub(super) fn key(token: &[u8; TOKEN_BYTES], place: &Place) -> [u8; KEY_BYTES] {
     let time = (MAX_TIME_MS - place.time_ms.min(MAX_TIME_MS)).to_be_bytes();
-    [token, &time[8 - TIME_BYTES..], &place.head].concat()
+    let mut key = [0; KEY_BYTES];
+    key[..TOKEN_BYTES].copy_from_slice(token);
+    key[TOKEN_BYTES..][..TIME_BYTES].copy_from_slice(&time[8 - TIME_BYTES..]);
+    key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&place.head);
+    key
+}
+
+/// Returns the smallest key after that of a place.
+pub(super) fn key_after(token: &[u8; TOKEN_BYTES], place: &Place) -> Vec<u8> {
+    [&key(token, place)[..], &[0]].concat()
 }
 
 /// The place that a key ends in.

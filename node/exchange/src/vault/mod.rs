@@ -5,6 +5,7 @@
 //! here ([`reads`]) and elsewhere ([`readers`]), what waits for approval ([`proposals`]), and what became of those that travel ([`trail`], [`arrivals`]).
 
 mod arrivals;
+mod bulk;
 mod check;
 mod copy;
 mod database;
@@ -294,9 +295,9 @@ impl Vault {
         }
         // Records that come together have many terms in common. In order, each key is put beside the last one, not looked
         // for in all there is.
-        let mut terms: Vec<_> = entries.iter().flat_map(|entry| self.index_keys(entry)).collect();
+        let (mut terms, table) = (self.index.keys(entries), self.table(TERMS));
         terms.sort_unstable();
-        terms.iter().for_each(|key| batch.put_cf(self.table(TERMS), key, []));
+        terms.iter().for_each(|key| batch.put_cf(table, key, []));
     }
 
     /// Whether there is a record with this commitment.

@@ -5,7 +5,7 @@ use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
 
 use super::{
     Entry, RECORDS, TERMS, Vault, VaultError,
-    index::{self, Place},
+    index::{self, Place, TOKEN_BYTES, record_term},
 };
 
 /// Records of one answer.
@@ -72,6 +72,38 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn find(&self, search: &Search) -> Result<Found, VaultError> {
+        let mut commitments = Vec::new();
+        let next = self.each_match(search, |place| {
+            match self.at(place) {
+                // Which record it was, nobody can tell.
+                Err(error) if error.is_damage() => {}
+                here => commitments.extend(here?),
+            }
+            Ok(commitments.len())
+        })?;
+        Ok(Found { commitments, next })
+    }
+
+    /// Like [`Vault::find`], but reads only the index. Returns the places for [`Vault::entries_at`], and the place after
+    /// which the search continues.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn places(&self, search: &Search) -> Result<(Vec<Place>, Option<Place>), VaultError> {
+        let mut places = Vec::new();
+        let next = self.each_match(search, |place| {
+            places.push(place);
+            Ok(places.len())
+        })?;
+        Ok((places, next))
+    }
+
+    /// Passes the matching places to `see`, which returns the number of results so far. Returns [`Found::next`].
+    fn each_match(
+        &self,
+        search: &Search,
+        mut see: impl FnMut(Place) -> Result<usize, VaultError>,
+    ) -> Result<Option<Place>, VaultError> {
         let mut tokens: Vec<_> =
             search.terms.iter().map(|term| self.index.token(&search.kind, term)).collect();
         if tokens.is_empty() {
@@ -79,33 +111,26 @@ impl Vault {
         }
         let (first, others) = tokens.split_first().expect("there is one at least");
         let newest = Place { time_ms: search.until_ms, head: [0; 8] };
-        let from = search.after.map_or(index::key(first, &newest), |after| {
-            [index::key(first, &after), vec![0]].concat()
-        });
-        let mut found = Found { commitments: Vec::new(), next: None };
+        let from = match search.after {
+            Some(after) => index::key_after(first, &after),
+            None => index::key(first, &newest).to_vec(),
+        };
         for (step, item) in self.scan(first, &from).enumerate() {
             let place = index::place(&item?.0)?;
             if place.time_ms < search.from_ms {
-                return Ok(Found { next: None, ..found });
+                return Ok(None);
             }
             let mut has_all = true;
             for token in others {
                 let key = index::key(token, &place);
                 has_all = has_all && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
-            if has_all {
-                match self.at(place) {
-                    // Which record it was, nobody can tell.
-                    Err(error) if error.is_damage() => {}
-                    here => found.commitments.extend(here?),
-                }
-            }
-            if found.commitments.len() >= search.limit.clamp(1, MAX_FOUND) || step + 1 >= MAX_STEPS
-            {
-                return Ok(Found { next: Some(place), ..found });
+            let is_full = has_all && see(place)? >= search.limit.clamp(1, MAX_FOUND);
+            if is_full || step + 1 >= MAX_STEPS {
+                return Ok(Some(place));
             }
         }
-        Ok(found)
+        Ok(None)
     }
 
     /// The records at a place: one, but for what [`Place`] says.
@@ -124,23 +149,15 @@ impl Vault {
 
     /// All keys of a record in the index.
     pub(super) fn index_keys(&self, entry: &Entry) -> impl Iterator<Item = Vec<u8>> {
-        let place = Place::new(entry.time_ms, &entry.commitment);
-        let own = [String::new(), record_term(&entry.member, &entry.id)];
-        let terms = entry.terms.clone().into_iter().chain(own);
-        terms.map(move |term| index::key(&self.index.token(&entry.kind, &term), &place))
+        self.index.keys(std::slice::from_ref(entry)).into_iter().map(Vec::from)
     }
 
     /// The index under a token, from a key on.
-    fn scan(&self, token: &[u8], from: &[u8]) -> DBIterator<'_> {
+    fn scan(&self, token: &[u8; TOKEN_BYTES], from: &[u8]) -> DBIterator<'_> {
         let mut options = ReadOptions::default();
         let last = Place { time_ms: 0, head: [0xff; 8] };
-        options.set_iterate_upper_bound([index::key(token, &last), vec![0]].concat());
+        options.set_iterate_upper_bound(index::key_after(token, &last));
         let mode = IteratorMode::From(from, Direction::Forward);
         self.db.iterator_cf_opt(self.table(TERMS), options, mode)
     }
-}
-
-/// The term that all versions of a record have, and nothing else.
-fn record_term(member: &str, id: &RecordId) -> String {
-    format!("{member} {id}")
 }

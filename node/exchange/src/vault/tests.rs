@@ -1,3 +1,4 @@
+mod bulk;
 mod copying;
 mod damage;
 mod ending;

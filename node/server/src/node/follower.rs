@@ -23,7 +23,7 @@ use tokio::{
 use super::{
     clock::wall_clock_ms,
     cursor::RecordKey,
-    exchange::{Agreed, Exchange, read_events, vault_error},
+    exchange::{Agreed, Exchange, vault_error},
     owner,
     port::internal,
 };
@@ -174,7 +174,7 @@ impl<T: Tracker> Follower<T> {
         self.follow_touched();
         let now_ms = wall_clock_ms();
         let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
-        let has_all_events = self.follow_events(&agreed)?;
+        let has_all_events = self.follow_events(exchange, &agreed)?;
         if self.day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
             self.pass = Some(Pass::default());
         }
@@ -243,7 +243,7 @@ impl<T: Tracker> Follower<T> {
     }
 
     /// Marks the records that changed on the ledger. Returns whether there are no further events.
-    fn follow_events(&mut self, agreed: &Agreed) -> Result<bool, NodeError> {
+    fn follow_events(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<bool, NodeError> {
         let view = agreed.ledger.view();
         let end = end_of(view)?;
         if self.next_event >= end {
@@ -255,7 +255,7 @@ impl<T: Tracker> Follower<T> {
         if self.day.is_none() || block.is_none() {
             (self.pass, self.next_event) = (Some(Pass::default()), end);
         }
-        let Some(news) = read_events(view, self.next_event)? else {
+        let Some(news) = exchange.events.read(view, self.next_event)? else {
             self.next_event = end;
             return Ok(true);
         };
@@ -266,9 +266,12 @@ impl<T: Tracker> Follower<T> {
         if news.agreements_changed || scope_changed {
             self.pass = Some(Pass::default());
         }
-        self.mark(news.versions.iter().map(|(of, version)| RecordKey::of(version).with(*of)));
+        let versions = news.versions.iter();
+        let versions =
+            versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreed.affects_deliveries(it));
+        self.mark(versions.map(|(of, version)| RecordKey::of(version).with(*of)));
         self.mark(news.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
-        if read_events(view, self.next_event)?.is_some() {
+        if news.has_more {
             return Ok(false);
         }
         self.next_event = end;

@@ -1,6 +1,9 @@
 //! What the ledger has of records and agreements, all in one state.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+};
 
 use minicbor::{Decode, Encode};
 use precinto_api::NodeError;
@@ -41,8 +44,8 @@ pub(super) type Standing = (Version<Facts>, TransactionId);
 /// See the module.
 pub(super) struct Notarized {
     state: StatePort,
-    /// Ids of the contracts by name.
-    contracts: BTreeMap<String, u32>,
+    /// Ids of the contracts that were looked up in this state, by name.
+    contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
 }
 
 impl Notarized {
@@ -53,10 +56,7 @@ impl Notarized {
 
     /// As of the state of a view.
     pub(super) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
-        let state = StatePort(view);
-        let contracts = Registry::new(&state).contracts().map_err(|it| internal(&it.into()))?;
-        let contracts = contracts.into_iter().map(|it| (it.name, it.id)).collect();
-        Ok(Notarized { state, contracts })
+        Ok(Notarized { state: StatePort(view), contracts: Mutex::default() })
     }
 
     /// All that the ledger has in this state.
@@ -112,7 +112,7 @@ impl Notarized {
         after: Option<&RecordKey>,
         mut see: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
-        let Ok(contract) = self.contract(contract_of(record_type)) else { return Ok(()) };
+        let Some(contract) = self.contract_id(contract_of(record_type))? else { return Ok(()) };
         let prefix: Vec<&[u8]> = [RECORD].into_iter().chain(member.map(str::as_bytes)).collect();
         let Some(prefix) = try_key(contract, &prefix) else { return Ok(()) };
         let after = after.map(|it| key(contract, &[RECORD, it.owner.as_bytes(), &it.id.0]));
@@ -132,7 +132,7 @@ impl Notarized {
 
     /// Names of an owner's tables of a kind. None, if the network does not have the contract of tables.
     pub(super) fn tables(&self, owner: &str, kind: TableKind) -> Result<Vec<String>, NodeError> {
-        let Ok(contract) = self.contract(tables::CONTRACT) else { return Ok(Vec::new()) };
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
         let tables: Vec<Table> = self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))?;
         Ok(tables.into_iter().filter(|it| it.kind == kind).map(|it| it.name).collect())
     }
@@ -145,7 +145,7 @@ impl Notarized {
         name: &str,
         mut see: impl FnMut(TableVersion) -> bool,
     ) -> Result<(), NodeError> {
-        let Ok(contract) = self.contract(tables::CONTRACT) else { return Ok(()) };
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(()) };
         let prefix = key(contract, &[tables::VERSION, owner.as_bytes(), name.as_bytes()]);
         self.walk(&prefix, |bytes| {
             let version: TableVersion = read(cbor::decode(bytes))?;
@@ -156,7 +156,7 @@ impl Notarized {
     /// How many periods a member's node has notarized of its reading. `None`, if the network does not have the contract for
     /// it.
     pub(super) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
-        let Some(key) = self.reading_key(node) else { return Ok(None) };
+        let Some(key) = self.reading_key(node)? else { return Ok(None) };
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
@@ -166,7 +166,7 @@ impl Notarized {
         node: (&str, NodeId),
         number: u64,
     ) -> Result<Option<(Reading, RecordLogEntry)>, NodeError> {
-        let Some(key) = self.reading_key(node) else { return Ok(None) };
+        let Some(key) = self.reading_key(node)? else { return Ok(None) };
         let entry = read(self.state.record_log_entry(&key, number))?;
         let reading = |bytes: Vec<u8>| {
             let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
@@ -175,9 +175,9 @@ impl Notarized {
         entry.map(reading).transpose()
     }
 
-    fn reading_key(&self, (member, node): (&str, NodeId)) -> Option<StateKey> {
-        let contract = self.contract(agreements::CONTRACT).ok()?;
-        Some(key(contract, &[READING, member.as_bytes(), &node.to_be_bytes()]))
+    fn reading_key(&self, (member, node): (&str, NodeId)) -> Result<Option<StateKey>, NodeError> {
+        let contract = self.contract_id(agreements::CONTRACT)?;
+        Ok(contract.map(|it| key(it, &[READING, member.as_bytes(), &node.to_be_bytes()])))
     }
 
     /// After how long nodes notarize what was read there, in milliseconds.
@@ -218,7 +218,7 @@ impl Notarized {
     /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
     /// proposes. None, if the network does not have their contract. A removed member has left them at its removal.
     pub(super) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
-        let Ok(contract) = self.contract(agreements::CONTRACT) else { return Ok(Vec::new()) };
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
         let former = read(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
@@ -278,7 +278,7 @@ impl Notarized {
         member: &str,
         number: &str,
     ) -> Result<Option<Authorization>, NodeError> {
-        let Ok(contract) = self.contract(aeo::CONTRACT) else { return Ok(None) };
+        let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(None) };
         let (member, number) = (member.as_bytes(), number.as_bytes());
         let Some(operator) = self.value::<Hash>(&key(contract, &[NUMBER, member, number]))? else {
             return Ok(None);
@@ -295,7 +295,7 @@ impl Notarized {
 
     /// Who has declared that a record is destroyed. Nobody, if the network does not have the contract for it.
     pub(super) fn destructions(&self, record: &RecordRef) -> Result<Vec<Destruction>, NodeError> {
-        let Ok(contract) = self.contract(agreements::CONTRACT) else { return Ok(Vec::new()) };
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
         let RecordRef { owner, record_type, id } = record;
         self.all(&key(contract, &[DESTROYED, owner.as_bytes(), &[*record_type as u8], &id.0]))
     }
@@ -347,8 +347,19 @@ impl Notarized {
         Ok(try_key(contract, &[what, record.owner.as_bytes(), &record.id.0]))
     }
 
-    fn contract(&self, name: &str) -> Result<u32, NodeError> {
-        self.contracts.get(name).copied().ok_or_else(|| {
+    /// Returns the id of a contract; `None` if the network does not have the contract.
+    fn contract_id(&self, name: &'static str) -> Result<Option<u32>, NodeError> {
+        let mut known = self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(id) = known.get(name) {
+            return Ok(*id);
+        }
+        let id = read(Registry::new(&self.state).contract(name))?.map(|it| it.id);
+        known.insert(name, id);
+        Ok(id)
+    }
+
+    fn contract(&self, name: &'static str) -> Result<u32, NodeError> {
+        self.contract_id(name)?.ok_or_else(|| {
             let message = format!("this network does not have the contract {name}");
             NodeError::new(code::UNKNOWN_CONTRACT, message)
         })
@@ -445,6 +456,16 @@ mod tests {
         };
         ledger.commit_block(&genesis).unwrap();
         Notarized::newest(&LedgerCell::new(ledger)).unwrap()
+    }
+
+    #[test]
+    fn contracts_are_looked_up_by_name() {
+        let ledger = notarized(&[]);
+        for _ in 0..2 {
+            assert_eq!(ledger.contract(agreements::CONTRACT).unwrap(), AGREEMENTS);
+            assert_eq!(ledger.contract(control::CONTRACT).unwrap(), 6);
+            assert_eq!(ledger.contract(aeo::CONTRACT).unwrap_err().code, code::UNKNOWN_CONTRACT);
+        }
     }
 
     #[test]

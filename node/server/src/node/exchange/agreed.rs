@@ -36,6 +36,15 @@ impl Agreed {
         }
     }
 
+    /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement shares its type.
+    pub(in crate::node) fn affects_deliveries(
+        &self,
+        (record_type, version): &(RecordType, Version<Facts>),
+    ) -> bool {
+        let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
+        version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
+    }
+
     /// Whether an agreement shares operators' details only for some types or roles of authorization.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
         let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);

@@ -20,6 +20,7 @@ mod arrivals;
 mod copying;
 mod deliveries;
 mod erasure;
+mod events;
 mod files;
 mod giver;
 mod holders;
@@ -32,13 +33,14 @@ mod taker;
 mod usage;
 
 pub(super) use agreed::Agreed;
+pub(super) use events::EventReader;
 pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;
 pub(super) use status::Status;
-pub(super) use taker::{read_events, take};
-pub(super) use usage::Basis;
+pub(super) use taker::take;
+pub(super) use usage::{Basis, usable_entry};
 
 use std::{
     sync::{
@@ -96,6 +98,8 @@ pub(super) struct Exchange {
     pub vault: Arc<Vault>,
     /// What has been agreed and notarized.
     pub ledger: LedgerCell,
+    /// Reads the events that concern records and agreements.
+    pub events: EventReader,
     /// What this node has executed.
     pub heights: watch::Receiver<u64>,
     /// All nodes.

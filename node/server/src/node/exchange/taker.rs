@@ -7,21 +7,18 @@ use std::{
 };
 
 use precinto_api::NodeError;
-use precinto_core::EventRecord;
 use precinto_exchange::{
     Answered, Ask, Due, Given, LATER, Line, MAX_WANTED, Receipt, Round, Taken, Wanted,
 };
 use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{
-    agreements::{self, Destruction, RecordRef},
+    agreements::RecordRef,
     cbor,
-    governance::{self, ProposalEvent, ProposalStatus},
     identity::{MemberId, NodeId},
-    outcome::Event,
     records::Version,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
-use precinto_storage::{LedgerView, Position};
+use precinto_records::{Facts, NOTARIZED, RecordType};
+use precinto_storage::Position;
 use tokio::{
     sync::Notify,
     time::{interval, sleep},
@@ -45,13 +42,13 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
-/// Events of one read.
-const EVENTS: usize = 1000;
+/// Events in one look from which the ledger counts as busy.
+const BUSY_FROM: usize = 8;
 
-/// Topic of a declaration of erasure.
-const DESTROYED: &str = "agreements.destroyed";
+/// Pause after a look at a busy ledger that found nothing to fetch, so that the next look covers many blocks.
+const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
-/// Records that are lacking, by owner; every other member is in it.
+/// Missing records by owner. After a look at everything, every other member is listed.
 type Lacking = BTreeMap<MemberId, Vec<Wanted>>;
 
 /// What a look at the ledger came to.
@@ -61,6 +58,8 @@ struct Looked {
     height: u64,
     /// Where to go on.
     next: Position,
+    /// Whether there were many events, and nothing to fetch among them.
+    is_busy: bool,
 }
 
 /// The line of one owner, and what is told at its ends.
@@ -125,6 +124,9 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
                     });
                     line.add(lacking, looked.height);
                 }
+                if looked.is_busy {
+                    sleep(BUSY_PAUSE).await;
+                }
             }
             Err(error) => tracing::error!(%error, "failed to determine the missing records"),
         }
@@ -147,15 +149,23 @@ impl Exchange {
         let head = view.head().map_err(|it| internal(&it.into()))?;
         let height = head.map_or(0, |head| head.block.height);
         // After a snapshot the blocks in between are not there.
-        everything |= view.summary(next.height).map_err(|it| internal(&it.into()))?.is_none();
-        while let Some(page) = read_events(view, next)? {
+        everything |= next.height <= height
+            && view.summary(next.height).map_err(|it| internal(&it.into()))?.is_none();
+        let mut events = 0;
+        while !everything && let Some(page) = self.events.read(view, next)? {
             next = Position { height: page.last.height, index: page.last.index + 1 };
             everything |= page.agreements_changed;
+            events += page.count;
             news.extend(page.versions);
+            if !page.has_more {
+                break;
+            }
         }
-        // Most blocks have nothing of which it is to be decided.
-        let is_idle = !everything && news.is_empty();
-        let agreements = if is_idle { Vec::new() } else { ledger.agreements(&self.member)? };
+        let is_busy = events >= BUSY_FROM;
+        if !everything && news.is_empty() {
+            return Ok(Looked { lacking: Lacking::new(), height, next, is_busy });
+        }
+        let agreements = ledger.agreements(&self.member)?;
         let agreed = Agreed { ledger, agreements };
         let nodes = self.nodes.borrow().clone();
         // Removed members are included: copies of their records must still be erased.
@@ -181,7 +191,8 @@ impl Exchange {
             // It is tried again; what is lacking must not wait for it.
             tracing::error!(%error, "failed to erase records");
         }
-        Ok(Looked { lacking, height, next })
+        lacking.retain(|_, records| everything || !records.is_empty());
+        Ok(Looked { is_busy: is_busy && lacking.is_empty(), lacking, height, next })
     }
 
     fn consider(
@@ -339,89 +350,4 @@ fn read_answer(node: NodeId, question: &Ask, bytes: &[u8]) -> Option<Vec<Given>>
         tracing::warn!(node, "malformed reply to a request for records");
     }
     given
-}
-
-/// What a page of events tells.
-pub(in crate::node) struct News {
-    pub versions: Vec<(RecordType, Version<Facts>)>,
-    pub agreements_changed: bool,
-    pub authorizations_amended: bool,
-    /// Records whose erasure a node has declared.
-    pub destroyed: Vec<RecordRef>,
-    pub last: Position,
-}
-
-/// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
-fn changes_agreements(event: &Event) -> bool {
-    if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
-        // An enacted proposal may have removed a member, which ends its agreements.
-        let proposal = cbor::decode::<ProposalEvent>(&event.payload);
-        return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
-    }
-    event.contract == agreements::CONTRACT && event.topic != DESTROYED
-}
-
-/// `None` after the last event.
-pub(in crate::node) fn read_events(
-    view: &LedgerView,
-    from: Position,
-) -> Result<Option<News>, NodeError> {
-    let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
-    let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
-    let mut news = News {
-        versions: Vec::new(),
-        agreements_changed: false,
-        authorizations_amended: false,
-        destroyed: Vec::new(),
-        last,
-    };
-    for stored in events {
-        let record: EventRecord =
-            cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
-        let event = record.event;
-        news.agreements_changed |= changes_agreements(&event);
-        news.authorizations_amended |= event.topic == "aeo.amended";
-        if event.contract == agreements::CONTRACT && event.topic == DESTROYED {
-            let declared = cbor::decode::<Destruction>(&event.payload);
-            news.destroyed.push(declared.map_err(|error| internal(&error.into()))?.record);
-        }
-        let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
-        if let Some(record_type) = record_type {
-            let version = decode_version(record_type, &event.payload);
-            news.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
-        }
-    }
-    Ok(Some(news))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn nothing_is_looked_for_because_somebody_has_destroyed_a_record() {
-        let changes = |contract: &str, topic: &str| {
-            let (contract, topic) = (contract.into(), topic.into());
-            changes_agreements(&Event { contract, topic, payload: Vec::new() })
-        };
-        assert!(changes("agreements", "agreements.resumed"));
-        assert!(!changes("agreements", "agreements.destroyed"));
-        assert!(!changes("aeo", "aeo.suspended"));
-    }
-
-    #[test]
-    fn only_an_enacted_proposal_can_end_agreements() {
-        for &status in ProposalStatus::ALL {
-            let event = Event {
-                contract: governance::CONTRACT.into(),
-                topic: "governance.proposal".into(),
-                payload: cbor::encode(&ProposalEvent {
-                    proposal: 1,
-                    change: "vote".into(),
-                    status,
-                }),
-            };
-            assert_eq!(changes_agreements(&event), status == ProposalStatus::Enacted);
-        }
-    }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_api::{Coverage, CoveredRecords, NodeError, Sharing};
-use precinto_exchange::{Entry, VaultError};
+use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_protocol::{
     agreements::{Grant, Purpose},
     hash::Hash,
@@ -14,6 +14,9 @@ use serde_json::Value;
 
 use super::{Agreed, Exchange, vault_error};
 use crate::node::{clock::wall_clock_ms, port::internal};
+
+/// Commitments of one source that are looked up together: 1 MiB.
+const COUNTED_AT_ONCE: usize = 32_768;
 
 /// The ground on which a record may be used: ownership (`None`), or an agreement in force.
 #[derive(Clone, Copy)]
@@ -74,6 +77,38 @@ fn remove(value: &mut Value, path: &[&str]) {
     }
 }
 
+/// Applies the rules of [`Exchange::readable`] to the result of a read from the vault.
+pub(in crate::node) fn usable_entry(
+    read: Result<Option<Entry>, VaultError>,
+) -> Result<Option<Entry>, NodeError> {
+    match read {
+        Err(error @ VaultError::Damaged(_)) => {
+            tracing::error!(%error, "failed to read a record; treating it as missing");
+            Ok(None)
+        }
+        Err(error) => Err(vault_error(error)),
+        Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
+    }
+}
+
+/// Counts how many records the vault holds and lacks, in batches.
+#[derive(Default)]
+struct Presence {
+    uncounted: Vec<Hash>,
+    held: u64,
+    missing: u64,
+}
+
+impl Presence {
+    fn count(&mut self, vault: &Vault) -> Result<(), NodeError> {
+        let total = self.uncounted.len();
+        let held = vault.count_held(std::mem::take(&mut self.uncounted)).map_err(vault_error)?;
+        self.held += held as u64;
+        self.missing += (total - held) as u64;
+        Ok(())
+    }
+}
+
 impl Exchange {
     /// Returns the basis for using a version now, for one purpose or for any; `None` if there is none.
     /// Of several agreements, one that shares clean results too goes first, then the one that
@@ -122,14 +157,7 @@ impl Exchange {
     /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it
     /// does not fail a whole search; so does an entry whose retention period is over.
     pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
-        match self.vault.get(commitment) {
-            Err(error @ VaultError::Damaged(_)) => {
-                tracing::error!(%error, "failed to read a record; treating it as missing");
-                Ok(None)
-            }
-            Err(error) => Err(vault_error(error)),
-            Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
-        }
+        usable_entry(self.vault.get(commitment))
     }
 
     /// Counts the usable records of a type, and those among them that are not here yet.
@@ -139,29 +167,33 @@ impl Exchange {
         purpose: Option<Purpose>,
     ) -> Result<Coverage, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let (mut sources, mut not_covered) = (BTreeMap::new(), 0);
+        // By owner and agreement; `None` stands for the records that nothing covers.
+        let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
         agreed.ledger.each_after(record_type, None, None, |version| {
             if version.withdrawn.is_some() {
                 return Ok(true);
             }
-            let here = self.vault.has(&version.commitment).map_err(vault_error)?;
-            match self.basis(&agreed, (record_type, &version), purpose)? {
-                None => not_covered += u64::from(here),
-                Some(basis) => {
-                    let counts: &mut (u64, u64) =
-                        sources.entry((version.member, basis.agreement())).or_default();
-                    *(if here { &mut counts.0 } else { &mut counts.1 }) += 1;
-                }
+            let basis = self.basis(&agreed, (record_type, &version), purpose)?;
+            let source = basis.map(|it| (version.member.clone(), it.agreement()));
+            let group = groups.entry(source).or_default();
+            group.uncounted.push(version.commitment);
+            if group.uncounted.len() == COUNTED_AT_ONCE {
+                group.count(&self.vault)?;
             }
             Ok(true)
         })?;
-        let source = |((member, agreement), (held, missing))| CoveredRecords {
-            member,
-            agreement,
-            held,
-            missing,
-        };
-        Ok(Coverage { sources: sources.into_iter().map(source).collect(), not_covered })
+        let mut coverage = Coverage { sources: Vec::new(), not_covered: 0 };
+        for (source, mut group) in groups {
+            group.count(&self.vault)?;
+            let Presence { held, missing, .. } = group;
+            match source {
+                Some((member, agreement)) => {
+                    coverage.sources.push(CoveredRecords { member, agreement, held, missing });
+                }
+                None => coverage.not_covered = held,
+            }
+        }
+        Ok(coverage)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Finding records: by the vault's index, or as the changes since a point in time.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, panic::resume_unwind, thread};
 
 use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound};
 use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
@@ -13,7 +13,7 @@ use precinto_records::{Facts, RecordType, Terms};
 use super::Parts;
 use crate::node::{
     cursor::{RecordKey, bad_cursor},
-    exchange::{Agreed, vault_error},
+    exchange::{Agreed, usable_entry, vault_error},
     ledger_state::Standing,
 };
 
@@ -23,6 +23,9 @@ const MAX_VAULT_PAGES: usize = 10;
 
 /// Records or arrivals that one page of changes examines, in about a second.
 const MAX_EXAMINED: usize = 5_000;
+
+/// Number of records from which two threads read a page: a thread starts in the time that a few records take.
+const SPLIT_FROM: usize = 64;
 
 /// A page that is being filled.
 struct Page<'a> {
@@ -93,24 +96,34 @@ impl Page<'_> {
         let mut search =
             Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };
         for _ in 0..MAX_VAULT_PAGES {
-            let found = self.parts.exchange.vault.find(&search).map_err(vault_error)?;
-            for commitment in found.commitments {
-                let entry = self.parts.exchange.readable(&commitment)?;
-                let Some(entry) = entry.filter(|it| self.has_words(it)) else { continue };
-                let record = RecordKey { owner: entry.member.clone(), id: entry.id };
-                let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
-                // Otherwise it was corrected, or never reached the ledger.
-                if let Some(standing) = newest.filter(|it| it.0.commitment == commitment) {
-                    self.add(standing, Some(entry))?;
-                }
+            let (places, next) = self.parts.exchange.vault.places(&search).map_err(vault_error)?;
+            let [first, second] = in_halves(&places, |half| self.newest_at(half));
+            for (standing, entry) in first?.into_iter().chain(second?) {
+                self.add(standing, Some(entry))?;
             }
-            search.after = found.next;
+            search.after = next;
             search.limit = self.room();
             if search.after.is_none() || search.limit == 0 {
                 break;
             }
         }
         Ok(search.after.map(write_place))
+    }
+
+    /// Reads the matching records at some places of the index, if the ledger has them as newest versions.
+    fn newest_at(&self, places: &[Place]) -> Result<Vec<(Standing, Entry)>, NodeError> {
+        let mut found = Vec::with_capacity(places.len());
+        for entry in self.parts.exchange.vault.entries_at(places) {
+            let entry = usable_entry(entry.map(Some))?;
+            let Some(entry) = entry.filter(|it| self.has_words(it)) else { continue };
+            let record = RecordKey { owner: entry.member.clone(), id: entry.id };
+            let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
+            // Otherwise it was corrected, or never reached the ledger.
+            if let Some(standing) = newest.filter(|it| it.0.commitment == entry.commitment) {
+                found.push((standing, entry));
+            }
+        }
+        Ok(found)
     }
 
     /// Fills the page with changes: first the versions that the ledger recorded since, then older
@@ -248,6 +261,22 @@ impl Page<'_> {
     }
 }
 
+/// Applies `work` to the two halves of a list; on two threads if the list is long.
+fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> [R; 2] {
+    let (first, second) = items.split_at(items.len() / 2);
+    thread::scope(|scope| {
+        let helper = match items.len() >= SPLIT_FROM {
+            true => thread::Builder::new().spawn_scoped(scope, || work(second)).ok(),
+            false => None,
+        };
+        let first = work(first);
+        match helper {
+            Some(helper) => [first, helper.join().unwrap_or_else(|panic| resume_unwind(panic))],
+            None => [first, work(second)],
+        }
+    })
+}
+
 fn write_place(Place { time_ms, head }: Place) -> String {
     format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
 }
@@ -258,4 +287,17 @@ fn read_place(cursor: &str) -> Result<Place, NodeError> {
         Some(Place { time_ms: time_ms.parse().ok()?, head })
     });
     place.ok_or_else(bad_cursor)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_halves_keep_the_order_of_the_list() {
+        for length in [0, 1, SPLIT_FROM - 1, SPLIT_FROM + 1] {
+            let items: Vec<usize> = (0..length).collect();
+            assert_eq!(in_halves(&items, |half| half.to_vec()).concat(), items);
+        }
+    }
 }

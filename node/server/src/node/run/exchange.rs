@@ -50,6 +50,7 @@ impl Shared {
             created_ms: self.genesis.created_ms,
             vault: Arc::new(vault),
             ledger: self.ledger.clone(),
+            events: exchange::EventReader::default(),
             heights: self.heights.clone(),
             nodes: self.registered.clone(),
             network: self.network.clone(),

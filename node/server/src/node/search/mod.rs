@@ -40,16 +40,15 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// Maximum number of index matches that one search checks against the vault and the agreements.
 const MAX_CANDIDATES: usize = 500;
 
-/// The indexes of one channel.
+/// The indexes of one channel. Each is built at its first request, and takes no memory or time before.
 pub(super) struct Indexes {
     exchange: Arc<Exchange>,
     names: Live<NameIndex>,
-    /// Built at the first request.
     counters: Live<Counters>,
 }
 
 impl Indexes {
-    /// Starts building the name index in the background.
+    /// Starts the task that updates the indexes that are in use.
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
         let (names, counters) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
         let indexes = Arc::new(Indexes { exchange, names, counters });
@@ -60,7 +59,7 @@ impl Indexes {
     async fn follow(self: Arc<Self>) {
         loop {
             sleep(FOLLOW_EVERY).await;
-            if self.exchange.is_ready().await
+            if self.names.is_in_use().await
                 && let Err(error) = self.names.current().await
             {
                 tracing::error!(%error, "failed to update the index of operators' names");

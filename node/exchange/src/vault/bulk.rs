@@ -1,0 +1,83 @@
+//! Reads of many records that share one iterator over the wrapped keys.
+
+use precinto_protocol::hash::Hash;
+use rocksdb::{
+    DBRawIterator, ReadOptions,
+    perf::{PerfStatsLevel, set_perf_stats},
+};
+
+use super::{Entry, KEYS, Place, RECORDS, Vault, VaultError, seal::Sealer};
+
+/// Number of steps of an iterator that cost about as much as one seek.
+const STEPS_PER_SEEK: usize = 8;
+
+impl Vault {
+    /// Returns the records at the places that [`Vault::places`] found, in order. A record that cannot be read
+    /// yields the error of [`Vault::get`].
+    pub fn entries_at(&self, places: &[Place]) -> Vec<Result<Entry, VaultError>> {
+        // RocksDB otherwise counts every comparison of keys on this thread.
+        set_perf_stats(PerfStatsLevel::Disable);
+        let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
+        let mut uncached = ReadOptions::default();
+        uncached.fill_cache(false);
+        let mut entries = Vec::with_capacity(places.len());
+        for place in places {
+            if let Some(entry) = self.only_entry_at(place, &mut keys, &uncached) {
+                entries.push(Ok(entry));
+                continue;
+            }
+            match self.at(*place) {
+                Ok(here) => entries.extend(here.iter().filter_map(|it| self.get(it).transpose())),
+                // The damage hides which record was at this place.
+                Err(error) if error.is_damage() => {}
+                Err(error) => entries.push(Err(error)),
+            }
+        }
+        entries
+    }
+
+    /// Reads the usual case, one intact record at a place. Returns `None` in every other case.
+    fn only_entry_at(
+        &self,
+        Place { head, .. }: &Place,
+        keys: &mut DBRawIterator<'_>,
+        options: &ReadOptions,
+    ) -> Option<Entry> {
+        keys.seek(head);
+        let entry = {
+            let (name, wrapped) = keys.item().filter(|(name, _)| name.starts_with(head))?;
+            let key = self.ring().unwrap(name, wrapped)?;
+            // Not from the iterator's snapshot: a record that was erased meanwhile is absent.
+            let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
+            Entry::unpack(&Sealer::new(&key).open(name, &sealed)?)?
+        };
+        keys.next();
+        keys.status().ok()?;
+        keys.key().is_none_or(|name| !name.starts_with(head)).then_some(entry)
+    }
+
+    /// Returns how many of the commitments [`Vault::has`] would find.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn count_held(&self, mut commitments: Vec<Hash>) -> Result<usize, VaultError> {
+        commitments.sort_unstable();
+        let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
+        keys.seek_to_first();
+        let mut held = 0;
+        for commitment in &commitments {
+            let (name, mut steps) = (commitment.as_bytes().as_slice(), 0);
+            while keys.key().is_some_and(|key| key < name) {
+                steps += 1;
+                if steps > STEPS_PER_SEEK {
+                    keys.seek(name);
+                } else {
+                    keys.next();
+                }
+            }
+            held += usize::from(keys.key() == Some(name));
+        }
+        keys.status()?;
+        Ok(held)
+    }
+}

@@ -1,0 +1,193 @@
+//! The events that concern records and agreements, for the tasks that follow the ledger.
+
+use std::{
+    ops::Range,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_api::NodeError;
+use precinto_core::EventRecord;
+use precinto_protocol::{
+    agreements::{self, Destruction, RecordRef},
+    cbor,
+    governance::{self, ProposalEvent, ProposalStatus},
+    outcome::Event,
+    records::Version,
+};
+use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
+use precinto_storage::{LedgerView, Position};
+
+use crate::node::port::internal;
+
+/// Events of one read.
+const EVENTS: usize = 1000;
+
+/// Topic of a declaration of erasure.
+const DESTROYED: &str = "agreements.destroyed";
+
+/// The relevant content of a page of events.
+#[derive(Default)]
+pub(in crate::node) struct News {
+    pub versions: Vec<(RecordType, Version<Facts>)>,
+    pub agreements_changed: bool,
+    pub authorizations_amended: bool,
+    /// Records whose erasure a node has declared.
+    pub destroyed: Vec<RecordRef>,
+    /// Number of events that were read, relevant or not.
+    pub count: usize,
+    /// Position of the last event that was read or skipped.
+    pub last: Position,
+    /// Whether the page is full, so that the view may have further events.
+    pub has_more: bool,
+}
+
+impl News {
+    fn is_empty(&self) -> bool {
+        self.versions.is_empty()
+            && self.destroyed.is_empty()
+            && !self.agreements_changed
+            && !self.authorizations_amended
+    }
+}
+
+/// Reads events for all followers of one ledger. Irrelevant events that one follower has read are skipped for the others.
+#[derive(Default)]
+pub(in crate::node) struct EventReader {
+    /// The newest known range without a relevant event. Unless the range is empty, it ends directly after an event.
+    irrelevant: Mutex<Range<Position>>,
+}
+
+impl EventReader {
+    /// Returns the next page from a position on; `None` after the last event. The view must have all blocks from
+    /// that position to its head.
+    pub(in crate::node) fn read(
+        &self,
+        view: &LedgerView,
+        from: Position,
+    ) -> Result<Option<News>, NodeError> {
+        self.read_with(from, |start| read_page(view, start))
+    }
+
+    fn read_with(
+        &self,
+        from: Position,
+        read: impl FnOnce(Position) -> Result<Option<News>, NodeError>,
+    ) -> Result<Option<News>, NodeError> {
+        let known = self.irrelevant().clone();
+        let start = if known.contains(&from) { known.end } else { from };
+        let Some(news) = read(start)? else {
+            let last = || Position { index: start.index - 1, ..start };
+            return Ok((start > from).then(|| News { last: last(), ..News::default() }));
+        };
+        if news.is_empty() {
+            let end = Position { index: news.last.index + 1, ..news.last };
+            let mut known = self.irrelevant();
+            if start > known.end {
+                *known = start..end;
+            } else if end > known.end {
+                known.end = end;
+            }
+        }
+        Ok(Some(news))
+    }
+
+    fn irrelevant(&self) -> MutexGuard<'_, Range<Position>> {
+        self.irrelevant.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
+fn changes_agreements(event: &Event) -> bool {
+    if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
+        // An enacted proposal may have removed a member, which ends its agreements.
+        let proposal = cbor::decode::<ProposalEvent>(&event.payload);
+        return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
+    }
+    event.contract == agreements::CONTRACT && event.topic != DESTROYED
+}
+
+fn read_page(view: &LedgerView, from: Position) -> Result<Option<News>, NodeError> {
+    let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
+    let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
+    let count = events.len();
+    let mut news = News { count, last, has_more: count == EVENTS, ..News::default() };
+    for stored in events {
+        let record: EventRecord =
+            cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
+        let event = record.event;
+        news.agreements_changed |= changes_agreements(&event);
+        news.authorizations_amended |= event.topic == "aeo.amended";
+        if event.contract == agreements::CONTRACT && event.topic == DESTROYED {
+            let declared = cbor::decode::<Destruction>(&event.payload);
+            news.destroyed.push(declared.map_err(|error| internal(&error.into()))?.record);
+        }
+        let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
+        if let Some(record_type) = record_type {
+            let version = decode_version(record_type, &event.payload);
+            news.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
+        }
+    }
+    Ok(Some(news))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_looked_for_because_somebody_has_destroyed_a_record() {
+        let changes = |contract: &str, topic: &str| {
+            let (contract, topic) = (contract.into(), topic.into());
+            changes_agreements(&Event { contract, topic, payload: Vec::new() })
+        };
+        assert!(changes("agreements", "agreements.resumed"));
+        assert!(!changes("agreements", "agreements.destroyed"));
+        assert!(!changes("aeo", "aeo.suspended"));
+    }
+
+    #[test]
+    fn only_an_enacted_proposal_can_end_agreements() {
+        for &status in ProposalStatus::ALL {
+            let event = Event {
+                contract: governance::CONTRACT.into(),
+                topic: "governance.proposal".into(),
+                payload: cbor::encode(&ProposalEvent {
+                    proposal: 1,
+                    change: "vote".into(),
+                    status,
+                }),
+            };
+            assert_eq!(changes_agreements(&event), status == ProposalStatus::Enacted);
+        }
+    }
+
+    #[test]
+    fn only_irrelevant_events_are_skipped() {
+        let reader = EventReader::default();
+        let at = |index: u32| Position { height: 1, index };
+        // Reads a ledger with `size` events, of which number 5 is relevant.
+        let read = |from: u32, size: u32| {
+            let page = |start: Position| {
+                let events = start.index..size;
+                Ok((!events.is_empty()).then(|| News {
+                    agreements_changed: events.contains(&5),
+                    count: events.len(),
+                    last: at(size - 1),
+                    ..News::default()
+                }))
+            };
+            let news = reader.read_with(at(from), page).unwrap()?;
+            Some((news.count, news.last.index, news.agreements_changed))
+        };
+        assert_eq!(read(0, 3), Some((3, 2, false)));
+        assert_eq!(read(1, 3), Some((0, 2, false)));
+        assert_eq!(read(3, 3), None);
+        assert_eq!(read(0, 4), Some((1, 3, false)));
+        for _ in 0..2 {
+            assert_eq!(read(0, 7), Some((3, 6, true)));
+        }
+        assert_eq!(read(7, 9), Some((2, 8, false)));
+        assert_eq!(read(2, 9), Some((7, 8, true)));
+        assert_eq!(read(7, 10), Some((1, 9, false)));
+    }
+}
