@@ -40,15 +40,16 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// Maximum number of index matches that one search checks against the vault and the agreements.
 const MAX_CANDIDATES: usize = 500;
 
-/// The indexes of one channel. Each is built at its first request, and takes no memory or time before.
+/// The indexes of one channel.
 pub(super) struct Indexes {
     exchange: Arc<Exchange>,
     names: Live<NameIndex>,
+    /// Built at the first request.
     counters: Live<Counters>,
 }
 
 impl Indexes {
-    /// Starts the task that updates the indexes that are in use.
+    /// Starts building the name index in the background.
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
         let (names, counters) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
         let indexes = Arc::new(Indexes { exchange, names, counters });
@@ -59,7 +60,7 @@ impl Indexes {
     async fn follow(self: Arc<Self>) {
         loop {
             sleep(FOLLOW_EVERY).await;
-            if self.names.is_in_use().await
+            if self.exchange.is_ready().await
                 && let Err(error) = self.names.current().await
             {
                 tracing::error!(%error, "failed to update the index of operators' names");
