@@ -220,17 +220,9 @@ impl Block {
 
     /// Ledger time of the block, milliseconds since 1970.
     pub fn time_ms(&self) -> u64 {
-        // Contracts, which are built without `signatures`, must keep their code.
-        #[cfg(not(feature = "signatures"))]
-        {
-            self.content().time_ms
-        }
-        #[cfg(feature = "signatures")]
-        {
-            let mut content = Decoder::new(&self.content);
-            let time_ms = content.array().and_then(|_| content.u32()).and_then(|_| content.u64());
-            time_ms.expect("content was checked when the block was made")
-        }
+        let mut content = Decoder::new(&self.content);
+        let time_ms = content.array().and_then(|_| content.u32()).and_then(|_| content.u64());
+        time_ms.expect("content was checked when the block was made")
     }
 
     /// Whether the leader's `key` signed the header.

@@ -40,8 +40,8 @@ pub fn decode<'b, T: Decode<'b, ()> + Encode<()>>(bytes: &'b [u8]) -> Result<T, 
     if encode(&value) == bytes { Ok(value) } else { Err(CborError::NotCanonical) }
 }
 
-// The shortcuts below are left out of contracts, which are built without `signatures`: any change of
-// their code changes their hashes and their fuel.
+// The shortcuts below are left out of contracts, which are built without `signatures`: a second
+// encoder for each type would enlarge every module.
 
 /// Capacity that saves an encoding its first four reallocations.
 #[cfg(feature = "signatures")]
