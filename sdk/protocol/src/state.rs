@@ -110,3 +110,8 @@ fn branch_hash(bit: u16, count: u64, left: &Hash, right: &Hash) -> Hash {
     let (bit, count) = (bit.to_be_bytes(), count.to_be_bytes());
     tagged("precinto/state-node", &[&bit, &count, left.as_bytes(), right.as_bytes()])
 }
+
+// The representation of a `Trie` in memory.
+mod bucket;
+mod builder;
+mod node;

@@ -1,14 +1,15 @@
 //! Changing the tree: batches of changes, and building from sorted entries.
 
-use alloc::{sync::Arc, vec, vec::Vec};
-use core::borrow::Borrow;
+use alloc::{vec, vec::Vec};
+use core::{borrow::Borrow, cmp::Ordering, hint::black_box, mem};
 
 use super::{
-    Entry, branch_hash,
+    Entry,
+    builder::Builder,
     key::{StateKey, bit, first_difference},
-    trie::{Branch, Leaf, Node, Trie},
+    node::{Node, Subtree},
+    trie::Trie,
 };
-use crate::hash::Hash;
 
 /// Keys were not strictly ascending.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -22,15 +23,8 @@ impl Trie {
         &mut self,
         changes: impl IntoIterator<Item = (K, Option<Entry>)>,
     ) {
-        for (key, entry) in changes {
-            match entry {
-                Some(entry) => self.insert(key.borrow(), &entry),
-                None => self.remove(key.borrow().as_bytes()),
-            }
-        }
-        if let Some(root) = &mut self.root {
-            rehash(root);
-        }
+        let changes: Vec<_> = changes.into_iter().collect();
+        self.apply(changes.iter().map(|(key, entry)| (key.borrow(), *entry)).collect(), self.len());
     }
 
     /// The tree of these entries, whose keys must be strictly ascending. Faster than
@@ -42,143 +36,242 @@ impl Trie {
         entries: impl IntoIterator<Item = (K, Entry)>,
     ) -> Result<Trie, NotAscending> {
         let mut builder = Builder::default();
-        for (key, entry) in entries {
-            builder.push(Leaf::new(key.borrow(), &entry))?;
+        let mut last: Option<K> = None;
+        for (count, (key, entry)) in (1..).zip(entries) {
+            if let Some(last) = &last {
+                let (last, key) = (last.borrow().as_bytes(), key.borrow().as_bytes());
+                let gap = first_difference(last, key).filter(|gap| bit(key, *gap) == 1);
+                builder.separate(gap.ok_or(NotAscending)?);
+            }
+            // The final size is unknown: assume a large one, so that a large tree starts compact.
+            builder.keys = 10 * count;
+            builder.leaf(key.borrow(), entry);
+            last = Some(key);
         }
-        Ok(builder.finish())
+        Ok(Trie { root: builder.finish() })
     }
 
-    fn insert(&mut self, key: &StateKey, entry: &Entry) {
-        let leaf = Leaf::new(key, entry);
-        let Some(root) = &mut self.root else {
-            self.root = Some(Node::Leaf(leaf));
+    /// Applies changes, and packs new buckets as suits a tree of `keys` keys.
+    fn apply(&mut self, mut changes: Vec<(&StateKey, Option<Entry>)>, keys: u64) {
+        // The sort is stable, so the last change of a key comes first and survives.
+        changes.reverse();
+        changes.sort_by_key(|(key, _)| *key);
+        changes.dedup_by_key(|(key, _)| *key);
+        let Some(root) = self.top() else {
+            let entries = changes.into_iter().filter_map(|(key, entry)| Some((key, entry?)));
+            *self = Trie::from_sorted(entries).expect("the keys are sorted and distinct");
             return;
         };
-        let key = key.as_bytes();
-        let closest = root.closest(key);
-        match first_difference(closest.key(), key) {
-            None if closest.entry() == *entry => {}
-            None => *open(root, key, u16::MAX, 0) = Node::Leaf(leaf),
-            Some(difference) => {
-                // The new branch belongs above the first node whose keys agree beyond the
-                // difference: there the new key parts from all of them.
-                let slot = open(root, key, difference, 1);
-                let (leaf, old) = (Node::Leaf(leaf), slot.clone());
-                let count = old.count() + 1;
-                let children = if bit(key, difference) == 0 { [leaf, old] } else { [old, leaf] };
-                *slot =
-                    Node::Branch(Arc::new(Branch { bit: difference, count, hash: None, children }));
+        let mut edits = Vec::with_capacity(changes.len());
+        for group in changes.chunks(PREFETCHED_KEYS) {
+            prefetch(root, group);
+            edits.extend(group.iter().filter_map(|(key, entry)| Edit::locate(root, key, *entry)));
+        }
+        self.root = merge(root, &edits, keys);
+    }
+}
+
+/// Number of look-ups that [`prefetch`] interleaves.
+const PREFETCHED_KEYS: usize = 16;
+
+/// Loads the nodes on and next to the paths of these keys into the CPU cache. All keys advance
+/// one level at a time, so that their cache misses overlap.
+fn prefetch(root: Subtree<'_>, changes: &[(&StateKey, Option<Entry>)]) {
+    let mut positions = [root; PREFETCHED_KEYS];
+    let mut moved = true;
+    while mem::take(&mut moved) {
+        for (position, (key, _)) in positions.iter_mut().zip(changes) {
+            if let Subtree::Branch(branch) = *position {
+                black_box(branch.children.each_ref().map(|child| child.subtree().count()));
+                *position = position.child(bit(key.as_bytes(), branch.bit));
+                moved = true;
+            }
+        }
+    }
+}
+
+/// A change with its position in the old tree.
+struct Edit<'k> {
+    key: &'k StateKey,
+    entry: Option<Entry>,
+    /// Index, in key order, of the old leaf that has the key, or else of the neighbouring leaf
+    /// that shares more bits with the key.
+    leaf: u64,
+    /// Order of the key relative to that leaf's key.
+    side: Ordering,
+    /// First bit at which the two keys differ; `u16::MAX` if they are equal.
+    depth: u16,
+}
+
+impl<'k> Edit<'k> {
+    /// Returns `None` for a change without effect.
+    fn locate(root: Subtree<'_>, key: &'k StateKey, entry: Option<Entry>) -> Option<Edit<'k>> {
+        let bytes = key.as_bytes();
+        let closest = root.closest(bytes);
+        let difference = first_difference(closest.key(&mut [0; _]), bytes);
+        if entry == difference.is_none().then(|| closest.entry()) {
+            return None;
+        }
+        let depth = difference.unwrap_or(u16::MAX);
+        let mut leaf = 0;
+        let sibling = root.descend(bytes, depth, |branch, direction| {
+            leaf += direction as u64 * branch.child(0).count();
+        });
+        let (leaf, side) = match difference {
+            None => (leaf, Ordering::Equal),
+            Some(_) if bit(bytes, depth) == 0 => (leaf, Ordering::Less),
+            Some(_) => (leaf + sibling.count() - 1, Ordering::Greater),
+        };
+        Some(Edit { key, entry, leaf, side, depth })
+    }
+
+    /// Returns the first bit at which the key differs from the next key in the direction of its
+    /// leaf: that of `neighbour` if it lies in between, otherwise the leaf's.
+    fn gap(&self, neighbour: Option<&Edit<'_>>) -> u16 {
+        let between = neighbour.filter(|other| (other.leaf, other.side) == (self.leaf, self.side));
+        let gap = between.and_then(|it| first_difference(self.key.as_bytes(), it.key.as_bytes()));
+        gap.unwrap_or(self.depth)
+    }
+
+    fn write(&self, builder: &mut Builder<'_>) {
+        if let Some(entry) = self.entry {
+            builder.leaf(self.key, entry);
+        }
+    }
+}
+
+/// Returns the tree after `edits`, which are in key order. Walks the old tree from left to right,
+/// opens the branches that an edit changes, and reuses all other subtrees.
+fn merge(root: Subtree<'_>, edits: &[Edit<'_>], keys: u64) -> Option<Node> {
+    let mut builder = Builder::default();
+    builder.keys = keys;
+    // Subtrees to visit, each with the bit that separates it from its left neighbour.
+    let mut pending = vec![(root, u16::MAX)];
+    // Numbers of old leaves and of edits that are done.
+    let (mut passed, mut done) = (0, 0);
+    while let Some((subtree, gap)) = pending.pop() {
+        builder.separate(gap);
+        let (bit, end) = (subtree.bit(), passed + subtree.count());
+        // New keys directly before the subtree.
+        while let Some(edit) = edits.get(done)
+            && (edit.leaf, edit.side) == (passed, Ordering::Less)
+            && edit.depth < bit
+        {
+            done += 1;
+            edit.write(&mut builder);
+            builder.separate(edit.gap(edits.get(done)));
+        }
+        match edits.get(done).filter(|edit| edit.leaf < end && edit.depth >= bit) {
+            None => builder.subtree(subtree),
+            Some(edit) if subtree.count() == 1 => {
+                done += 1;
+                edit.write(&mut builder);
+            }
+            Some(_) => {
+                pending.extend([(subtree.child(1), bit), (subtree.child(0), u16::MAX)]);
+                continue;
+            }
+        }
+        passed = end;
+        // New keys directly after the subtree.
+        while let Some(edit) = edits.get(done)
+            && edit.leaf < end
+        {
+            builder.separate(edit.gap(edits[..done].last()));
+            edit.write(&mut builder);
+            done += 1;
+        }
+    }
+    builder.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::{collections::BTreeMap, format};
+
+    use super::*;
+    use crate::{
+        hash::{Hash, sha256},
+        state::{EntryKind, branch_hash, empty_root, leaf_hash},
+    };
+
+    fn random(seed: u64) -> Hash {
+        sha256(&[&seed.to_be_bytes()])
+    }
+
+    fn key(number: u64) -> StateKey {
+        let (id, text) = (random(number).0, format!("T-OEA-{number}"));
+        let member = [&b"uy-dna"[..], b"br-rfb", b"pe-sunat"][number as usize % 3];
+        let mut longest = [0xff; 122];
+        longest[usize::from(id[0]) % 122] ^= 1 << (id[1] % 8);
+        let components: &[&[u8]] = match number % 4 {
+            0 => &[b"a", &id, member, text.as_bytes()],
+            1 => &[b"n", member, text.as_bytes()],
+            // Keys that are prefixes of each other.
+            2 => &[&b""[..]; 60][..usize::from(id[0]) % 60],
+            _ => &[&longest],
+        };
+        components.iter().fold(StateKey::new(7), |key, part| key.component(part).unwrap())
+    }
+
+    /// Returns the root by its definition.
+    fn root_of(entries: &[(&StateKey, &Entry)]) -> Hash {
+        match entries {
+            [] => empty_root(),
+            [(key, entry)] => leaf_hash(key.as_bytes(), entry),
+            [(first, _), .., (last, _)] => {
+                let at = first_difference(first.as_bytes(), last.as_bytes()).unwrap();
+                let split = entries.partition_point(|(key, _)| bit(key.as_bytes(), at) == 0);
+                let (left, right) = entries.split_at(split);
+                branch_hash(at, entries.len() as u64, &root_of(left), &root_of(right))
             }
         }
     }
 
-    fn remove(&mut self, key: &[u8]) {
-        let Some(root) = &mut self.root else { return };
-        if root.closest(key).key() != key {
-            return;
+    fn check(trie: &Trie, model: &BTreeMap<StateKey, Entry>, probes: &[StateKey]) {
+        let root = root_of(&model.iter().collect::<Vec<_>>());
+        assert_eq!(trie.root(), root);
+        assert!(trie.iter().eq(model.clone()));
+        for probe in probes {
+            let entry = model.get(probe).copied();
+            assert_eq!(trie.get(probe), entry);
+            assert_eq!(trie.prove(probe).verify_key(&root, probe), Ok(entry));
+            let under = model.keys().filter(|key| probe.is_prefix_of(key));
+            assert_eq!(trie.prefix_count(probe), under.count() as u64);
+            let after = trie.iter_after(&StateKey::new(7), probe).map(|(key, _)| key);
+            assert!(after.eq(model.keys().filter(|key| *key > probe).cloned()));
         }
-        // The branch directly above the leaf goes; what is on its other side takes its place.
-        let mut last_bit = None;
-        root.descend(key, u16::MAX, |branch| last_bit = Some(branch.bit));
-        let Some(last_bit) = last_bit else {
-            self.root = None;
-            return;
+    }
+
+    /// The tree grows and shrinks twice, with the packing of each size and with all of them mixed.
+    #[test]
+    fn buckets_split_and_merge_without_changing_the_tree() {
+        let keys: Vec<_> = (0..600).map(key).collect();
+        let mut seeds = 1_000..;
+        let mut below = |end: usize| {
+            let [a, b, ..] = random(seeds.next().unwrap()).0;
+            usize::from(u16::from_be_bytes([a, b])) % end
         };
-        let slot = open(root, key, last_bit, -1);
-        let Node::Branch(branch) = &*slot else { unreachable!("the path has this branch") };
-        let sibling = branch.children[1 - bit(key, last_bit)].clone();
-        *slot = sibling;
-    }
-}
-
-/// Follows `key` down to the first node that is a leaf or whose bit is `until` or later, for
-/// changing it: the branches passed become this version's own, their hashes are out of date, and
-/// their leaf counts change by `change`.
-fn open<'n>(root: &'n mut Node, key: &[u8], until: u16, change: i64) -> &'n mut Node {
-    let mut slot = root;
-    while matches!(slot, Node::Branch(branch) if branch.bit < until) {
-        let Node::Branch(branch) = slot else { unreachable!("the loop's condition") };
-        let branch = Arc::make_mut(branch);
-        branch.hash = None;
-        branch.count = branch.count.strict_add_signed(change);
-        slot = &mut branch.children[bit(key, branch.bit)];
-    }
-    slot
-}
-
-/// A branch whose hash is out of date; a child's hash is `None` if it is, too.
-struct Stale<'n> {
-    bit: u16,
-    count: u64,
-    children: [Option<Hash>; 2],
-    hash: &'n mut Option<Hash>,
-}
-
-/// Computes the hashes that are out of date, children before parents.
-fn rehash(root: &mut Node) {
-    let mut stale = Vec::new();
-    let mut pending = vec![root];
-    while let Some(node) = pending.pop() {
-        let Some(branch) = node.stale_branch() else {
-            continue;
-        };
-        let Branch { bit, count, hash, children } = Arc::make_mut(branch);
-        let hashes = [children[0].known_hash(), children[1].known_hash()];
-        stale.push(Stale { bit: *bit, count: *count, children: hashes, hash });
-        let [left, right] = children;
-        pending.extend([right, left]);
-    }
-    // Listed were parents, then all of the left, then all of the right. Backwards, the hash of a
-    // stale left child is the newest not yet used, and that of a stale right child the one below.
-    let mut ready = Vec::new();
-    for Stale { bit, count, children, hash } in stale.into_iter().rev() {
-        let [left, right] = children.map(|known| {
-            known.or_else(|| ready.pop()).expect("children are hashed before their parents")
-        });
-        let computed = branch_hash(bit, count, &left, &right);
-        *hash = Some(computed);
-        ready.push(computed);
-    }
-}
-
-/// Builds a tree from leaves in order: the branches open to the right are a stack of rising bits.
-#[derive(Default)]
-struct Builder {
-    /// Bit and finished left side of every open branch.
-    open: Vec<(u16, Node)>,
-    /// The last leaf pushed, still alone.
-    last: Option<Leaf>,
-}
-
-impl Builder {
-    fn push(&mut self, leaf: Leaf) -> Result<(), NotAscending> {
-        let Some(last) = self.last.take() else {
-            self.last = Some(leaf);
-            return Ok(());
-        };
-        let difference = first_difference(last.key(), leaf.key()).ok_or(NotAscending)?;
-        if bit(leaf.key(), difference) == 0 {
-            return Err(NotAscending);
+        for sizes in [&[0][..], &[500_000], &[u64::MAX], &[0, 500_000, u64::MAX]] {
+            let (mut trie, mut model) = (Trie::new(), BTreeMap::new());
+            for round in 0..40 {
+                let (old, old_model) = (trie.clone(), model.clone());
+                let mut changes = Vec::new();
+                for _ in 0..[3, 40, 500][below(3)] {
+                    let key = &keys[below(keys.len())];
+                    let kind = [EntryKind::Plain, EntryKind::RecordLog][below(2)];
+                    let entry = Entry { kind, digest: Hash([below(2) as u8; 32]) };
+                    let entry = (below(100) < [90, 3][round / 10 % 2]).then_some(entry);
+                    match entry {
+                        Some(entry) => model.insert(key.clone(), entry),
+                        None => model.remove(key),
+                    };
+                    changes.push((key, entry));
+                }
+                trie.apply(changes, sizes[below(sizes.len())]);
+                check(&trie, &model, &keys[below(590)..][..8]);
+                assert!(old.iter().eq(old_model));
+            }
         }
-        // Branches beyond the difference do not hold the new leaf: they are complete.
-        let left = self.close(Node::Leaf(last), |open| open > difference);
-        self.open.push((difference, left));
-        self.last = Some(leaf);
-        Ok(())
-    }
-
-    /// Completes open branches, deepest first, while `complete` says so of their bit; `right` is
-    /// the right side of the first.
-    fn close(&mut self, right: Node, complete: impl Fn(u16) -> bool) -> Node {
-        let mut node = right;
-        while let Some((bit, left)) = self.open.pop_if(|(bit, _)| complete(*bit)) {
-            node = Node::Branch(Arc::new(Branch::hashed(bit, left, node)));
-        }
-        node
-    }
-
-    fn finish(mut self) -> Trie {
-        let last = self.last.take();
-        Trie { root: last.map(|leaf| self.close(Node::Leaf(leaf), |_| true)) }
     }
 }

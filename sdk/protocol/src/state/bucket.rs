@@ -1,0 +1,290 @@
+//! Buckets: small subtrees packed into one immutable allocation.
+//!
+//! # Layout
+//! A bucket of *n* leaves holds, with integers in little-endian order:
+//!
+//! | Bytes | Content |
+//! |---|---|
+//! | 3 | *n*, length of the prefix, length of the dictionary |
+//! | 16 | mask: bit *i* is set if the hash of node *i* (leaves and branches in post-order) is stored |
+//! | 2 (*n* - 1) | branches in post-order: bit index (10 bits), leaves on the left (6 bits) |
+//! | 2 (*n* + 1) | bounds of the records, relative to the first record |
+//! | up to 128 | prefix of all keys |
+//! | up to 255 | dictionary of key fragments |
+//! | | one record for each leaf, in key order |
+//! | 32 each | stored hashes, in the order of their nodes |
+//!
+//! A record is: kind (1 bit) and length of the head (7 bits), offset and length of a dictionary
+//! fragment (1 byte each), digest, head, tail. Its key is prefix, head, fragment, tail. The head
+//! ends with the first component that varies, often a hash. The components after it (a member,
+//! the start of a number) tend to repeat, and the fragment covers them.
+//!
+//! A subtree's branches, records and hashes are each contiguous, so a new bucket copies those of
+//! its unchanged subtrees.
+
+use alloc::{borrow::ToOwned, sync::Arc, vec::Vec};
+use core::ops::Range;
+
+use super::{Entry, EntryKind, branch_hash, leaf_hash};
+use crate::{hash::Hash, limits::MAX_STATE_KEY_BYTES};
+
+/// Maximum number of leaves in a bucket.
+pub(super) const MAX_LEAVES: u64 = 1 << LEFT_COUNT_BITS;
+
+const HEADER_BYTES: usize = 19;
+const HASH_BYTES: usize = 32;
+const LEFT_COUNT_BITS: u32 = 6;
+const _: () = assert!(MAX_STATE_KEY_BYTES <= 128, "bit indices and lengths must fit");
+
+/// Space for one unpacked key.
+pub(super) type KeyBuffer = [u8; MAX_STATE_KEY_BYTES];
+
+/// A packed subtree of 1 to [`MAX_LEAVES`] leaves.
+#[derive(Clone)]
+pub(super) struct Bucket(Arc<[u8]>);
+
+impl Bucket {
+    /// Returns the span of all leaves.
+    pub(super) fn span(&self) -> Span<'_> {
+        Span { bucket: self, first_leaf: 0, first_branch: 0, count: self.0[0] }
+    }
+
+    /// Returns a branch or a record bound, by its index after the header.
+    fn word(&self, index: usize) -> u16 {
+        let at = HEADER_BYTES + 2 * index;
+        u16::from_le_bytes([self.0[at], self.0[at + 1]])
+    }
+
+    /// Returns the prefix, the dictionary, and the bytes from the first record on.
+    fn sections(&self) -> [&[u8]; 3] {
+        let rest = &self.0[HEADER_BYTES + 4 * usize::from(self.0[0])..];
+        let (prefix, rest) = rest.split_at(self.0[1].into());
+        let (dictionary, records) = rest.split_at(self.0[2].into());
+        [prefix, dictionary, records]
+    }
+
+    /// Returns the offset of a leaf's record.
+    fn bound(&self, leaf: usize) -> usize {
+        self.word(usize::from(self.0[0]) - 1 + leaf).into()
+    }
+
+    /// Returns the mask and the stored hashes from a node on.
+    fn hashes_from(&self, node: usize) -> (u128, &[[u8; HASH_BYTES]]) {
+        let mask = u128::from_le_bytes(array(&self.0[3..])) >> node;
+        (mask, self.0[self.0.len() - HASH_BYTES * mask.count_ones() as usize..].as_chunks().0)
+    }
+}
+
+fn array<const N: usize>(bytes: &[u8]) -> [u8; N] {
+    *bytes.first_chunk().expect("a bucket holds all its fields")
+}
+
+/// A subtree within a bucket.
+#[derive(Clone, Copy)]
+pub(super) struct Span<'t> {
+    bucket: &'t Bucket,
+    first_leaf: u8,
+    first_branch: u8,
+    count: u8,
+}
+
+impl<'t> Span<'t> {
+    /// Number of leaves.
+    pub(super) fn count(self) -> u64 {
+        self.count.into()
+    }
+
+    /// Returns the bucket if the span covers all of it.
+    pub(super) fn whole(self) -> Option<&'t Bucket> {
+        (self.count == self.bucket.0[0]).then_some(self.bucket)
+    }
+
+    /// Returns the bit index and the children of the top branch; `None` for a single leaf.
+    #[inline]
+    pub(super) fn split(self) -> Option<(u16, [Span<'t>; 2])> {
+        let branch = self.bucket.word(self.branches().next_back()?);
+        let left = (branch % (1 << LEFT_COUNT_BITS)) as u8;
+        let right = Span {
+            bucket: self.bucket,
+            first_leaf: self.first_leaf + left,
+            first_branch: self.first_branch + left - 1,
+            count: self.count - left,
+        };
+        Some((branch >> LEFT_COUNT_BITS, [Span { count: left, ..self }, right]))
+    }
+
+    /// Returns the stored hash, or computes it. Recurses at most [`MAX_LEAVES`] deep.
+    pub(super) fn hash(self) -> Hash {
+        match (self.bucket.hashes_from(self.nodes().end - 1), self.split()) {
+            ((mask, [hash, ..]), _) if mask & 1 == 1 => Hash(*hash),
+            (_, Some((bit, [left, right]))) => {
+                branch_hash(bit, self.count(), &left.hash(), &right.hash())
+            }
+            (_, None) => leaf_hash(self.first().key(&mut [0; _]), &self.first().entry()),
+        }
+    }
+
+    /// Returns the leaf with the least key.
+    pub(super) fn first(self) -> Leaf<'t> {
+        Leaf { bucket: self.bucket, index: self.first_leaf.into() }
+    }
+
+    /// Returns the leaves in key order.
+    pub(super) fn leaves(self) -> impl Iterator<Item = Leaf<'t>> {
+        let Leaf { bucket, index } = self.first();
+        (index..index + usize::from(self.count)).map(move |index| Leaf { bucket, index })
+    }
+
+    fn nodes(self) -> Range<usize> {
+        let first = usize::from(self.first_leaf + self.first_branch);
+        first..first + 2 * usize::from(self.count) - 1
+    }
+
+    fn branches(self) -> Range<usize> {
+        self.first_branch.into()..usize::from(self.first_branch + self.count - 1)
+    }
+}
+
+/// A leaf within a bucket.
+#[derive(Clone, Copy)]
+pub(super) struct Leaf<'t> {
+    bucket: &'t Bucket,
+    index: usize,
+}
+
+impl<'t> Leaf<'t> {
+    /// Unpacks the key into `buffer`.
+    pub(super) fn key(self, buffer: &mut KeyBuffer) -> &[u8] {
+        let [prefix, dictionary, _] = self.bucket.sections();
+        let record = self.record();
+        let (head, tail) = record[3 + HASH_BYTES..].split_at(usize::from(record[0] >> 1));
+        let fragment = &dictionary[record[1].into()..][..record[2].into()];
+        let mut length = 0;
+        for part in [prefix, head, fragment, tail] {
+            buffer[length..][..part.len()].copy_from_slice(part);
+            length += part.len();
+        }
+        &buffer[..length]
+    }
+
+    pub(super) fn entry(self) -> Entry {
+        let record = self.record();
+        let kind = if record[0] & 1 == 0 { EntryKind::Plain } else { EntryKind::RecordLog };
+        Entry { kind, digest: Hash(array(&record[3..])) }
+    }
+
+    fn record(self) -> &'t [u8] {
+        let [_, _, records] = self.bucket.sections();
+        &records[self.bucket.bound(self.index)..self.bucket.bound(self.index + 1)]
+    }
+}
+
+/// Writes buckets from their leaves and branches in post-order. Its buffers are reused.
+#[derive(Default)]
+pub(super) struct Packer<'t> {
+    /// Bucket with the same prefix whose dictionary was adopted: its records stay valid.
+    source: Option<&'t Bucket>,
+    prefix: Vec<u8>,
+    dictionary: Vec<u8>,
+    branches: Vec<[u8; 2]>,
+    ends: Vec<[u8; 2]>,
+    records: Vec<u8>,
+    mask: u128,
+    hashes: Vec<[u8; HASH_BYTES]>,
+    bytes: Vec<u8>,
+}
+
+impl<'t> Packer<'t> {
+    /// Starts a bucket of keys that begin with `prefix`; `old` is one of the spans it will get.
+    pub(super) fn start(&mut self, prefix: &[u8], old: Option<Span<'t>>) {
+        prefix.clone_into(&mut self.prefix);
+        self.source = old.map(|span| span.bucket).filter(|old| old.sections()[0] == prefix);
+        self.source.map_or(&[][..], |old| old.sections()[1]).clone_into(&mut self.dictionary);
+        self.branches.clear();
+        self.ends.clear();
+        self.records.clear();
+        self.mask = 0;
+        self.hashes.clear();
+    }
+
+    /// Adds a leaf.
+    pub(super) fn leaf(&mut self, key: &[u8], entry: &Entry) {
+        let suffix = &key[self.prefix.len()..];
+        let head = suffix.windows(2).position(|pair| pair == [0, 1]).unwrap_or(0);
+        let (head, rest) = suffix.split_at(head);
+        let (offset, length) = self.fragment(rest);
+        let first = (head.len() as u8) << 1 | u8::from(entry.kind == EntryKind::RecordLog);
+        let lengths = [first, offset as u8, length as u8];
+        for part in [&lengths[..], entry.digest.as_bytes(), head, &rest[length..]] {
+            self.records.extend_from_slice(part);
+        }
+        self.ends.push((self.records.len() as u16).to_le_bytes());
+    }
+
+    /// Returns offset and length of the longest start of `bytes` in the dictionary. If that is
+    /// less than half of `bytes`, they are added to the dictionary while it has space.
+    fn fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
+        let end = self.dictionary.len();
+        let shared = |at| self.dictionary[at..].iter().zip(bytes).take_while(|(a, b)| a == b);
+        let starts = (0..end).filter(|at| Some(&self.dictionary[*at]) == bytes.first());
+        let matches = starts.map(|at| (at, shared(at).count()));
+        let best = matches.max_by_key(|(_, length)| *length).unwrap_or((0, 0));
+        if 2 * best.1 >= bytes.len() || end + bytes.len() > u8::MAX.into() {
+            return best;
+        }
+        self.dictionary.extend_from_slice(bytes);
+        (end, bytes.len())
+    }
+
+    /// Adds the branch over the last two subtrees.
+    pub(super) fn branch(&mut self, bit: u16, left_count: u8) {
+        self.branches.push((bit << LEFT_COUNT_BITS | u16::from(left_count)).to_le_bytes());
+    }
+
+    /// Stores the hash of the last node added, unless it is stored already.
+    pub(super) fn store(&mut self, hash: Hash) {
+        let last = self.ends.len() + self.branches.len() - 1;
+        if self.mask >> last == 0 {
+            self.mask |= 1 << last;
+            self.hashes.push(hash.0);
+        }
+    }
+
+    /// Adds an unchanged subtree with its stored hashes.
+    pub(super) fn span(&mut self, span: Span<'t>) {
+        let Leaf { bucket, index } = span.first();
+        let (mask, hashes) = bucket.hashes_from(span.nodes().start);
+        let mask = mask & ((1 << span.nodes().len()) - 1);
+        self.mask |= mask << (self.ends.len() + self.branches.len());
+        self.hashes.extend_from_slice(&hashes[..mask.count_ones() as usize]);
+        if self.source.is_some_and(|source| Arc::ptr_eq(&source.0, &bucket.0)) {
+            let (start, last) = (bucket.bound(index), index + usize::from(span.count));
+            let base = self.records.len();
+            let ends = (index..last).map(|leaf| base + bucket.bound(leaf + 1) - start);
+            self.ends.extend(ends.map(|end| (end as u16).to_le_bytes()));
+            self.records.extend_from_slice(&bucket.sections()[2][start..bucket.bound(last)]);
+        } else {
+            span.leaves().for_each(|leaf| self.leaf(leaf.key(&mut [0; _]), &leaf.entry()));
+        }
+        self.branches.extend_from_slice(&bucket.0[HEADER_BYTES..].as_chunks().0[span.branches()]);
+    }
+
+    /// Returns the bucket.
+    pub(super) fn finish(&mut self) -> Bucket {
+        self.bytes.clear();
+        for part in [
+            &[self.ends.len() as u8, self.prefix.len() as u8, self.dictionary.len() as u8][..],
+            &self.mask.to_le_bytes(),
+            self.branches.as_flattened(),
+            &[0, 0],
+            self.ends.as_flattened(),
+            &self.prefix,
+            &self.dictionary,
+            &self.records,
+            self.hashes.as_flattened(),
+        ] {
+            self.bytes.extend_from_slice(part);
+        }
+        Bucket(self.bytes.as_slice().into())
+    }
+}

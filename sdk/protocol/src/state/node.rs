@@ -1,0 +1,116 @@
+//! Nodes of the tree in memory, and a view of subtrees that hides how they are stored.
+
+use alloc::sync::Arc;
+
+use super::{
+    bucket::{Bucket, Leaf, Span},
+    key::bit,
+};
+use crate::hash::Hash;
+
+/// An immutable subtree: a bucket at the lowest levels, a branch above them.
+#[derive(Clone)]
+pub(super) enum Node {
+    Bucket(Bucket),
+    Branch(Arc<Branch>),
+}
+
+/// A branch: the keys on the left have a 0 at `bit`, those on the right a 1, and all agree before.
+pub(super) struct Branch {
+    pub(super) bit: u16,
+    /// Leaves below.
+    pub(super) count: u64,
+    pub(super) hash: Hash,
+    pub(super) children: [Node; 2],
+}
+
+impl Node {
+    #[inline]
+    pub(super) fn subtree(&self) -> Subtree<'_> {
+        match self {
+            Node::Bucket(bucket) => Subtree::Packed(bucket.span()),
+            Node::Branch(branch) => Subtree::Branch(branch),
+        }
+    }
+}
+
+/// Any subtree, down to a single leaf.
+#[derive(Clone, Copy)]
+pub(super) enum Subtree<'t> {
+    Packed(Span<'t>),
+    Branch(&'t Arc<Branch>),
+}
+
+impl<'t> Subtree<'t> {
+    /// Number of leaves.
+    pub(super) fn count(self) -> u64 {
+        match self {
+            Subtree::Packed(span) => span.count(),
+            Subtree::Branch(branch) => branch.count,
+        }
+    }
+
+    pub(super) fn hash(self) -> Hash {
+        match self {
+            Subtree::Packed(span) => span.hash(),
+            Subtree::Branch(branch) => branch.hash,
+        }
+    }
+
+    /// Bit index of the top branch; `u16::MAX` for a leaf.
+    #[inline]
+    pub(super) fn bit(self) -> u16 {
+        match self {
+            Subtree::Packed(span) => span.split().map_or(u16::MAX, |(bit, _)| bit),
+            Subtree::Branch(branch) => branch.bit,
+        }
+    }
+
+    /// Returns the left (0) or right (1) child. The subtree must not be a leaf.
+    #[inline]
+    pub(super) fn child(self, direction: usize) -> Subtree<'t> {
+        match self {
+            Subtree::Packed(span) => {
+                Subtree::Packed(span.split().expect("a branch has children").1[direction])
+            }
+            Subtree::Branch(branch) => branch.children[direction].subtree(),
+        }
+    }
+
+    /// Follows `key` down to the first subtree that is a leaf or whose bit is `until` or later.
+    /// Calls `visit` with every branch passed and the direction taken there.
+    #[inline]
+    pub(super) fn descend(
+        self,
+        key: &[u8],
+        until: u16,
+        mut visit: impl FnMut(Subtree<'t>, usize),
+    ) -> Subtree<'t> {
+        // One loop for each representation: this is the hot path of every look-up.
+        let mut subtree = self;
+        while let Subtree::Branch(branch) = subtree
+            && branch.bit < until
+        {
+            let direction = bit(key, branch.bit);
+            visit(subtree, direction);
+            subtree = branch.children[direction].subtree();
+        }
+        let Subtree::Packed(mut span) = subtree else { return subtree };
+        while let Some((index, [left, right])) = span.split()
+            && index < until
+        {
+            let direction = bit(key, index);
+            visit(Subtree::Packed(span), direction);
+            span = if direction == 0 { left } else { right };
+        }
+        Subtree::Packed(span)
+    }
+
+    /// Returns the leaf at which the look-up of `key` ends.
+    pub(super) fn closest(self, key: &[u8]) -> Leaf<'t> {
+        match self.descend(key, u16::MAX, |_, _| {}) {
+            Subtree::Packed(span) => span.first(),
+            Subtree::Branch(_) => unreachable!("no bit index reaches u16::MAX"),
+        }
+    }
+}
