@@ -17,9 +17,7 @@ pub enum CborError {
 
 /// The deterministic encoding of `value`.
 pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    #[cfg(feature = "signatures")]
-    bytes.reserve(INITIAL_CAPACITY);
+    let mut bytes = Vec::with_capacity(INITIAL_CAPACITY);
     let result: Result<(), minicbor::encode::Error<Infallible>> =
         minicbor::encode(value, &mut bytes);
     result.expect("encoding into a vector fails only on a broken Encode implementation");
@@ -43,9 +41,8 @@ pub fn decode<'b, T: Decode<'b, ()> + Encode<()>>(bytes: &'b [u8]) -> Result<T, 
 // The shortcuts below are left out of contracts, which are built without `signatures`: a second
 // encoder for each type would enlarge every module.
 
-/// Capacity that saves an encoding its first four reallocations.
-#[cfg(feature = "signatures")]
-const INITIAL_CAPACITY: usize = 128;
+/// Capacity that saves an encoding its first four reallocations. A contract's arena grows in place.
+const INITIAL_CAPACITY: usize = if cfg!(feature = "signatures") { 128 } else { 0 };
 
 /// Whether `encode(value) == bytes`, without allocating or copying.
 #[cfg(feature = "signatures")]

@@ -155,7 +155,8 @@ impl Collection {
     fn is_valid(&self, endorsement: &Endorsement, key: &PublicKey, keys: &KeyCache) -> bool {
         let statement = &self.proposal.transaction.statement;
         let digest = endorsement_digest(&statement.id(), statement.call().contract_version);
-        endorsement.key_id == key.key_id() && keys.verify(key, digest.as_bytes(), &endorsement.signature)
+        endorsement.key_id == key.key_id()
+            && keys.verify(key, digest.as_bytes(), &endorsement.signature)
     }
 
     /// Each member is named once, with the last it said.

@@ -39,7 +39,8 @@ impl<I: Send + 'static, O: Send + 'static> Gatherer<I, O> {
             let open = self.0.clone();
             tokio::spawn(async move {
                 tokio::time::sleep(linger).await;
-                let mut group = mem::take(&mut *open.lock().unwrap_or_else(PoisonError::into_inner));
+                let mut group =
+                    mem::take(&mut *open.lock().unwrap_or_else(PoisonError::into_inner));
                 let counts: Vec<usize> = group.iter().map(|(items, _)| items.len()).collect();
                 let all = group.iter_mut().flat_map(|(items, _)| mem::take(items)).collect();
                 let mut results = process(all).await.into_iter();
