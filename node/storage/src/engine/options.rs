@@ -130,7 +130,8 @@ impl Table {
             options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
             options.set_memtable_whole_key_filtering(true);
         }
-        if layout.bloom || self == Table::RecordEntries {
+        // Log nodes ascend only within each level of the Merkle tree, so every flush spans the whole table.
+        if layout.bloom || matches!(self, Table::RecordEntries | Table::LogNodes) {
             options.set_level_zero_file_num_compaction_trigger(SCATTERED_LEVEL_ZERO_FILES);
         }
         // Hashes and signatures do not shrink, but there is as much around them that repeats itself:
