@@ -36,6 +36,10 @@ impl Hash {
 /// lengths between them.
 pub fn tagged(tag: &str, parts: &[&[u8]]) -> Hash {
     debug_assert!(tag.len() <= u8::MAX as usize);
+    #[cfg(feature = "assembly")]
+    if crate::assembly::is_faster() {
+        return crate::assembly::digest(&[&[tag.len() as u8], tag.as_bytes()], parts);
+    }
     let mut hasher = Sha256::new();
     hasher.update([tag.len() as u8]);
     hasher.update(tag.as_bytes());
@@ -48,6 +52,10 @@ pub fn tagged(tag: &str, parts: &[&[u8]]) -> Hash {
 /// Plain SHA-256, for formats of others (RFC 6962, C2SP, contract code) that separate domains
 /// themselves.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
+    #[cfg(feature = "assembly")]
+    if crate::assembly::is_faster() {
+        return crate::assembly::digest(&[], parts);
+    }
     let mut hasher = Sha256::new();
     for part in parts {
         hasher.update(part);

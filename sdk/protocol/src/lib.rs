@@ -26,11 +26,13 @@
 #![forbid(unsafe_code)]
 
 extern crate alloc;
-#[cfg(test)]
+#[cfg(any(test, feature = "assembly"))]
 extern crate std;
 
 pub mod aeo;
 pub mod agreements;
+#[cfg(feature = "assembly")]
+mod assembly;
 pub mod block;
 pub mod call;
 pub mod cbor;
