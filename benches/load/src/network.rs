@@ -30,6 +30,10 @@ const FILL_BATCH: u64 = 500;
 /// Clients that fill it.
 const FILL_CLIENTS: usize = 6;
 
+/// Requests after which all clients wait for each other. Raft does not wait for a follower's execution, so the slowest node
+/// of a saturated machine would otherwise fall behind until its clients time out.
+const FILL_ROUND: u64 = 100;
+
 /// A network, and the records on it. The development network's learner is not started.
 pub(crate) struct Bench {
     pub(crate) network: Network,
@@ -78,13 +82,17 @@ impl Bench {
         let missing = records.saturating_sub(self.stock.made());
         let batch = FILL_BATCH.min(missing.max(1));
         let workload = Workload { batch: batch as usize, ..fill_workload() };
-        let pace = Pace::requests(missing.div_ceil(batch));
-        let began = Instant::now();
-        let tally = drive(&workload, &self.stock, &self.asked(At::Spread, VOTERS[0]), pace).await?;
-        if !tally.failed().is_empty() {
-            bail!("the network was not filled: {:?}", tally.failed());
+        let (nodes, requests) = (self.asked(At::Spread, VOTERS[0]), missing.div_ceil(batch));
+        let (began, mut done) = (Instant::now(), 0);
+        for sent in (0..requests).step_by(FILL_ROUND as usize) {
+            let pace = Pace::requests(FILL_ROUND.min(requests - sent));
+            let tally = drive(&workload, &self.stock, &nodes, pace).await?;
+            if !tally.failed().is_empty() {
+                bail!("the network was not filled: {:?}", tally.failed());
+            }
+            done += tally.done();
         }
-        let per_second = tally.done() as f64 / began.elapsed().as_secs_f64();
+        let per_second = done as f64 / began.elapsed().as_secs_f64();
         // Each voter may be asked for what was granted through another.
         audit::assert_agreement(&self.network, &self.nodes).await;
         self.stock.all_is_known();
