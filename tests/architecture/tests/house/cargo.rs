@@ -78,11 +78,12 @@ impl Metadata {
 }
 
 /// Returns the names of all packages that `package` needs when it is built alone. In the graph of the whole workspace, a
-/// shared dependency also has the features that other packages enable.
-pub(crate) fn closure_alone(package: &str) -> BTreeSet<String> {
+/// shared dependency also has the features that other packages enable. The dependencies of `leaves` are not followed.
+pub(crate) fn closure_alone(package: &str, leaves: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--locked", "--offline", "--all-features", "--edges=normal,build"])
         .args(["--prefix=none", "--package", package])
+        .args(leaves.iter().flat_map(|leaf| ["--prune", leaf]))
         .current_dir(root())
         .output()
         .expect("cargo runs");

@@ -240,10 +240,12 @@ async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
     json(&network, &["--at", "br-rfb", "--account", "supervisor", "model", "activate", "risk/1"]);
 
     let [one, other] = [first, second].map(|node| network.client(node));
-    let (expected, declarations) = (score(&one).await, [to_raw_value(&declaration()).unwrap()]);
-    let same = async || {
-        other.score(&declarations, &ScoreOptions::default()).await.ok().filter(|it| *it == expected)
-    };
+    // The random draw depends on the vault key, and each of these nodes has its own.
+    let options = ScoreOptions { random_share: Some(0.0), ..ScoreOptions::default() };
+    let declarations = [to_raw_value(&declaration()).unwrap()];
+    let expected = one.score(&declarations, &options).await.unwrap();
+    let same =
+        async || other.score(&declarations, &options).await.ok().filter(|it| *it == expected);
     eventually("the model and the results at the second node", WAIT, same).await;
     file(&one, finding("F-2", "Routine.")).await;
     score_with(&other, expected.results + 1).await;
