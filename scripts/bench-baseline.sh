@@ -24,6 +24,12 @@ echo "bench-baseline: building commit ${COMMIT:0:7} in $work"
 rm -rf "$work/source" "$work/result"
 mkdir -p "$work/source" "$work/result"
 git archive "$COMMIT" | tar -x -C "$work/source"
+# Both commits use most dependencies with the same version and features. Those are copied, not compiled again.
+if [ ! -d "$work/target/release" ] && [ -d "$CARGO_TARGET_DIR/release/.fingerprint" ]; then
+  mkdir -p "$work/target/release"
+  tar -c -C "$CARGO_TARGET_DIR/release" --format=posix --exclude='*precinto*' .fingerprint build deps |
+    tar -x -C "$work/target/release"
+fi
 (
   cd "$work/source"
   # The crates of both commits have the same names, so the baseline needs its own target directory.

@@ -5,7 +5,7 @@
 #   QUICK=1                      a short form that shows that it works; docs/BENCHMARKS.md stays as it is
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh chaos bench bench
+scripts/setup.sh chaos bench
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
