@@ -26,9 +26,11 @@ mkdir -p "$work/source" "$work/result"
 git archive "$COMMIT" | tar -x -C "$work/source"
 # Both commits use most dependencies with the same version and features. Those are copied, not compiled again.
 if [ ! -d "$work/target/release" ] && [ -d "$CARGO_TARGET_DIR/release/.fingerprint" ]; then
-  mkdir -p "$work/target/release"
+  # The copy is renamed at the end, because Cargo would trust a file that an interruption has truncated.
+  mkdir -p "$work/target/copy"
   tar -c -C "$CARGO_TARGET_DIR/release" --format=posix --exclude='*precinto*' .fingerprint build deps |
-    tar -x -C "$work/target/release"
+    tar -x -C "$work/target/copy"
+  mv "$work/target/copy" "$work/target/release"
 fi
 (
   cd "$work/source"
