@@ -46,7 +46,7 @@ const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(6);
 
 /// How long a transaction may remain open once everything is healed.
-const SETTLED_WITHIN: Duration = Duration::from_secs(30);
+const SETTLED_WITHIN: Duration = precinto_cluster_tests::PATIENCE;
 
 /// Pause after an answer that says to come again.
 const PAUSE: Duration = Duration::from_millis(30);

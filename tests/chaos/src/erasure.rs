@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use precinto_client::types::{RecordFilter, Status};
 use precinto_cluster_tests::{
-    Network, eventually,
+    Network, PATIENCE, eventually,
     vault::{Traces, count_rows, database_files, flip_bit},
 };
 use serde_json::Value;
@@ -21,9 +21,6 @@ use crate::{
 /// Findings that are erased in each round, and bits that are flipped.
 const COUNT: u32 = 3;
 
-/// Time for an arrival or a declaration while all nodes are well.
-const WITHIN: Duration = Duration::from_secs(60);
-
 /// Findings that are being withdrawn, each with its traces at the partners.
 pub(crate) struct Erasures {
     findings: Vec<(String, Vec<Traces>)>,
@@ -37,19 +34,20 @@ impl Erasures {
         for number in 0..COUNT {
             let reference = format!("ERASED-{round}-{number}");
             let (owner, document) = (network.client(OWNER), pool::finding(&reference));
-            eventually("a filing", WITHIN, async || {
+            eventually("a filing", PATIENCE, async || {
                 pool::file(&owner, &document).await.then_some(())
             })
             .await;
             let filter = RecordFilter { reference: Some(reference), ..RecordFilter::default() };
             let found =
                 async || owner.find_records(TYPE, &filter, None, None).await.ok()?.records.pop();
-            let (record, mut traces) = (eventually("the finding", WITHIN, found).await, Vec::new());
+            let (record, mut traces) =
+                (eventually("the finding", PATIENCE, found).await, Vec::new());
             for partner in PARTNERS {
                 let read = async || {
                     Traces::read(network.node(partner).directory(), &record.public.commitment)
                 };
-                traces.push(eventually("the finding at a partner", WITHIN, read).await);
+                traces.push(eventually("the finding at a partner", PATIENCE, read).await);
             }
             findings.push((record.id, traces));
         }
@@ -81,7 +79,7 @@ impl Erasures {
 
     /// Asserts that both partners declare every destruction, and that no file of their vaults has a trace by then.
     pub(crate) async fn check(self, network: &Network) {
-        timeout(WITHIN, self.client)
+        timeout(PATIENCE, self.client)
             .await
             .expect("withdrawals are committed")
             .expect("the client does not panic");
@@ -92,7 +90,7 @@ impl Erasures {
                     let holders = owner.holders(TYPE, &id).await.ok()?.holders;
                     holders.into_iter().find(|it| it.node == partner)?.destroyed_ms
                 };
-                eventually(&format!("node {partner} declares {id} destroyed"), WITHIN, declared)
+                eventually(&format!("node {partner} declares {id} destroyed"), PATIENCE, declared)
                     .await;
                 assert!(traces.found_in().is_empty(), "{id} is still in {:?}", traces.found_in());
             }

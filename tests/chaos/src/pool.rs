@@ -15,7 +15,7 @@ use precinto_client::{
     Client,
     types::{BatchMode, Filing, RecordFilter, Status},
 };
-use precinto_cluster_tests::{Network, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, eventually};
 use serde_json::{Value, value::RawValue};
 use tokio::{
     task::JoinHandle,
@@ -37,9 +37,6 @@ pub(crate) const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// Pause between findings, and before one is filed once more.
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
-
-/// How long the last record may take to its partners once everything is healed.
-const ARRIVED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The pool, and how many findings are in it.
 #[derive(Default)]
@@ -84,7 +81,7 @@ impl Pool {
                 let owner = partners.into_iter().find(|it| it.member == "uy-dna")?.total;
                 (owner.held as usize == filed && owner.lacking == 0).then_some(())
             };
-            eventually(&format!("{filed} findings at a partner's"), ARRIVED_WITHIN, complete).await;
+            eventually(&format!("{filed} findings at a partner's"), PATIENCE, complete).await;
         }
         let all = RecordFilter::default();
         let found = network.client(STRANGER).find_records(TYPE, &all, None, Some(1)).await;

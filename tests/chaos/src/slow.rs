@@ -19,7 +19,7 @@ use crate::{
 pub const RECORDS: u64 = 1_000;
 
 /// Longest wait for the partners after the import command has ended.
-const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
+const DELIVERED_WITHIN: Duration = Duration::from_secs(240);
 
 /// Packets in the burst that checks the rate. The burst fits into the link's queue.
 const BURST: usize = 30;

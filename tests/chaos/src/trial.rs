@@ -2,7 +2,7 @@
 
 use std::{fs, sync::Arc, time::Duration};
 
-use precinto_cluster_tests::{Author, NODES, eventually};
+use precinto_cluster_tests::{Author, NODES, PATIENCE, eventually};
 use tokio::time::{Instant, sleep_until};
 
 use crate::{
@@ -19,9 +19,6 @@ use crate::{
 
 /// Commits that show that clients are served.
 const SOME: usize = 20;
-
-/// How long that may take once everything is healed: elections, and nodes that catch up.
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Raft entries that nodes keep for others, in networks where a node that was away needs a snapshot.
 const FEW: &str = "16";
@@ -132,7 +129,7 @@ impl Trial {
         let book = &self.desk.book;
         let enough = book.committed() + SOME;
         let what = format!("{SOME} more transactions are committed");
-        eventually(&what, SERVED_WITHIN, async || (book.committed() >= enough).then_some(())).await;
+        eventually(&what, PATIENCE, async || (book.committed() >= enough).then_some(())).await;
     }
 
     /// Asserts that nothing is lost, doubled, contradicted or out of order; the operations checked.

@@ -1,13 +1,8 @@
 //! Agreements under which records travel.
 
-use std::time::Duration;
-
 use precinto_client::types::{NewAgreement, Share, SharingTerms};
 
-use crate::{Network, eventually};
-
-/// How long one signature may take.
-const SIGNED_WITHIN: Duration = Duration::from_secs(20);
+use crate::{Network, PATIENCE, WAIT, eventually};
 
 /// Terms of one share, in force now and for good.
 pub fn terms(share: Share) -> SharingTerms {
@@ -34,11 +29,11 @@ impl Network {
         };
         let chief = |node: &u64| self.node(*node).client("supervisor");
         let (first, others) = nodes.split_first().expect("an agreement has parties");
-        let proposed = chief(first).propose_agreement(&agreement, Some(SIGNED_WITHIN)).await;
+        let proposed = chief(first).propose_agreement(&agreement, Some(WAIT)).await;
         proposed.expect("the network is well");
         for chief in others.iter().map(chief) {
-            eventually("a partner knows the agreement and signs it", SIGNED_WITHIN, async || {
-                chief.change_agreement(&agreement.id, "sign", Some(SIGNED_WITHIN)).await.ok()
+            eventually("a partner knows the agreement and signs it", PATIENCE, async || {
+                chief.change_agreement(&agreement.id, "sign", Some(WAIT)).await.ok()
             })
             .await;
         }

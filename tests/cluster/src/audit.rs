@@ -1,6 +1,6 @@
 //! Whether the nodes agree, and nothing acknowledged is lost or doubled.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 use precinto_client::{
     Client,
@@ -8,10 +8,11 @@ use precinto_client::{
 };
 use precinto_protocol::{hash::Hash, transaction::TransactionId};
 
-use crate::{load::Acknowledged, network::Network, wait::eventually};
-
-/// How long nodes may take to arrive at one height once nothing is written any more.
-const AGREE_WITHIN: Duration = Duration::from_secs(30);
+use crate::{
+    load::Acknowledged,
+    network::Network,
+    wait::{PATIENCE, eventually},
+};
 
 /// A ledger's end: height, size and root of the log, root of the state.
 type End = (u64, u64, Hash, Hash);
@@ -20,7 +21,7 @@ type End = (u64, u64, Hash, Hash);
 /// and gives their height.
 pub async fn assert_agreement(network: &Network, ids: &[u64]) -> u64 {
     let what = format!("nodes {ids:?} arrive at one height");
-    let ends = eventually(&what, AGREE_WITHIN, async || {
+    let ends = eventually(&what, PATIENCE, async || {
         let mut ends: Vec<(u64, End)> = Vec::new();
         for &id in ids {
             let status = network.client(id).status().await.ok()?;

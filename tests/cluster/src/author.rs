@@ -3,7 +3,7 @@
 use std::{
     path::Path,
     sync::atomic::{AtomicU64, Ordering},
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::{SystemTime, UNIX_EPOCH},
 };
 
 use precinto_client::{NewCall, Signer, types::Status};
@@ -17,15 +17,13 @@ use precinto_protocol::{
     transaction::Transaction,
 };
 
-use crate::network::Network;
+use crate::{network::Network, wait::WAIT};
 
 /// Half of how far ahead the development network lets a transaction expire.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// Validity of an enrolled key.
 const VALID_FOR_MS: u64 = 24 * 60 * 60 * 1000;
-
-const WAIT: Duration = Duration::from_secs(20);
 
 /// The scheme of all test operators: letters and digits, without check digits.
 const SCHEME: Scheme = Scheme::Aeo;

@@ -42,4 +42,4 @@ pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS, share_compiled_
 pub use node::{Node, can_make_small_disks};
 pub use program::{Program, built, contracts, network_configs};
 pub use skip::skip;
-pub use wait::eventually;
+pub use wait::{PATIENCE, WAIT, eventually};

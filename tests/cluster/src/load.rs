@@ -20,7 +20,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::Author;
+use crate::{Author, PATIENCE};
 
 /// How long one request waits for the commit. Short, so that a writer soon asks again after a node
 /// was lost.
@@ -29,12 +29,9 @@ const WAIT: Duration = Duration::from_secs(2);
 /// Pause before a transaction is submitted again.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// How long a transaction may take, whatever happens to the nodes: restarting all of them is the
-/// longest.
-const COMMITTED_WITHIN: Duration = Duration::from_secs(45);
-
-/// How long [`Load::goes_on`] waits.
-const GOES_ON_WITHIN: Duration = Duration::from_secs(30);
+/// How long a transaction may take, whatever happens to the nodes: a writer's node may be down while a
+/// test waits for something else. Shorter than the expiry of an [`Author`]'s transactions.
+const COMMITTED_WITHIN: Duration = Duration::from_secs(240);
 
 /// A transaction that a node said is committed.
 #[derive(Clone, Copy, Debug)]
@@ -77,8 +74,8 @@ impl Load {
     pub async fn goes_on(&mut self, more: usize) {
         let enough = *self.acknowledged.borrow() + more;
         let reached = self.acknowledged.wait_for(|count| *count >= enough);
-        let reached = timeout(GOES_ON_WITHIN, reached).await;
-        let reached = reached.unwrap_or_else(|_| panic!("no {more} commits in {GOES_ON_WITHIN:?}"));
+        let reached = timeout(PATIENCE, reached).await;
+        let reached = reached.unwrap_or_else(|_| panic!("no {more} commits in {PATIENCE:?}"));
         reached.expect("a writer failed; its panic is above");
     }
 

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_client::{Client, types::NodeStatus};
+use precinto_client::{Client, ProofOf, types::NodeStatus};
 use precinto_protocol::{cbor, genesis::Genesis};
 use rustix::process::Signal;
 use tempfile::TempDir;
@@ -72,6 +72,17 @@ impl Network {
     pub async fn start_with(environment: &[(&str, &str)]) -> Network {
         let mut network = Self::make().await;
         network.set_environment(environment);
+        network.boot_all().await;
+        network
+    }
+
+    /// Starts the development network with another election timeout. The first election takes at least that long.
+    pub async fn start_with_election_timeout(timeout: Duration) -> Network {
+        let mut network = Self::make().await;
+        let setting = format!("election_timeout_ms = {}", timeout.as_millis());
+        for node in network.nodes.values() {
+            node.configure("# election_timeout_ms = 1000", &setting);
+        }
         network.boot_all().await;
         network
     }
@@ -361,6 +372,15 @@ impl Network {
         let what = format!("node {id} reaches height {height}");
         eventually(&what, READY_WITHIN, async || {
             client.status().await.is_ok_and(|s| s.as_of.height >= height).then_some(())
+        })
+        .await;
+    }
+
+    /// Waits until a node can prove a transaction. Until then, the node's other proofs may show an older state.
+    pub async fn proves(&self, id: u64, transaction: &str) {
+        let client = self.client(id);
+        eventually(&format!("node {id} proves {transaction}"), READY_WITHIN, async || {
+            client.proof(ProofOf::Transaction(transaction)).await.ok()
         })
         .await;
     }

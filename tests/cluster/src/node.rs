@@ -5,17 +5,16 @@ use std::{
     fs::File,
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus},
-    time::Duration,
 };
 
 use precinto_client::Client;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{metrics::Figures, program::Program, wait::eventually};
-
-/// How long a node may take to end: it hands leadership over, ends open requests and syncs. One that refuses to start may
-/// have compiled all contracts before, on a machine that does the same for other tests.
-const STOP_WITHIN: Duration = Duration::from_secs(60);
+use crate::{
+    metrics::Figures,
+    program::Program,
+    wait::{PATIENCE, eventually},
+};
 
 /// Variable of the program under test (not of a released one): a file with milliseconds to add to
 /// its clock.
@@ -175,7 +174,7 @@ impl Node {
     pub(crate) async fn ended(&mut self) -> ExitStatus {
         let mut process = self.process.take().expect("only a running node can end");
         let what = format!("the node in {} ends", self.directory.display());
-        eventually(&what, STOP_WITHIN, async || {
+        eventually(&what, PATIENCE, async || {
             process.try_wait().expect("a child of ours can be asked")
         })
         .await

@@ -4,6 +4,12 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
+/// Deadline for anything that a test expects to happen. Generous, because many networks share two cores.
+pub const PATIENCE: Duration = Duration::from_secs(120);
+
+/// How long a request waits for its commit: the longest `timeout_ms` that the API accepts.
+pub const WAIT: Duration = Duration::from_secs(30);
+
 /// Pause between two looks: short against anything a test waits for.
 const PAUSE: Duration = Duration::from_millis(20);
 

@@ -5,7 +5,7 @@ use std::{fs, path::Path, time::Duration};
 use futures::StreamExt;
 use precinto_client::{ClientError, EventFilter, NewCall, ProofOf, types::Status};
 use precinto_cluster_tests::{
-    Author, LEARNER, Load, NODES, Network, VOTERS, audit, eventually, now_ms,
+    Author, LEARNER, Load, NODES, Network, PATIENCE, VOTERS, WAIT, audit, eventually, now_ms,
 };
 use precinto_protocol::{hash::Hash, transaction::Transaction};
 use precinto_storage::{
@@ -21,21 +21,12 @@ const MISSED: usize = 60;
 /// Raft entries kept for followers: far fewer than are missed.
 const FEW: &str = "8";
 
-/// The ledger is synced, and the log compacted, every two seconds.
-const COMPACTED_WITHIN: Duration = Duration::from_secs(15);
-
-const WAIT: Duration = Duration::from_secs(10);
-
-const LOGGED_WITHIN: Duration = Duration::from_secs(5);
-
 const SNAPSHOT_FETCHED: &str = "fetching a snapshot";
 const SNAPSHOT_USED: &str = "a snapshot took over";
 const SNAPSHOT_REFUSED: &str = "refused a peer's snapshot";
 
-const REFUSED_WITHIN: Duration = Duration::from_secs(20);
-
 /// Who gave a false snapshot is not asked again for a minute, and more than one may have.
-const TRUTH_WITHIN: Duration = Duration::from_secs(90);
+const TRUTH_WITHIN: Duration = Duration::from_secs(240);
 
 async fn write(network: &Network, author: Author, count: usize) {
     let mut load = Load::start(author, vec![network.client(VOTERS[0])]);
@@ -46,11 +37,12 @@ async fn write(network: &Network, author: Author, count: usize) {
 /// A transaction that was committed, and has expired since.
 async fn expired_by_now(network: &Network, author: &Author) -> Transaction {
     let call = author.certification(&author.operator("E1"));
-    let expires_ms = now_ms() + 5_000;
+    // Long enough for a commit that meets an election.
+    let expires_ms = now_ms() + 15_000;
     let transaction = author.signer.sign(NewCall { expires_ms, ..call });
     let answer = network.client(VOTERS[0]).submit(&transaction, Some(WAIT)).await.unwrap();
     assert_eq!(answer.status, Status::Committed);
-    eventually("the clock passes the expiry", WAIT, async || {
+    eventually("the clock passes the expiry", PATIENCE, async || {
         (now_ms() > expires_ms + 1).then_some(())
     })
     .await;
@@ -66,7 +58,7 @@ async fn first_kept(network: &Network, id: u64) -> u64 {
 async fn compacted(network: &Network, voters: &[u64], last: u64) {
     for &id in voters {
         let what = format!("node {id} has compacted what the learner misses");
-        eventually(&what, COMPACTED_WITHIN, async || {
+        eventually(&what, PATIENCE, async || {
             (first_kept(network, id).await > last + 1).then_some(())
         })
         .await;
@@ -112,11 +104,11 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     let height = audit::assert_agreement(&network, &NODES).await;
     assert!(height > known);
     // The log is written a moment after the ledger is in use.
-    eventually("the log tells of the snapshot", LOGGED_WITHIN, async || {
+    eventually("the log tells of the snapshot", PATIENCE, async || {
         network.node(LEARNER).log().contains(SNAPSHOT_USED).then_some(())
     })
     .await;
-    // It need not wait for the next block to prove how things stand.
+    // It need not wait for the next block, which comes after an idle minute, to prove how things stand.
     let of = ProofOf::Operator { scheme: "uy-rut", identifier: "211000010012" };
     let prove = async || network.client(LEARNER).proof(of).await.ok();
     eventually("a proof at the node that came by a snapshot", WAIT, prove).await;
@@ -127,7 +119,7 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     assert_eq!(receipt.code(), Some("history-not-held"));
     network.client(VOTERS[0]).receipt(missed.id()).await.expect("voters have it");
     let filter = EventFilter { from: Some(known.to_string()), ..EventFilter::default() };
-    let next = timeout(WAIT, network.client(LEARNER).events(filter).next()).await.unwrap();
+    let next = timeout(PATIENCE, network.client(LEARNER).events(filter).next()).await.unwrap();
     assert_eq!(next.unwrap().unwrap_err().code(), Some("history-not-held"), "no silent gap");
 
     // What came by snapshot is durable and can be built upon.
@@ -164,13 +156,13 @@ async fn a_false_snapshot_is_refused_and_the_learner_goes_on_with_what_it_has() 
     network.ready(&VOTERS).await;
     let liar = network.leader_among(&VOTERS).await;
     network.boot(LEARNER);
-    eventually("the false snapshot is refused", REFUSED_WITHIN, async || {
+    eventually("the false snapshot is refused", PATIENCE, async || {
         network.node(LEARNER).log().contains(SNAPSHOT_REFUSED).then_some(())
     })
     .await;
     // It may have been refused before the node listens to clients.
     let answers = async || network.client(LEARNER).status().await.ok();
-    eventually("the learner answers", REFUSED_WITHIN, answers).await;
+    eventually("the learner answers", PATIENCE, answers).await;
     let alarms = r#"precinto_alarms_total{kind="snapshot"}"#;
     assert!(network.node(LEARNER).metrics().await.value(alarms) >= 1.0);
     assert_eq!(network.status(LEARNER).await.as_of.height, known, "it keeps its own ledger");

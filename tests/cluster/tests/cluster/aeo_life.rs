@@ -11,7 +11,7 @@ use precinto_client::{
 };
 use precinto_cluster_tests::{NODES, Network, audit};
 
-const WAIT: Option<Duration> = Some(Duration::from_secs(20));
+const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 const MEMBER: &str = "uy-dna";
 const NUMBER: &str = "UY-OEC-0001";
 const SCHEME: &str = "uy-rut";

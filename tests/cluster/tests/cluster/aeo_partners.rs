@@ -11,7 +11,7 @@ use precinto_client::{
 };
 use precinto_cluster_tests::{Author, Load, NODES, Network, audit};
 
-const WAIT: Option<Duration> = Some(Duration::from_secs(20));
+const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 const RUT: (&str, &str) = ("uy-rut", "214033020011");
 const DUNS: (&str, &str) = ("duns", "150483782");
 

@@ -1,11 +1,11 @@
 //! How agreements are concluded, and how it is seen what they come to.
 
-use precinto_cluster_tests::{LEARNER, Network, eventually};
+use precinto_cluster_tests::{LEARNER, Network, PATIENCE, WAIT, eventually};
 use serde_json::Value;
 
 use crate::{
     commands::{assert_fails, json},
-    exchange::{WAIT, agreement, file, file_images, finding},
+    exchange::{agreement, file, file_images, finding},
 };
 
 fn words(command: &str) -> Vec<&str> {
@@ -77,7 +77,7 @@ async fn what_is_outstanding_is_shown_by_agreement_and_in_the_metrics() {
 /// Waits until the metrics of node 1 say that it owes so many records to the learner's member.
 async fn owes(network: &Network, records: u32) {
     // Counting rests a hundred times as long as it took, also when it was a busy machine that made it slow.
-    eventually("the metrics tell what is owed", 6 * WAIT, async || {
+    eventually("the metrics tell what is owed", 3 * PATIENCE, async || {
         let figures = network.node(1).metrics().await;
         let of = |name| {
             figures.get(&format!(r#"precinto_outstanding_{name}{{partner="cl-sna",state="owed"}}"#))

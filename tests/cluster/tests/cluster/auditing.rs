@@ -4,11 +4,12 @@ use std::{
     collections::BTreeMap,
     process::{Command, Output},
     sync::{Arc, Mutex},
-    time::Duration,
 };
 
 use precinto_client::Client;
-use precinto_cluster_tests::{Author, LEARNER, Load, Network, VOTERS, eventually};
+use precinto_cluster_tests::{
+    Author, LEARNER, Load, Network, PATIENCE, VOTERS, eventually, share_compiled_contracts,
+};
 use precinto_protocol::{
     block::{Block, BlockPlace, BlockRange},
     cbor,
@@ -24,9 +25,6 @@ use tokio::{
 use crate::fsck::damage;
 
 const BLOCKS: &str = "/v1/ledger/blocks";
-
-/// Longer than a first audit takes to compile the contracts.
-const SOON: Duration = Duration::from_secs(60);
 
 /// Height of a block that is altered on its way.
 const ALTERED: usize = 5;
@@ -66,7 +64,7 @@ pub(crate) async fn assert_clean(network: &Network, id: u64) {
 
 /// Waits until a node has everybody's checkpoint over its newest block.
 async fn everybody_signed(client: &Client) {
-    eventually("everybody's newest checkpoint", SOON, async || {
+    eventually("everybody's newest checkpoint", PATIENCE, async || {
         let size = client.status().await.ok()?.log_size;
         let all = client.checkpoints().await.ok()?.checkpoints;
         (all.len() == 4 && all.iter().all(|it| it.size == size)).then_some(())
@@ -74,12 +72,13 @@ async fn everybody_signed(client: &Client) {
     .await;
 }
 
-/// Some records, of the member of node `by`.
+/// Commits some records of the member of node `by`, and waits until the learner has executed them.
 async fn write(network: &Network, by: u64, count: usize) {
     let author = Author::enrol(network, by).await;
     let mut load = Load::start(author, vec![network.client(by), network.client(LEARNER)]);
     load.goes_on(count).await;
-    load.finish().await;
+    let newest = load.finish().await.iter().map(|it| it.height).max().unwrap();
+    network.reached(LEARNER, newest).await;
 }
 
 /// Stands between an auditor and a node, and alters what the node says.
@@ -150,7 +149,7 @@ async fn a_network_is_audited_and_the_audit_goes_on_where_it_was() {
 
     let mut killed = audit(&network, LEARNER, &honest.url, "audit").spawn().unwrap();
     let asked = honest.asked.clone();
-    eventually("blocks are fetched", SOON, async || {
+    eventually("blocks are fetched", PATIENCE, async || {
         asked.lock().unwrap().iter().any(|path| path.starts_with(BLOCKS)).then_some(())
     })
     .await;
@@ -243,9 +242,11 @@ async fn an_altered_block_is_found_and_named() {
         }
     });
     let url = lying.await.url;
+    // The audit must end before the empty block that follows an idle minute.
+    share_compiled_contracts(&network.root().join("lying"));
+    let height = network.status(LEARNER).await.as_of.height;
     let audited = output(audit(&network, LEARNER, &url, "lying")).await;
     let found = summary(&audited);
-    let height = network.status(LEARNER).await.as_of.height;
     assert_eq!((audited.status.code(), &found["height"]), (Some(1), &height.into()), "{found}");
     assert!(found["confirmed"].as_u64().unwrap() < height);
     let findings = found["findings"].as_array().unwrap();

@@ -1,9 +1,7 @@
 //! Transactions that nobody should have sent.
 
-use std::time::Duration;
-
 use precinto_client::{Client, ClientError, NewCall, Signer, types::Status};
-use precinto_cluster_tests::{Author, NODES, Network, audit, eventually, now_ms};
+use precinto_cluster_tests::{Author, NODES, Network, PATIENCE, WAIT, audit, eventually, now_ms};
 use precinto_protocol::{
     cbor,
     hash::Hash,
@@ -11,8 +9,6 @@ use precinto_protocol::{
     limits::{DEFAULT_MAX_EXPIRY_MS, MAX_STATEMENT_BYTES},
     transaction::Transaction,
 };
-
-const WAIT: Duration = Duration::from_secs(10);
 
 /// The largest body that a node reads.
 const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
@@ -98,11 +94,12 @@ async fn a_repetition_after_the_expiry_is_answered_with_what_became_of_it() {
     let network = Network::start().await;
     let author = Author::enrol(&network, 1).await;
     let call = author.certification(&author.operator("E1"));
-    let expires_ms = now_ms() + 5_000;
+    // Long enough for a commit that meets an election.
+    let expires_ms = now_ms() + 15_000;
     let transaction = author.signer.sign(NewCall { expires_ms, ..call });
     let first = network.client(1).submit(&transaction, Some(WAIT)).await.unwrap();
     assert_eq!(first.status, Status::Committed);
-    eventually("the clock passes the expiry", WAIT, async || {
+    eventually("the clock passes the expiry", PATIENCE, async || {
         (now_ms() > expires_ms + 1).then_some(())
     })
     .await;

@@ -3,20 +3,18 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    time::Duration,
 };
 
 use precinto_client::{
     Client,
     types::{BatchMode, NewAgreement, RecordFilter, Share},
 };
-use precinto_cluster_tests::{NODES, Network, eventually, terms};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, terms};
 use precinto_protocol::hash::Hash;
 use serde_json::{Value, value::RawValue};
 
 use crate::commands::{assert_fails, json, run};
 
-const WAIT: Duration = Duration::from_secs(20);
 /// The channel. No other file has this word by chance.
 const NAME: &str = "cuarzo-uy-br";
 /// Its nodes.
@@ -86,7 +84,7 @@ async fn ready(network: &Network, nodes: &[u64]) {
     for &node in nodes {
         let client = client(network, node, "officer");
         let ready = async || client.readiness().await.is_ok_and(|it| it.ready).then_some(());
-        eventually(&format!("{NAME} at node {node} is ready"), WAIT, ready).await;
+        eventually(&format!("{NAME} at node {node} is ready"), PATIENCE, ready).await;
     }
 }
 
@@ -142,7 +140,7 @@ async fn finding_arrives(network: &Network, node: u64) {
         let records = receiver.find_records(TYPE, &all, None, None).await.ok()?.records;
         records.into_iter().find(|it| it.member == "uy-dna" && it.record.is_some())
     };
-    eventually(&format!("the finding at node {node}"), WAIT, arrived).await;
+    eventually(&format!("the finding at node {node}"), PATIENCE, arrived).await;
 }
 
 fn certify(number: &str) -> Vec<&str> {
@@ -167,7 +165,7 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     let ask = ["--at", "br-rfb", "aeo", "show", "uy-rut", RUT, "--linearizable", "--proof", proof];
     let eventually_proven =
         async || run(&network, &in_channel(&ask)).status.success().then_some(());
-    eventually("both have signed", WAIT, eventually_proven).await;
+    eventually("both have signed", PATIENCE, eventually_proven).await;
     let proven = json(&network, &in_channel(&["verify", proof, "--operator", "uy-rut", RUT]));
     assert_eq!(proven["channel"], genesis.to_hex());
     assert_eq!(proven["signed_by"].as_array().unwrap().len(), 2);
@@ -181,7 +179,7 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
         let readiness = client(&network, 1, "officer").readiness().await;
         readiness.is_ok_and(|it| !it.ready).then_some(())
     };
-    eventually("the channel has no leader", WAIT, stuck).await;
+    eventually("the channel has no leader", PATIENCE, stuck).await;
     json(&network, &certify("UY-1"));
     network.boot(2);
     network.ready(&NODES).await;
@@ -245,7 +243,7 @@ async fn a_lost_key_is_revoked_in_every_channel_and_mistakes_are_told() {
         let problem = network.client(3).channels().await.ok()?.channels.pop()?.problem;
         problem.filter(|it| it.contains("identity.key"))
     };
-    eventually("why it does not start", WAIT, told).await;
+    eventually("why it does not start", PATIENCE, told).await;
     assert_fails(&network, &elsewhere, 1, &["[channel-closed]"]);
     json(&network, &["--at", "pe-sunat", "status"]);
 }

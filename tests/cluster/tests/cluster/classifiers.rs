@@ -2,12 +2,12 @@
 
 use std::{fs, path::Path};
 
-use precinto_cluster_tests::{Network, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 use serde_json::{Value, json};
 
 use crate::{
     commands::{assert_fails, json, run},
-    exchange::{WAIT, file_images},
+    exchange::file_images,
 };
 
 const TYPE: &str = "reference-data";
@@ -43,7 +43,7 @@ async fn a_classifier_is_registered_shown_and_traced() {
     let theirs = file_images(&network.client(2), &[vec![1], vec![2]]).await;
     let own = file_images(&client, &[vec![3], vec![4]]).await;
     let both = async || client.library_report(None).await.ok().filter(|it| it.scans == 2);
-    eventually("both scans in the library", WAIT, both).await;
+    eventually("both scans in the library", PATIENCE, both).await;
 
     let report = text(&network, &["library", "report"]);
     assert!(report.starts_with("Images that uy-dna may use: 4 (2 own, 4 real)."), "{report}");

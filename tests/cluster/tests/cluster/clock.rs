@@ -1,16 +1,10 @@
 //! A node whose clock is wrong.
 
-use std::time::Duration;
-
 use precinto_cluster_tests::{
-    Author, LEARNER, Load, NODES, Network, VOTERS, audit, eventually, now_ms,
+    Author, LEARNER, Load, NODES, Network, PATIENCE, VOTERS, audit, eventually, now_ms,
 };
 
 const HOUR_MS: i64 = 3_600_000;
-
-/// Clocks are compared every two seconds; a leader whose blocks are refused already takes six
-/// more to give up, and the others a second or two to elect another.
-const GIVEN_UP_WITHIN: Duration = Duration::from_secs(20);
 
 /// How far ledger time may be from the true time while somebody's clock is wrong: voters refuse
 /// blocks 30 seconds ahead, and a leader that is behind hands over in some seconds.
@@ -33,7 +27,7 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
         let others: Vec<u64> = VOTERS.into_iter().filter(|id| *id != wrong).collect();
         network.node(wrong).shift_clock(shift);
         let (client, sane) = (network.client(wrong), network.client(others[0]));
-        eventually("the leader gives way and says why", GIVEN_UP_WITHIN, async || {
+        eventually("the leader gives way and says why", PATIENCE, async || {
             let told = client.readiness().await.ok()?;
             let leader = sane.status().await.ok()?.leader?;
             (told.clock_off && !told.ready && leader != wrong).then_some(())
@@ -47,17 +41,18 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
         // It is there while that node answers.
         let offset = format!("precinto_clock_offset_seconds{{node=\"{}\"}}", others[0]);
         let offset = async || network.node(wrong).metrics().await.get(&offset);
-        let offset = eventually("how far it is off", GIVEN_UP_WITHIN, offset).await;
+        let offset = eventually("how far it is off", PATIENCE, offset).await;
         assert!((offset - shift as f64 / 1000.0).abs() < 5.0, "{offset}");
         assert_eq!(network.node(others[0]).metrics().await.value("precinto_clock_off"), 0.0);
 
         network.node(wrong).shift_clock(0);
-        eventually("the node is ready with the right clock", GIVEN_UP_WITHIN, async || {
+        eventually("the node is ready with the right clock", PATIENCE, async || {
             client.readiness().await.ok()?.ready.then_some(())
         })
         .await;
     }
     let acknowledged = load.finish().await;
-    audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
+    // Ledger time stands still during the audit, which may be long.
     assert_sane_time(&network, 1).await;
+    audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
 }

@@ -4,12 +4,12 @@ use std::{
     fs::File,
     io::{ErrorKind, Write},
     path::Path,
-    time::Duration,
 };
 
 use precinto_client::ClientError;
 use precinto_cluster_tests::{
-    Author, LEARNER, Load, NODES, Network, VOTERS, audit, can_make_small_disks, eventually,
+    Author, LEARNER, Load, NODES, Network, PATIENCE, VOTERS, audit, can_make_small_disks,
+    eventually,
 };
 
 /// Holds three databases with their preallocated logs, and the reserve.
@@ -17,9 +17,6 @@ pub(crate) const DISK_MIB: u64 = 400;
 
 /// The least that may be configured.
 pub(crate) const RESERVE: (&str, &str) = ("# reserve_mib = 256", "reserve_mib = 64");
-
-/// The disk is looked at four times a second.
-pub(crate) const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 
 const SOME: usize = 20;
 
@@ -65,7 +62,7 @@ async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
     let filled = filler.clone();
     tokio::task::spawn_blocking(move || fill(&filled)).await.unwrap();
     let client = network.client(full);
-    eventually("the node says that its disk is full", NOTICED_WITHIN, async || {
+    eventually("the node says that its disk is full", PATIENCE, async || {
         let told = client.readiness().await.ok()?;
         (told.disk_full && !told.ready).then_some(())
     })

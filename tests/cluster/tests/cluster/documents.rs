@@ -1,13 +1,12 @@
 //! Documents from their issue to the border, by the commands of those who have them.
 
-use std::{fs, time::Duration};
+use std::fs;
 
-use precinto_cluster_tests::{NODES, Network, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, eventually};
 use serde_json::{Value, json};
 
 use crate::commands::{assert_fails, json, run};
 
-const WAIT: Duration = Duration::from_secs(20);
 const CERTIFICATE: &str =
     include_str!("../../../../schemas/records/document/examples/good/certificate-of-origin.json");
 
@@ -61,7 +60,7 @@ async fn a_bill_of_lading_has_one_holder_and_is_proven_without_any_node() {
     let proof = network.root().join("bill.precinto").to_str().unwrap().to_owned();
     let proven = [&verify[..], &["--proof", &proof]].concat();
     // Until members have signed the last hand-over, an older state is proven.
-    eventually("a proof", WAIT, async || {
+    eventually("a proof", PATIENCE, async || {
         let is_written = run(&network, &proven).status.success();
         let proves = is_written.then(|| json(&network, &["verify", &proof]))?;
         proves["proves"][0]["changes"][2].is_object().then_some(())
@@ -126,7 +125,7 @@ async fn what_a_document_says_goes_to_partners_as_agreed() {
     json(&network, &[&["--at", "br-rfb"], &chief[..], &["sign", "origin"]].concat());
     let find = ["--at", "br-rfb", "record", "find", "document", "--reference", &digest];
     let found = async || json(&network, &find)["records"].as_array().unwrap().first().cloned();
-    let found = eventually("what it says, in Brazil", WAIT, found).await;
+    let found = eventually("what it says, in Brazil", PATIENCE, found).await;
     assert_eq!(found["public"]["facts"], json!({ "kind": "certificate-of-origin" }));
     assert_eq!(
         (&found["record"]["origin"], &found["record"]["items"]),

@@ -1,14 +1,10 @@
 //! What needs a second administration's signature, on the network of bConnect.
 
-use std::time::Duration;
-
 use precinto_client::{
     ClientError,
     types::{BatchMode, BatchRow, CertifyRequest, Status},
 };
-use precinto_cluster_tests::{Author, Network, audit, eventually};
-
-const WAIT: Duration = Duration::from_secs(20);
+use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT, audit, eventually};
 
 /// Nodes of bConnect. Brazil has two.
 const BRAZIL: u64 = 1;
@@ -101,7 +97,7 @@ async fn members_that_refuse_or_are_away_are_named() {
 
     let uruguay = network.client(URUGUAY);
     // A member may be slow once.
-    let refused = eventually("all three refuse", WAIT, async || {
+    let refused = eventually("all three refuse", PATIENCE, async || {
         let refused = uruguay.aeo_certify(&certification("B1"), Some(WAIT)).await.unwrap_err();
         let (text, others) = (refused.to_string(), ["ar-arca", "bo-an", "py-dnit"]);
         let refuses = |member| text.contains(&format!("{member} refused [refused-by-rule]"));
@@ -123,7 +119,7 @@ async fn members_that_refuse_or_are_away_are_named() {
     network.ready(&[BRAZILS_SECOND]).await;
     network.connected(URUGUAY, &[BRAZILS_SECOND]).await;
     let certify = async || uruguay.aeo_certify(&certification("B1"), Some(WAIT)).await.ok();
-    let answer = eventually("Brazil endorses", WAIT, certify).await;
+    let answer = eventually("Brazil endorses", PATIENCE, certify).await;
     assert_eq!(endorser(&network, &answer.call.unwrap().endorsers), "br-rfb");
 }
 
@@ -135,7 +131,7 @@ async fn refusals_alone_do_not_pass() {
     }
     network.boot_all().await;
     let uruguay = network.client(URUGUAY);
-    let refused = eventually("everybody refuses", WAIT, async || {
+    let refused = eventually("everybody refuses", PATIENCE, async || {
         let refused = uruguay.aeo_certify(&certification("C1"), Some(WAIT)).await.unwrap_err();
         (!refused.retryable()).then_some(refused)
     })

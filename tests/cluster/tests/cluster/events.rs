@@ -1,14 +1,10 @@
 //! Following events across a restart of the node that gives them.
 
-use std::time::Duration;
-
 use futures::StreamExt;
 use precinto_client::{EventFilter, EventStream};
-use precinto_cluster_tests::{Author, Network};
+use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT};
 use precinto_protocol::{aeo, transaction::TransactionId};
 use tokio::time::timeout;
-
-const WAIT: Duration = Duration::from_secs(10);
 
 /// The followed node; another one is written to.
 const FOLLOWED: u64 = 2;
@@ -27,7 +23,7 @@ async fn commit(network: &Network, author: &Author, identifiers: [&str; 3]) -> V
 async fn next(events: &mut EventStream, count: usize) -> Vec<TransactionId> {
     let mut ids = Vec::new();
     while ids.len() < count {
-        let event = timeout(WAIT, events.next()).await.expect("an event arrives in time");
+        let event = timeout(PATIENCE, events.next()).await.expect("an event arrives in time");
         ids.push(event.expect("the stream goes on").unwrap().transaction);
     }
     ids

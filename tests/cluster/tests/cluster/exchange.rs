@@ -7,7 +7,9 @@ use precinto_client::{
     CHUNK_BYTES, Client, ClientError, EventFilter,
     types::{BatchMode, CertifyRequest, KeptRecord, NewAgreement, RecordFilter, Share},
 };
-use precinto_cluster_tests::{NODES, Network, can_make_small_disks, eventually, terms};
+use precinto_cluster_tests::{
+    NODES, Network, PATIENCE, WAIT, can_make_small_disks, eventually, terms,
+};
 use precinto_protocol::hash::sha256;
 use serde_json::{Value, value::RawValue};
 use tokio::time::timeout;
@@ -17,7 +19,6 @@ use crate::{
     disk::{DISK_MIB, RESERVE},
 };
 
-pub(crate) const WAIT: Duration = Duration::from_secs(20);
 pub(crate) const TYPE: &str = "control-result";
 const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
@@ -80,7 +81,7 @@ pub(crate) async fn arrived(client: &Client, reference: &str) -> KeptRecord {
     let filter = RecordFilter { reference: Some(reference.into()), ..RecordFilter::default() };
     // A node that has just started does not show records yet.
     let find = async || client.find_records(TYPE, &filter, None, None).await.ok()?.records.pop();
-    eventually(reference, WAIT, find).await
+    eventually(reference, PATIENCE, find).await
 }
 
 pub(crate) fn agreement() -> NewAgreement {
@@ -105,7 +106,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     // What was there before the agreement travels, too.
     let first = file(&owner, finding("A-1", "Told by an informant.")).await;
     chief.propose_agreement(&agreement(), Some(WAIT)).await.unwrap();
-    eventually("the partner knows that it has not signed", WAIT, async || {
+    eventually("the partner knows that it has not signed", PATIENCE, async || {
         let early = partners_chief.grants("uy-dna", None).await.unwrap();
         early.grants.iter().any(|it| it.reason == "not-signed").then_some(())
     })
@@ -123,14 +124,14 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
         let newest = partner.record(TYPE, &first, Some("uy-dna")).await.unwrap();
         newest.record.is_some().then_some(newest.version).filter(|version| *version == 2)
     };
-    eventually("the correction", WAIT, corrected).await;
+    eventually("the correction", PATIENCE, corrected).await;
     let history = partner.record_versions(TYPE, &first, Some("uy-dna"), None).await.unwrap();
     let [before, after] = &history.versions[..] else { panic!("{history:?}") };
     assert_eq!((&before.author, after.changes.as_deref()), (&None, Some(&[][..])), "{after:?}");
 
     // A national system is told that it came.
     let filter = EventFilter { from: Some("0".into()), received: true, ..EventFilter::default() };
-    let told = timeout(WAIT, partner.events(filter).next()).await.unwrap().unwrap().unwrap();
+    let told = timeout(PATIENCE, partner.events(filter).next()).await.unwrap().unwrap().unwrap();
     assert_eq!((told.height, told.topic.as_str()), (1, "control-results.received"));
     assert_eq!(told.record.map(|it| it.id), Some(first.clone()));
 
@@ -169,7 +170,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
             .into_iter()
             .find(|it| it.member == "br-rfb" && (it.total.given, it.total.owed) == (4, 0))
     };
-    eventually("four receipts", WAIT, given).await;
+    eventually("four receipts", PATIENCE, given).await;
     let stranger = network.client(3);
     assert!(stranger.find_records(TYPE, &all, None, None).await.unwrap().records.is_empty());
 
@@ -187,7 +188,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
         let holders = owner.holders(TYPE, &first).await.unwrap().holders;
         holders.into_iter().find(|it| it.member == "br-rfb" && it.destroyed_ms.is_some())
     };
-    eventually("a declaration of destruction", WAIT, destroyed).await;
+    eventually("a declaration of destruction", PATIENCE, destroyed).await;
     assert_eq!(owner.exchange_status().await.unwrap().erasures, []);
     for client in [&owner, &partner] {
         let left = client.record(TYPE, &first, Some("uy-dna")).await.unwrap();
@@ -212,7 +213,7 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
 
     let partner = network.client(2);
     let record = async || partner.record("reference-data", &id, Some("uy-dna")).await.ok()?.record;
-    eventually("the record at the partner's", WAIT, record).await;
+    eventually("the record at the partner's", PATIENCE, record).await;
     let read = async |client: &Client, image: &[u8]| {
         let (digest, mut content) = (sha256(&[image]), Vec::new());
         for index in 0..3 {
@@ -224,9 +225,9 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
     for image in &images {
         assert!(read(&partner, image).await.unwrap() == *image);
     }
+    network.reached(3, owner.status().await.unwrap().as_of.height).await;
     let refused = read(&network.client(3), &images[0]).await.unwrap_err();
     assert_eq!(refused.code(), Some("unknown-file"));
-    network.reached(3, owner.status().await.unwrap().as_of.height).await;
     let record = ["reference-data", &id, "--member", "uy-dna"];
     let elsewhere = [&["--at", "pe-sunat", "record", "fetch", "--to", "."], &record[..]].concat();
     assert_fails(&network, &elsewhere, 3, &["[no-document]"]);
@@ -237,7 +238,7 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
         let public = owner.record("reference-data", &id, None).await.ok()?.public;
         (public.facts["annotation"] == "agreed").then_some(public.endorsed_by)
     };
-    assert_eq!(eventually("their agreement", WAIT, agreed).await, ["br-rfb"]);
+    assert_eq!(eventually("their agreement", PATIENCE, agreed).await, ["br-rfb"]);
 }
 
 #[tokio::test]
@@ -249,14 +250,14 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
     let id = file_images(&network.client(1), &images).await;
     let second = network.client(6);
     let record = async || second.record("reference-data", &id, None).await.ok()?.record;
-    eventually("the record at the second node", WAIT, record).await;
+    eventually("the record at the second node", PATIENCE, record).await;
     let files = network.node(6).directory().join("vault/files");
     let is_there = |image: &Vec<u8>| {
         let file = fs::metadata(files.join(sha256(&[image]).to_hex()));
         file.is_ok_and(|file| file.len() > image.len() as u64)
     };
     let copied = async || images.iter().all(is_there).then_some(());
-    eventually("its images", WAIT, copied).await;
+    eventually("its images", PATIENCE, copied).await;
 }
 
 #[tokio::test]
@@ -281,7 +282,7 @@ async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
         let partners = partner.exchange().await.ok()?.partners;
         partners.into_iter().find(|it| it.member == "uy-dna" && it.total.lacking == 1)
     };
-    eventually("the finding is lacking", WAIT, async || lacking().await).await;
+    eventually("the finding is lacking", PATIENCE, async || lacking().await).await;
     // A delivery takes a fraction of this.
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(lacking().await.is_some() && partner.readiness().await.unwrap().ready);
@@ -322,7 +323,7 @@ async fn details_of_operators_travel_if_their_authorization_is_of_the_kind_that_
     let ids = filed.unwrap().results.into_iter().map(|it| it.id.unwrap()).collect::<Vec<_>>();
     let partner = network.client(2);
     let there = async |id: &String| partner.record("aeo", id, Some("uy-dna")).await.ok()?.record;
-    eventually("the AEOS", WAIT, async || there(&ids[1]).await).await;
+    eventually("the AEOS", PATIENCE, async || there(&ids[1]).await).await;
     assert!(there(&ids[0]).await.is_none());
 }
 
@@ -340,8 +341,8 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
     arrived(&partner, "A-1").await;
 
     network.node(2).shift_clock(2 * DAY_MS);
-    // The node reads it ten times a second.
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    let shifted = async || partner.readiness().await.ok()?.clock_off.then_some(());
+    eventually("the node uses the shifted clock", PATIENCE, shifted).await;
     // Agreements are looked at again when one of them changes.
     agreement.id = "others".into();
     chief.propose_agreement(&agreement, Some(WAIT)).await.unwrap();
@@ -349,6 +350,6 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
         let left = partner.record(TYPE, &id, Some("uy-dna")).await.unwrap();
         left.record.is_none().then_some(())
     };
-    eventually("the end of the copy", WAIT, gone).await;
+    eventually("the end of the copy", PATIENCE, gone).await;
     assert!(network.client(1).record(TYPE, &id, None).await.unwrap().record.is_some());
 }

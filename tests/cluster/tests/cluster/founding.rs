@@ -154,7 +154,7 @@ pub(crate) fn adopt(network: &mut Network, dir: &str, id: u64) {
 }
 
 /// Returns a free port of `localhost`, which all networks share. The port is below those of outgoing connections.
-fn localhost_port() -> u16 {
+pub(crate) fn localhost_port() -> u16 {
     const PORTS: Range<u16> = 20_000..30_000;
     static TRIED: AtomicU16 = AtomicU16::new(0);
     let first = u16::try_from(std::process::id() % 900).unwrap() * 10;

@@ -50,6 +50,7 @@ async fn a_damaged_ledger_is_found_repaired_and_goes_on() {
     let running = fsck(&network, voter, &["--json"]);
     assert_eq!(running.status.code(), Some(2), "{running:?}");
     assert!(String::from_utf8_lossy(&running.stderr).contains("node-running"));
+    network.reached(voter, network.status(leader).await.as_of.height).await;
 
     network.terminate(voter);
     assert!(network.ended(voter).await.success());

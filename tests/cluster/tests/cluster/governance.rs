@@ -2,10 +2,9 @@
 
 use std::{fs, time::Duration};
 
-use precinto_cluster_tests::{Author, Load, Network, audit, contracts};
+use precinto_cluster_tests::{Author, Load, Network, WAIT, audit, contracts};
 use serde_json::{Value, json};
 
-use crate::exchange::WAIT;
 use crate::founding::{
     BR, PE, UY, adopt, assert_keys_stay_with_their_members, found, sealed, shell, verify, voters,
 };

@@ -1,10 +1,8 @@
 //! A partner that wants more than it may have, and one that gives something else than it has notarized: the learner, played
 //! by the test.
 
-use std::time::Duration;
-
 use precinto_client::types::{BatchMode, NewAgreement, RecordFilter, Share, Status};
-use precinto_cluster_tests::{Author, LEARNER, Network, VOTERS, eventually, terms};
+use precinto_cluster_tests::{Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually, terms};
 use precinto_exchange::{
     Ask, CHUNK_BYTES, Given, GivenChunk, MAX_WANTED, Receipt, Wanted, WantedChunk,
 };
@@ -23,7 +21,6 @@ use tokio::time::timeout;
 
 use crate::liars::Liar;
 
-const WAIT: Duration = Duration::from_secs(30);
 const TYPE: &str = "control-result";
 const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
@@ -95,7 +92,8 @@ impl Exchange {
     /// The next question of node 1 about records, with what it says of earlier ones.
     async fn asked(&mut self) -> (Ask, Request) {
         loop {
-            let request = timeout(WAIT, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
+            let request =
+                timeout(PATIENCE, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
             let asked = cbor::decode::<(u8, (Ask,))>(&request.body);
             if let Ok((RECORDS, (ask,))) = asked
                 && request.from == 1
@@ -108,7 +106,8 @@ impl Exchange {
     /// The next question of node 1 about a chunk.
     async fn asked_for_chunk(&mut self) -> (WantedChunk, Request) {
         loop {
-            let request = timeout(WAIT, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
+            let request =
+                timeout(PATIENCE, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
             if let Ok((CHUNK, (wanted,))) = cbor::decode::<(u8, (WantedChunk,))>(&request.body) {
                 return (wanted, request);
             }
@@ -281,5 +280,5 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
         let found = client.find_records(TYPE, &all, None, None).await.unwrap().records;
         (found.len() == 2).then_some(())
     };
-    eventually("both records", WAIT, found).await;
+    eventually("both records", PATIENCE, found).await;
 }

@@ -1,13 +1,10 @@
 //! Identifiers, authorization numbers and records as administrations write them.
 
 use precinto_client::types::{BatchMode, BatchRow, CertifyRequest};
-use precinto_cluster_tests::Network;
+use precinto_cluster_tests::{Network, WAIT};
 use serde_json::{Value, json};
 
-use crate::{
-    commands::{assert_fails, json as cli, run},
-    exchange::WAIT,
-};
+use crate::commands::{assert_fails, json as cli, run};
 
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
 const RUT: &str = "217770090017";

@@ -11,7 +11,7 @@ use precinto_client::{
     Consistency,
     types::{ListFilter, RecordFilter},
 };
-use precinto_cluster_tests::{NODES, Network, audit, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, audit, eventually};
 
 use crate::commands::run;
 
@@ -217,7 +217,7 @@ async fn an_import_that_was_killed_is_started_again_and_nothing_is_lost_or_doubl
     let mut first = network.program().command(["--at", "uy-dna", "--dir"]);
     first.arg(network.directory()).args(["aeo", "import"]).arg(&file);
     let mut first = first.stdout(Stdio::null()).spawn().unwrap();
-    eventually("the first rows are granted", Duration::from_secs(30), async || {
+    eventually("the first rows are granted", PATIENCE, async || {
         (granted(&network).await > 0).then_some(())
     })
     .await;
@@ -246,8 +246,9 @@ async fn ten_thousand_rows_are_imported() {
     let text = imported(&network, &file, &[]);
     let took = began.elapsed();
     assert!(text.contains(&format!("Imported {MANY} of {MANY} rows")), "{text}");
-    assert!(took < Duration::from_secs(120), "{took:?}: {text}");
+    assert!(took < Duration::from_secs(600), "{took:?}: {text}");
     let filter = ListFilter { member: Some("uy-dna".into()), ..ListFilter::default() };
+    network.reached(2, network.status(1).await.as_of.height).await;
     let page = network.client(2).aeo_list(&filter, None, Some(100)).await.unwrap();
     assert_eq!((page.authorizations.len(), page.next.is_some()), (100, true));
 }

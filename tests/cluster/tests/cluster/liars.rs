@@ -1,10 +1,10 @@
 //! A node that signs what is not true, among honest ones: the learner, which everybody hears and nobody needs.
 
-use std::{fs, net::SocketAddr, path::Path, time::Duration};
+use std::{fs, net::SocketAddr, path::Path};
 
 use futures::StreamExt;
 use precinto_client::{EventFilter, types::Evidence};
-use precinto_cluster_tests::{Author, LEARNER, Network, VOTERS, eventually};
+use precinto_cluster_tests::{Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually};
 use precinto_network::{
     FrameLane, Hello, Inbox, Network as Peering, NetworkConfig, NetworkHandle, Peer,
 };
@@ -21,8 +21,6 @@ use precinto_protocol::{
 use tokio::time::timeout;
 
 use crate::tlog::Stranger;
-
-const WAIT: Duration = Duration::from_secs(30);
 
 /// What nodes gossip of checkpoints: `[0, [signed checkpoint]]`.
 type Gossip = (u8, (SignedCheckpoint,));
@@ -70,7 +68,7 @@ impl Liar {
     /// The next checkpoint that a voter tells, of a log with at least so many leaves.
     async fn hear(&mut self, size: u64) -> Checkpoint {
         loop {
-            let frame = timeout(WAIT, self.inbox.gossip.recv()).await.unwrap().unwrap();
+            let frame = timeout(PATIENCE, self.inbox.gossip.recv()).await.unwrap().unwrap();
             if let Ok((0, (signed,))) = cbor::decode::<Gossip>(&frame.bytes)
                 && signed.checkpoint.size >= size
             {
@@ -119,13 +117,13 @@ impl Court {
         };
         let mut events = network.client(3).events(filter);
         let event =
-            timeout(WAIT, events.next()).await.expect("the ledger names it").unwrap().unwrap();
+            timeout(PATIENCE, events.next()).await.expect("the ledger names it").unwrap().unwrap();
         let event: MisconductEvent = cbor::decode(&event.payload).unwrap();
         assert_eq!((event.node, event.member.as_str()), (LEARNER, network.member(LEARNER)));
 
         let file = format!("data/evidence/node-4-{misconduct}.precinto");
         let file = network.node(1).directory().join(file);
-        eventually("node 1 has a file for others", WAIT, async || file.exists().then_some(()))
+        eventually("node 1 has a file for others", PATIENCE, async || file.exists().then_some(()))
             .await;
         let mut verify = network.program().command(["--json", "--dir"]);
         let verified = verify.arg(network.directory()).arg("verify").arg(&file).output().unwrap();
@@ -136,7 +134,7 @@ impl Court {
             (&LEARNER.into(), &misconduct.into())
         );
 
-        let listed = eventually("node 1 knows that it is on the ledger", WAIT, async || {
+        let listed = eventually("node 1 knows that it is on the ledger", PATIENCE, async || {
             let listed = network.client(1).evidence().await.unwrap().evidence;
             let is_it = |it: &Evidence| it.misconduct.as_deref() == Some(misconduct);
             listed.into_iter().find(|it| is_it(it) && it.notarized_height.is_some())

@@ -4,12 +4,12 @@ use std::{fs, io::Cursor};
 
 use image::{GrayImage, ImageFormat};
 use precinto_client::{Client, types::ScanQuery};
-use precinto_cluster_tests::{Network, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::hash::sha256;
 use reqwest::Response;
 use serde_json::{Value, json};
 
-use crate::exchange::{WAIT, file_images};
+use crate::exchange::file_images;
 
 const TYPE: &str = "reference-data";
 
@@ -36,7 +36,7 @@ async fn code(response: Response) -> Value {
 async fn scans(client: &Client, total: u64) {
     let query = ScanQuery::default();
     let listed = async || client.scans(&query).await.ok().filter(|it| it.total == total);
-    eventually("the gallery follows the ledger", WAIT, listed).await;
+    eventually("the gallery follows the ledger", PATIENCE, listed).await;
 }
 
 #[tokio::test]
@@ -49,7 +49,7 @@ async fn a_partner_views_images_until_they_are_erased() {
         .each_ref()
         .map(|it| format!("records/{TYPE}/{id}/files/{}?member=uy-dna", sha256(&[it])));
     let unshared = async || partner.library_report(None).await.ok()?.unshared.pop();
-    let unshared = eventually("the report shows the unshared images", WAIT, unshared).await;
+    let unshared = eventually("the report shows the unshared images", PATIENCE, unshared).await;
     assert_eq!((&*unshared.member, &*unshared.threat, unshared.images), ("uy-dna", "narcotics", 2));
     let thumbnail = format!("{png}&width=320");
     assert_eq!(code(get(&network, "officer", &thumbnail).await).await, "unknown-file");

@@ -6,7 +6,7 @@ use precinto_client::{
     Client,
     types::{ResultsQuery, ScoreOptions, ScoreReason, ScoresAnswer, Share, SharingTerms},
 };
-use precinto_cluster_tests::{NODES, Network, eventually, terms};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, terms};
 use precinto_protocol::{aeo::DAY_MS, proof::trace::Trace, records::RecordId};
 use serde_json::{
     Value, json,
@@ -15,7 +15,7 @@ use serde_json::{
 
 use crate::{
     commands::{assert_fails, json, run},
-    exchange::{TYPE, WAIT, file, finding},
+    exchange::{TYPE, file, finding},
     purposes::agree,
 };
 
@@ -49,7 +49,7 @@ async fn score(client: &Client) -> ScoresAnswer {
 /// Returns the score once the rates rest on this many results.
 async fn score_with(client: &Client, results: u64) -> f64 {
     let current = async || Some(score(client).await).filter(|it| it.results == results);
-    eventually("the rates", WAIT, current).await.scores[0].score.unwrap()
+    eventually("the rates", PATIENCE, current).await.scores[0].score.unwrap()
 }
 
 async fn reasons(client: &Client) -> Vec<ScoreReason> {
@@ -246,7 +246,7 @@ async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
     let expected = one.score(&declarations, &options).await.unwrap();
     let same =
         async || other.score(&declarations, &options).await.ok().filter(|it| *it == expected);
-    eventually("the model and the results at the second node", WAIT, same).await;
+    eventually("the model and the results at the second node", PATIENCE, same).await;
     file(&one, finding("F-2", "Routine.")).await;
     score_with(&other, expected.results + 1).await;
     network.node(second).shift_clock(DAY_MS as i64 + 1_000);

@@ -1,12 +1,8 @@
 //! Every network that ships starts from its file and serves.
 
-use std::time::Duration;
-
 use precinto_client::{Consistency, types::CertifyRequest};
-use precinto_cluster_tests::{Network, audit};
+use precinto_cluster_tests::{Network, WAIT, audit};
 use precinto_protocol::registry::NodeRole;
-
-const WAIT: Duration = Duration::from_secs(20);
 
 fn certification(number: &str) -> CertifyRequest {
     CertifyRequest {

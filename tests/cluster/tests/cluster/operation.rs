@@ -1,8 +1,10 @@
 //! What those who run a node see of it.
 
-use std::{collections::BTreeSet, env, fs, path::Path, process::Command, time::Duration};
+use std::{collections::BTreeSet, env, fs, path::Path, process::Command};
 
-use precinto_cluster_tests::{Author, Load, NODES, Network, Node, VOTERS, built, eventually};
+use precinto_cluster_tests::{
+    Author, Load, NODES, Network, Node, PATIENCE, VOTERS, built, eventually,
+};
 use serde_json::{Value, json};
 
 /// Every crate of ours says all it has to say.
@@ -10,8 +12,6 @@ const EVERYTHING: &str = "debug,libp2p=info,precinto_cli=trace,precinto_admin=tr
     precinto_server=trace,precinto_api=trace,\
                           precinto_network=trace,precinto_consensus=trace,\
                           precinto_execution=trace,precinto_storage=trace,precinto_vm=trace";
-
-const WITHIN: Duration = Duration::from_secs(15);
 
 /// An identifier of an operator, to be looked for.
 const IDENTIFIER: &str = "214033020011";
@@ -76,7 +76,7 @@ async fn logs_are_structured_and_hold_no_secret() {
     let password = "four unlikely words together";
     let session = log_in(network.node(1), password).await;
 
-    eventually("the request is logged under its id", WITHIN, async || {
+    eventually("the request is logged under its id", PATIENCE, async || {
         network.node(1).log().contains(&request_id).then_some(())
     })
     .await;
@@ -124,7 +124,7 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
     let mut documented = documented();
     // These nodes serve plain HTTP.
     documented.retain(|name| !name.starts_with("precinto_tls_"));
-    eventually("every documented metric is exported", WITHIN, async || {
+    eventually("every documented metric is exported", PATIENCE, async || {
         let mut exported = BTreeSet::new();
         // Some are the leader's alone, and any voter may lead by now.
         for id in NODES {

@@ -3,18 +3,14 @@
 use std::{
     path::{Path, PathBuf},
     process::Output,
-    time::Duration,
 };
 
-use precinto_cluster_tests::{LEARNER, Network, VOTERS, eventually};
+use precinto_cluster_tests::{LEARNER, Network, PATIENCE, VOTERS, eventually};
 use precinto_protocol::proof::{ProofBundle, Trust};
 use serde_json::Value;
 
 const RUT: &str = "214033020011";
 const UNKNOWN: &str = "211234560019";
-
-/// How long members' signatures may take to reach a node.
-const SIGNED_WITHIN: Duration = Duration::from_secs(30);
 
 fn run(network: &Network, member: &str, args: &[&str]) -> Output {
     let mut command = network.program().command(["--json", "--at", member, "--dir"]);
@@ -30,7 +26,7 @@ fn json(network: &Network, member: &str, args: &[&str]) -> Value {
 
 /// Has a member's node write a proof, once it has enough members' signatures.
 async fn prove(network: &Network, member: &str, args: &[&str]) {
-    eventually(&format!("a proof of {member}: {args:?}"), SIGNED_WITHIN, async || {
+    eventually(&format!("a proof of {member}: {args:?}"), PATIENCE, async || {
         run(network, member, args).status.success().then_some(())
     })
     .await;
@@ -78,7 +74,7 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     assert_eq!(attested["attested"], true);
     let (transaction, path) = file(&network, "transaction");
     // Each node learns of the signatures by itself; what it can prove afterwards includes the withdrawal.
-    for member in ["br-rfb", "cl-sna", "pe-sunat"] {
+    for member in ["uy-dna", "br-rfb", "cl-sna", "pe-sunat"] {
         prove(&network, member, &["tx", "show", &id, "--proof", &path]).await;
     }
     let (operator, path) = file(&network, "operator");
@@ -170,7 +166,7 @@ async fn new_signers_are_sealed_and_remembered() {
     let trust = Trust::in_genesis(network.genesis());
     let client = network.client(5);
     let of = precinto_client::ProofOf::Operator { scheme: "uy-rut", identifier: RUT };
-    let sealed = eventually("new signers are in force", SIGNED_WITHIN, async || {
+    let sealed = eventually("new signers are in force", PATIENCE, async || {
         let bundle = client.proof(of).await.ok()?;
         let proven = ProofBundle::decode(&bundle).unwrap().verify(&trust).unwrap();
         (proven.signers.version == 2).then_some(bundle)
@@ -200,7 +196,7 @@ async fn an_alias_does_not_lend_an_operator_the_authorizations_of_another() {
         let args = ["verify", &path, "--operator", "uy-rut", identifier, "--check"];
         run(&network, "uy-dna", &args).status.code()
     };
-    eventually("members have signed both", SIGNED_WITHIN, async || {
+    eventually("members have signed both", PATIENCE, async || {
         run(&network, "br-rfb", &["aeo", "show", "uy-rut", UNKNOWN, "--proof", &path]);
         (check(RUT) == Some(0)).then_some(())
     })

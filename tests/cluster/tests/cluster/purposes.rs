@@ -7,12 +7,12 @@ use precinto_client::{
         SharingTerms, TrainingResult,
     },
 };
-use precinto_cluster_tests::{Network, eventually, terms};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, terms};
 use serde_json::Value;
 
 use crate::{
     commands::run,
-    exchange::{TYPE, WAIT, arrived, file, finding},
+    exchange::{TYPE, arrived, file, finding},
     reading::in_time,
 };
 
@@ -24,7 +24,7 @@ pub(crate) async fn agree(network: &Network, nodes: [u64; 2], id: &str, terms: S
     let agreement = NewAgreement { id: id.into(), parties, terms };
     let [first, second] = nodes.map(|node| network.node(node).client("supervisor"));
     first.propose_agreement(&agreement, Some(WAIT)).await.unwrap();
-    eventually("the signature", WAIT, async || {
+    eventually("the signature", PATIENCE, async || {
         second.change_agreement(id, "sign", Some(WAIT)).await.ok()
     })
     .await;
@@ -83,7 +83,7 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
         let coverage = analyst.coverage(TYPE, Some(TRAINING)).await.unwrap();
         (coverage.not_covered == 1_101).then_some(coverage.sources)
     };
-    assert_eq!(eventually("all copies", WAIT, complete).await, []);
+    assert_eq!(eventually("all copies", PATIENCE, complete).await, []);
     assert!(usable(&analyst).await.is_empty(), "the copies were shared for another purpose");
     let filter = RecordFilter { reference: Some("A-1".into()), ..RecordFilter::default() };
     let scope = RecordScope { purpose: Some(TRAINING.into()), changed_since: None };
@@ -159,8 +159,13 @@ async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
     file(&owner, finding("A-1", "Corrected.")).await;
     chief.withdraw_record(TYPE, &ids[1], "mistake", Some(WAIT)).await.unwrap();
     chief.withdraw_record(TYPE, &ids[2], "rights", Some(WAIT)).await.unwrap();
-    let three = async || Some(changes(&analyst, &resume).await.0).filter(|it| it.len() == 3);
-    let mut changed = eventually("three changes", WAIT, three).await;
+    let three = async || {
+        let changed = changes(&analyst, &resume).await.0;
+        // The corrected document arrives after its transaction.
+        let is_corrected = changed.iter().any(|it| it.id == ids[0] && it.record.is_some());
+        (changed.len() == 3 && is_corrected).then_some(changed)
+    };
+    let mut changed = eventually("three changes", PATIENCE, three).await;
     changed.sort_by_key(|it| ids.iter().position(|id| *id == it.id));
     let changed: Vec<_> = changed
         .iter()
@@ -181,7 +186,7 @@ async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
     network.terminate(2);
     network.ended(2).await;
     let peru = network.node(3).client("supervisor");
-    eventually("the signature", WAIT, async || {
+    eventually("the signature", PATIENCE, async || {
         peru.change_agreement("late", "sign", Some(WAIT)).await.ok()
     })
     .await;
@@ -189,6 +194,7 @@ async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
     let notices = String::from_utf8(run(&network, &export).stderr).unwrap();
     assert!(notices.contains("have not arrived yet: 3 from br-rfb"), "{notices}");
     network.boot(2);
+    network.ready(&[2]).await;
     let export = run(&network, &export[..export.len() - 1]);
     assert_eq!(
         (export.status.code(), export.stdout.split(|it| *it == b'\n').count()),

@@ -6,7 +6,9 @@ use precinto_client::{
     Client,
     types::{self, Status, TransactionAnswer},
 };
-use precinto_cluster_tests::{Author, LEARNER, Network, VOTERS, eventually, now_ms};
+use precinto_cluster_tests::{
+    Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually, now_ms,
+};
 use precinto_network::Request;
 use precinto_protocol::{
     agreements::{
@@ -25,7 +27,6 @@ use crate::{
     liars::Liar,
 };
 
-const WAIT: Duration = Duration::from_secs(30);
 const TYPE: &str = "control-result";
 const PERIOD_MS: u64 = 2_000;
 
@@ -38,7 +39,7 @@ pub(crate) async fn in_time<T>(
     client: &Client,
     mut probe: impl AsyncFnMut() -> Option<T>,
 ) -> T {
-    eventually(what, WAIT, async || {
+    eventually(what, PATIENCE, async || {
         file(client, finding(&format!("T-{}", now_ms()), "Routine.")).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
         probe().await
@@ -103,7 +104,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
     let shown = told.open("uy-dna", &root).unwrap().reads;
     assert_eq!((shown.len(), shown[0].id.to_string()), (1, id));
     let others = async || other.told_reading(&read.transaction).await.ok();
-    let others = eventually("what the others are told", WAIT, others).await;
+    let others = eventually("what the others are told", PATIENCE, others).await;
     assert!(others.reads.is_empty(), "{others:?}");
 
     // A partner that notarizes one thing and tells another one; then it tells the truth about the next period.
@@ -128,7 +129,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
             let told_ms = honest.then_some(until_ms);
             ((partner.untold, partner.told_ms) == (1, told_ms)).then_some(())
         };
-        eventually("what is known of its reading", WAIT, known).await;
+        eventually("what is known of its reading", PATIENCE, known).await;
     }
     let figures = network.node(1).metrics().await;
     assert_eq!(figures.value("precinto_alarms_total{kind=\"reading\"}"), 1.0);
@@ -137,7 +138,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
 /// The question of node 1 about a period.
 async fn asked(liar: &mut Liar, until_ms: u64) -> Request {
     loop {
-        let request = timeout(WAIT, liar.inbox.requests.recv()).await.unwrap().unwrap();
+        let request = timeout(PATIENCE, liar.inbox.requests.recv()).await.unwrap().unwrap();
         if request.from == 1 && cbor::decode(&request.body) == Ok((READING, (until_ms,))) {
             return request;
         }

@@ -1,18 +1,16 @@
 //! Fresh reads: never older than the question.
 
-use std::time::Duration;
-
 use precinto_client::Consistency;
-use precinto_cluster_tests::{Author, LEARNER, Network, VOTERS, eventually};
-
-const WAIT: Duration = Duration::from_secs(10);
+use precinto_cluster_tests::{
+    Author, LEARNER, NODES, Network, PATIENCE, VOTERS, WAIT, audit, eventually,
+};
 
 #[tokio::test]
 async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age() {
     let mut network = Network::start().await;
     let leader = network.leader_among(&VOTERS).await;
     let lost: Vec<u64> = VOTERS.into_iter().filter(|id| *id != leader).collect();
-    let height = network.status(leader).await.as_of.height;
+    let height = audit::assert_agreement(&network, &NODES).await;
     for &id in &lost {
         network.kill(id);
     }
@@ -28,7 +26,7 @@ async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age()
 
     for id in [leader, LEARNER] {
         let client = network.client(id);
-        eventually(&format!("node {id} is not ready without a quorum"), WAIT, async || {
+        eventually(&format!("node {id} is not ready without a quorum"), PATIENCE, async || {
             client.readiness().await.is_ok_and(|answer| !answer.ready).then_some(())
         })
         .await;
@@ -39,7 +37,7 @@ async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age()
     for id in [leader, lost[0], LEARNER] {
         let client = network.client(id);
         // A leader must commit in its term first: until then it refuses.
-        eventually(&format!("node {id} reads afresh"), WAIT, async || {
+        eventually(&format!("node {id} reads afresh"), PATIENCE, async || {
             client.aeo_find("aeo", "1", Consistency::Linearizable).await.ok()
         })
         .await;

@@ -6,13 +6,12 @@ use precinto_client::{
     Client, ProofOf,
     types::{BatchMode, Filing, PublishRequest, RecordFilter},
 };
-use precinto_cluster_tests::{NODES, Network, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::hash::{Hash, sha256};
 use serde_json::{Value, json, value::RawValue};
 
 use crate::{commands::run, documents, tables};
 
-const WAIT: Duration = Duration::from_secs(20);
 const TYPE: &str = "control-result";
 const SCHEMA: &str = include_str!("../../../../schemas/records/control-result/1.json");
 const COCAINE: &str =
@@ -76,10 +75,11 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
         }
     }
 
+    network.proves(1, &client.record(TYPE, &id, None).await.unwrap().transaction).await;
     let fields = "/result,/irregularities/0/type";
     let of =
         ProofOf::Record { record_type: TYPE, member: "uy-dna", id: &id, version: None, fields };
-    let bundle = eventually("a proof of it", WAIT, async || client.proof(of).await.ok()).await;
+    let bundle = eventually("a proof of it", PATIENCE, async || client.proof(of).await.ok()).await;
     let path = network.root().join("record.precinto");
     fs::write(&path, bundle).unwrap();
     let mut verify = network.program().command(["--json", "--dir"]);
@@ -107,7 +107,7 @@ async fn a_schema_that_nobody_knows_stops_no_filing() {
         common: true,
     };
     // Another member endorses it, and cannot while its node lags behind.
-    eventually("the schema is published", WAIT, async || {
+    eventually("the schema is published", PATIENCE, async || {
         supervisor.publish_table(&request, Some(WAIT)).await.ok()
     })
     .await;
@@ -183,5 +183,5 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     assert_eq!(replaced.error.unwrap().code, "already-approved");
     [2, 3].iter().for_each(|&node| network.boot(node));
     let arrives = async || officer.record(TYPE, &id, None).await.ok()?.record;
-    eventually("the record has its document", WAIT, arrives).await;
+    eventually("the record has its document", PATIENCE, arrives).await;
 }

@@ -1,14 +1,16 @@
 //! A node that is lost is replaced by a new one, and the network is as strong as before.
 
-use std::{ffi::OsString, fs, path::PathBuf, time::Duration};
+use std::{ffi::OsString, fs, path::PathBuf};
 
 use precinto_client::{CHUNK_BYTES, Client};
-use precinto_cluster_tests::{Author, LEARNER, Load, Network, VOTERS, audit, eventually};
+use precinto_cluster_tests::{
+    Author, LEARNER, Load, Network, PATIENCE, VOTERS, WAIT, audit, eventually,
+};
 use precinto_protocol::hash::sha256;
 
 use crate::{
     auditing,
-    exchange::{TYPE, WAIT, arrived, file, file_images, finding},
+    exchange::{TYPE, arrived, file, file_images, finding},
     fsck::{fsck, report},
 };
 
@@ -21,10 +23,6 @@ const CHANNEL: &str = "trio";
 
 /// The new node's number.
 const NEW: u64 = 5;
-
-/// A change of the Raft group takes a few round trips. One of the signers takes some seconds, and is tried
-/// again after 15.
-const IN_FORCE_WITHIN: Duration = Duration::from_secs(40);
 
 /// A command of the program at this network, through the node of br-rfb; must succeed.
 fn precinto(network: &Network, args: &[OsString]) {
@@ -64,7 +62,7 @@ async fn replace(network: &mut Network, member: &str, erased: &str) {
     network.boot(NEW);
     let client = network.client(NEW);
     let shown = async || client.record(TYPE, erased, None).await.ok();
-    let first = eventually("the new node shows records", IN_FORCE_WITHIN, shown).await;
+    let first = eventually("the new node shows records", PATIENCE, shown).await;
     assert!(first.record.is_none() && first.withdrawn.as_deref() == Some("rights"), "{first:?}");
     network.ready(&[NEW]).await;
 }
@@ -91,7 +89,7 @@ async fn in_channel(network: &Network, node: u64) -> Client {
     let url = format!("{}/channels/{CHANNEL}", network.node(node).url());
     let client = Client::new(&url, token.trim()).unwrap();
     let ready = async || client.readiness().await.is_ok_and(|it| it.ready).then_some(());
-    eventually("the channel is ready", IN_FORCE_WITHIN, ready).await;
+    eventually("the channel is ready", PATIENCE, ready).await;
     client
 }
 
@@ -104,7 +102,7 @@ async fn write(network: &Network, author: Author, node: u64, count: usize) {
 /// Waits until these are the quorum, as node `at` sees it.
 async fn quorum(network: &Network, at: u64, expected: &[u64]) {
     let client = network.client(at);
-    eventually(&format!("{expected:?} are the quorum"), IN_FORCE_WITHIN, async || {
+    eventually(&format!("{expected:?} are the quorum"), PATIENCE, async || {
         let nodes = client.nodes().await.ok()?.nodes;
         let voters: Vec<u64> = nodes.iter().filter(|n| n.votes).map(|n| n.id).collect();
         (voters == expected).then_some(())
@@ -136,7 +134,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let output = running.await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let removed = async || (!directory.join("vault/backup-copy").exists()).then_some(());
-    eventually("the copy is removed", WAIT, removed).await;
+    eventually("the copy is removed", PATIENCE, removed).await;
     filed.push(file(&owner, finding("LATE", "After the backup.")).await);
     let chief = network.node(lost).client("supervisor");
     chief.withdraw_record(TYPE, &erased, "rights", Some(WAIT)).await.unwrap();
@@ -200,7 +198,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     audit::assert_agreement(&network, &[second, third, LEARNER, NEW]).await;
     // The leader seals the new signers in a block of its own, which must not come during the audit.
     let client = network.client(second);
-    eventually("the new signers are sealed", IN_FORCE_WITHIN, async || {
+    eventually("the new signers are sealed", PATIENCE, async || {
         let newest = client.blocks(None, Some(1)).await.ok()?.blocks.pop()?;
         (newest.signer_set_version == 2).then_some(())
     })
@@ -238,7 +236,7 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     replace(&mut network, "cl-sna", &erased).await;
     let (node, line) =
         (network.node(NEW), format!("destroyed a record owner=\"cl-sna\" record={erased}"));
-    eventually("the erasure", WAIT, async || node.log().contains(&line).then_some(())).await;
+    eventually("the erasure", PATIENCE, async || node.log().contains(&line).then_some(())).await;
     assert!(network.ended(LEARNER).await.success(), "it ends in good order");
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());

@@ -1,12 +1,12 @@
 //! Search, operators' names, eligibility, and the lists and counters of the explorer.
 
 use precinto_client::types::{BatchMode, NewMra};
-use precinto_cluster_tests::{Network, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 use serde_json::{Value, json, value::RawValue};
 
 use crate::{
     commands::{assert_fails, json as cli, run},
-    exchange::{WAIT, finding},
+    exchange::finding,
 };
 
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
@@ -42,7 +42,7 @@ fn printed(network: &Network, line: &str) -> String {
 
 /// Waits until a search at Brazil's node finds exactly these authorizations.
 async fn finds(network: &Network, text: &str, numbers: &[&str]) {
-    eventually(text, WAIT, async || {
+    eventually(text, PATIENCE, async || {
         let found = network.client(2).search(text, 20).await.ok().filter(|it| !it.indexing)?;
         found
             .operators
@@ -190,7 +190,7 @@ async fn count_controls(network: &Network) {
     document["author"].as_object_mut().unwrap().remove("pseudonym");
     document["selection"] = json!({ "reason": "model", "model": "risk/1" });
     let summary = async || {
-        eventually("complete counts", WAIT, async || {
+        eventually("complete counts", PATIENCE, async || {
             let summary = get(network, 1, "records/control-result/summary").await;
             (summary["indexing"] == false).then_some(summary)
         })

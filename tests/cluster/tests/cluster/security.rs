@@ -4,15 +4,12 @@ use std::{
     io::Write,
     path::Path,
     process::{Output, Stdio},
-    time::Duration,
 };
 
 use precinto_client::{AuditKind, Client, Consistency, types::AuditFilter};
-use precinto_cluster_tests::{Network, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 
 const PASSWORD: &str = "four random words here";
-
-const WAIT: Duration = Duration::from_secs(20);
 
 /// Where an operator is read, as the audit trail names it.
 const READ: &str = "/v1/aeo/operators/";
@@ -60,7 +57,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
     assert!(!refused.status.success() && error.contains("[wrong-password]"), "{error}");
     works(&network, &["login", "ana.perez", "--password-stdin"], &password);
     works(&network, &["aeo", "show", "uy-rut", "214033020011"], "");
-    let reads = eventually("her read is written", WAIT, async || {
+    let reads = eventually("her read is written", PATIENCE, async || {
         let reads = works(&network, &["audit", "reads", "--of", "ana.perez"], "");
         reads.contains(READ).then_some(reads)
     })
@@ -88,7 +85,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
 
     // What was written before and after the crash is one chain; a change of it is found.
     let auditor = network.node(1).client("auditor");
-    eventually("her reads are written", WAIT, async || {
+    eventually("her reads are written", PATIENCE, async || {
         let filter = AuditFilter { account: Some("ana.perez".into()), ..Default::default() };
         let reads = auditor.audit(AuditKind::Reads, &filter).await.unwrap();
         let of_operators = reads.entries.iter().filter(|entry| entry.route.contains(READ));

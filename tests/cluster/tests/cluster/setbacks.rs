@@ -3,12 +3,14 @@
 use std::{fs, path::Path, process::Command};
 
 use precinto_client::{CHUNK_BYTES, Client, ClientError, types::Deliveries};
-use precinto_cluster_tests::{LEARNER, NODES, Network, VOTERS, can_make_small_disks, eventually};
+use precinto_cluster_tests::{
+    LEARNER, NODES, Network, PATIENCE, VOTERS, WAIT, can_make_small_disks, eventually,
+};
 use precinto_protocol::hash::sha256;
 
 use crate::{
-    disk::{DISK_MIB, NOTICED_WITHIN, RESERVE, fill},
-    exchange::{TYPE, WAIT, agreement, arrived, file, file_images, finding},
+    disk::{DISK_MIB, RESERVE, fill},
+    exchange::{TYPE, agreement, arrived, file, file_images, finding},
 };
 
 /// Chunks of an image.
@@ -25,7 +27,7 @@ async fn with_brazil(owner: &Client) -> Deliveries {
 
 /// Waits until br-rfb has said that it has so many records, and lacks none.
 async fn all_given(owner: &Client, records: u64) {
-    eventually("nothing is outstanding", WAIT, async || {
+    eventually("nothing is outstanding", PATIENCE, async || {
         let partner = with_brazil(owner).await;
         ((partner.given, partner.owed) == (records, 0)).then_some(())
     })
@@ -56,14 +58,15 @@ async fn what_a_full_disk_interrupts_at_the_receiver_is_outstanding_until_there_
     let images = [1_u8, 2].map(|seed| vec![seed; CHUNKS as usize * CHUNK_BYTES]);
     let id = file_images(&owner, &images).await;
     let record = async || partner.record("reference-data", &id, Some("uy-dna")).await.ok()?.record;
-    eventually("the record at the partner's", WAIT, record).await;
+    eventually("the record at the partner's", PATIENCE, record).await;
     all_given(&owner, 1).await;
 
     let digest = sha256(&[&images[0]]);
     let chunk = |index| partner.chunk("reference-data", &id, "uy-dna", (&digest, index));
     // During an election none is given: nobody can say whether the partner may still have them.
-    let next =
-        async |index| eventually("the next chunk", WAIT, async || chunk(index).await.ok()).await;
+    let next = async |index| {
+        eventually("the next chunk", PATIENCE, async || chunk(index).await.ok()).await
+    };
     let mut image = Vec::new();
     for index in 0..FETCHED {
         image.extend(next(index).await);
@@ -75,13 +78,13 @@ async fn what_a_full_disk_interrupts_at_the_receiver_is_outstanding_until_there_
     let ClientError::Problem(problem) = &refused else { panic!("{refused:?}") };
     assert_eq!((&problem.code[..], problem.retryable), ("disk-full", true), "{problem:?}");
     let told = async || partner.readiness().await.ok()?.disk_full.then_some(());
-    eventually("the node says that its disk is full", NOTICED_WITHIN, told).await;
+    eventually("the node says that its disk is full", PATIENCE, told).await;
     file(&owner, finding("A-1", "Routine.")).await;
     let owed = async || {
         let partner = with_brazil(&owner).await;
         (partner.owed == 1 && partner.owed_since_ms.is_some()).then_some(())
     };
-    eventually("the finding is outstanding", WAIT, owed).await;
+    eventually("the finding is outstanding", PATIENCE, owed).await;
 
     fs::remove_file(&filler).unwrap();
     for index in FETCHED..CHUNKS {
@@ -123,7 +126,7 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
             let holders = owner.holders(TYPE, &id).await.ok()?.holders;
             holders.into_iter().find_map(|it| it.destroyed_ms.filter(|at_ms| *at_ms > before_ms))
         };
-        eventually("a declaration of destruction", WAIT, declared).await
+        eventually("a declaration of destruction", PATIENCE, declared).await
     };
     let mut declared_ms = declared_after(0).await;
 
@@ -139,11 +142,11 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
             Ok(shown) => panic!("{shown:?}"),
             Err(error) => (error.code() == Some("not-caught-up")).then_some(()),
         };
-        eventually("it knows that it cannot know", WAIT, asked).await;
+        eventually("it knows that it cannot know", PATIENCE, asked).await;
         VOTERS.iter().for_each(|id| network.boot(*id));
         network.ready(&NODES).await;
         let shown = async || partner.record(TYPE, &id, Some("uy-dna")).await.ok();
-        let shown = eventually("what is left", WAIT, shown).await;
+        let shown = eventually("what is left", PATIENCE, shown).await;
         assert!(
             shown.record.is_none() && shown.withdrawn.as_deref() == Some("rights"),
             "{shown:?}"

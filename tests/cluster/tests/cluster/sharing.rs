@@ -1,14 +1,11 @@
 //! What one administration asserts, all others see.
 
-use std::time::Duration;
-
 use precinto_client::{
     Client, Consistency,
     types::{CertifyRequest, ChangeRequest, HistoryAnswer},
 };
-use precinto_cluster_tests::{NODES, Network, audit, now_ms};
+use precinto_cluster_tests::{NODES, Network, WAIT, audit, now_ms};
 
-const WAIT: Duration = Duration::from_secs(10);
 const RUT: (&str, &str) = ("uy-rut", "214033020011");
 const NUMBER: &str = "UY-OEC-0001";
 

@@ -5,7 +5,10 @@ use std::time::{Duration, Instant};
 use precinto_cluster_tests::{Author, LEARNER, Load, NODES, Network, VOTERS, audit};
 
 /// A hand-over takes a round trip, not an election; the rest is for a busy machine.
-const HANDED_OVER_WITHIN: Duration = Duration::from_secs(2);
+const HANDED_OVER_WITHIN: Duration = Duration::from_secs(8);
+
+/// Longer than [`HANDED_OVER_WITHIN`], so that an election cannot pass for a hand-over.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Leaders that are stopped, at most: on a busy machine it may take the others longer to take over from one,
 /// but not from each.
@@ -13,7 +16,7 @@ const LEADERS: usize = 3;
 
 #[tokio::test]
 async fn a_leader_that_is_stopped_hands_over() {
-    let mut network = Network::start().await;
+    let mut network = Network::start_with_election_timeout(ELECTION_TIMEOUT).await;
     let author = Author::enrol(&network, LEARNER).await;
     // The writer at the stopped node submits again until it is back.
     let mut load = Load::start(author, NODES.map(|id| network.client(id)).into());

@@ -1,9 +1,9 @@
 //! Reference tables as their keepers publish them, and records that are checked by them.
 
-use std::{env, fs, path::PathBuf, time::Duration};
+use std::{env, fs, path::PathBuf};
 
 use precinto_client::types::PublishRequest;
-use precinto_cluster_tests::{NODES, Network, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::hash::sha256;
 use serde_json::{Value, json};
 
@@ -13,7 +13,6 @@ use crate::{
     exchange::file_images,
 };
 
-const WAIT: Duration = Duration::from_secs(20);
 const RICE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../schemas/records/control-result/examples/good/rice-as-declared.json"
@@ -98,7 +97,7 @@ async fn a_nomenclature_changes_on_a_day_and_records_are_checked_by_it() {
     assert_eq!(found["codes"], expected);
 
     let prove = [&diff[..], &["--proof", &proof]].concat();
-    eventually("a proof", WAIT, async || run(&network, &prove).status.success().then_some(()))
+    eventually("a proof", PATIENCE, async || run(&network, &prove).status.success().then_some(()))
         .await;
     for node in NODES {
         network.kill(node);

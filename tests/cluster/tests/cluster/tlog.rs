@@ -1,10 +1,8 @@
 //! The log as strangers read it: without an account, and by an implementation of C2SP's formats that is
 //! not ours.
 
-use std::time::Duration;
-
 use precinto_client::types::Status;
-use precinto_cluster_tests::{Author, NODES, Network, eventually};
+use precinto_cluster_tests::{Author, NODES, Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::{keys::PublicKey, transaction::TransactionId};
 use signed_note::{Note, StandardVerifier, Verifier, VerifierList, key_id};
 use tlog_tiles::{
@@ -12,8 +10,6 @@ use tlog_tiles::{
     record_hash, stored_hash_index,
 };
 use tokio::{runtime::Handle, task::block_in_place};
-
-const WAIT: Duration = Duration::from_secs(20);
 
 /// Each leaves two entries: enough for a full tile and the beginning of another.
 const TRANSACTIONS: usize = 140;
@@ -48,7 +44,7 @@ impl Stranger {
         let partial = if width < TILE { format!(".p/{width}") } else { String::new() };
         let path = format!("tile/entries/{:03}{partial}", first / TILE);
         // Another node's checkpoint may have told of them before this one has signed its own.
-        let answer = eventually("a checkpoint covers the entries", WAIT, async || {
+        let answer = eventually("a checkpoint covers the entries", PATIENCE, async || {
             self.get(&path).await.error_for_status().ok()
         });
         let bundle = answer.await.bytes().await.unwrap();
@@ -153,18 +149,20 @@ async fn strangers_verify_the_whole_log_with_tools_of_their_own() {
     let stranger = Stranger::at(&network, 1);
 
     let known = verifiers(&stranger.text("policy").await);
-    let checkpoint = eventually("a checkpoint of all nodes over all entries", WAIT, async || {
-        // The node may not have signed its first one yet.
-        let note = stranger.get("checkpoint").await.error_for_status().ok()?.text().await.unwrap();
-        let note = Note::from_bytes(note.as_bytes()).unwrap();
-        let checkpoint = Checkpoint::from_bytes(note.text()).unwrap();
-        let (verified, unknown) = note.verify(&known).unwrap();
-        assert!(unknown.is_empty());
-        // The log's own signature is the one in front.
-        let all = verified.len() == 1 + NODES.len();
-        (all && checkpoint.size() >= 2 * TRANSACTIONS as u64).then_some(checkpoint)
-    })
-    .await;
+    let checkpoint =
+        eventually("a checkpoint of all nodes over all entries", PATIENCE, async || {
+            // The node may not have signed its first one yet.
+            let note =
+                stranger.get("checkpoint").await.error_for_status().ok()?.text().await.unwrap();
+            let note = Note::from_bytes(note.as_bytes()).unwrap();
+            let checkpoint = Checkpoint::from_bytes(note.text()).unwrap();
+            let (verified, unknown) = note.verify(&known).unwrap();
+            assert!(unknown.is_empty());
+            // The log's own signature is the one in front.
+            let all = verified.len() == 1 + NODES.len();
+            (all && checkpoint.size() >= 2 * TRANSACTIONS as u64).then_some(checkpoint)
+        })
+        .await;
 
     let (size, root) = (checkpoint.size(), *checkpoint.hash());
     let leaves: Vec<u64> = (0..size).map(|index| stored_hash_index(0, index)).collect();

@@ -3,14 +3,14 @@
 use std::fs;
 
 use precinto_cluster_tests::{
-    LEARNER, Network, eventually,
+    LEARNER, Network, PATIENCE, WAIT, eventually,
     vault::{Traces, database_files, flip_bit},
 };
 use precinto_protocol::hash::sha256;
 
 use crate::{
     commands::{assert_fails, json},
-    exchange::{TYPE, WAIT, arrived, file, file_images, finding},
+    exchange::{TYPE, arrived, file, file_images, finding},
     fsck::{fsck, report},
 };
 
@@ -33,17 +33,18 @@ async fn no_file_has_key_or_tokens_once_destruction_is_declared() {
         restart(&mut network, LEARNER).await;
         let directory = network.node(LEARNER).directory().to_owned();
         let traces =
-            eventually("the traces", WAIT, async || Traces::read(&directory, &commitment)).await;
+            eventually("the traces", PATIENCE, async || Traces::read(&directory, &commitment))
+                .await;
         assert!(!traces.found_in().is_empty());
         chief.withdraw_record(TYPE, &id, "rights", Some(WAIT)).await.unwrap();
         if is_killed {
             let deleted = format!("destroyed a record owner=\"uy-dna\" record={id}");
             let is_deleted = async || network.node(LEARNER).log().contains(&deleted).then_some(());
-            eventually("the deletion, which precedes the wipe", WAIT, is_deleted).await;
+            eventually("the deletion, which precedes the wipe", PATIENCE, is_deleted).await;
             restart(&mut network, LEARNER).await;
         }
         let declared = async || owner.holders(TYPE, &id).await.ok()?.holders.pop()?.destroyed_ms;
-        eventually("the declaration", WAIT, declared).await;
+        eventually("the declaration", PATIENCE, declared).await;
         assert!(traces.found_in().is_empty(), "{:?}", traces.found_in());
     }
 }
@@ -100,5 +101,5 @@ async fn a_damaged_vault_is_refused_and_what_it_lacks_is_named() {
         (missing == lost.len() as f64)
             .then(|| metrics.value("precinto_alarms_total{kind=\"vault\"}"))
     };
-    assert_eq!(eventually("the count of missing records", WAIT, alarm).await, 1.0);
+    assert_eq!(eventually("the count of missing records", PATIENCE, alarm).await, 1.0);
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use precinto_cluster_tests::{NODES, Network};
+use precinto_cluster_tests::{NODES, Network, VOTERS};
 use precinto_protocol::receipt::TransparentStatement;
 use serde_json::{Value, json};
 
@@ -18,9 +18,13 @@ async fn a_record_and_its_receipts_verify_offline_and_alterations_are_named() {
         .map(|it| network.root().join(it).to_str().unwrap().to_owned());
     let id = file(&network.client(1), finding("A-1", "First.")).await;
     file(&network.client(1), finding("A-1", "Second.")).await;
+    let transaction = network.client(1).record(TYPE, &id, None).await.unwrap().transaction;
+    // The commands wait only five seconds for members' signatures.
+    for node in VOTERS {
+        network.proves(node, &transaction).await;
+    }
     json(&network, &["record", "export", TYPE, &id, "--version", "1", "--to", &first]);
     json(&network, &["record", "export", TYPE, &id, "--to", &second]);
-    let transaction = network.client(1).record(TYPE, &id, None).await.unwrap().transaction;
     network.kill(4);
     let mut collect =
         network.program().command(["--json", "--url", network.node(2).url(), "--token-file"]);

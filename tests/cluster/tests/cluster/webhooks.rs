@@ -1,7 +1,6 @@
 //! A national system is told what happens, by the receiver that the documentation shows.
 
 use std::{
-    net::TcpListener,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::Duration,
@@ -10,7 +9,9 @@ use std::{
 use precinto_client::types::{CertifyRequest, ChangeRequest, WebhookFilter};
 use precinto_cluster_tests::{Network, eventually};
 
-const WAIT: Option<Duration> = Some(Duration::from_secs(10));
+use crate::founding::localhost_port;
+
+const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 
 /// Where the receiver is told: Brazil's node; and who acts: Uruguay's.
 const TOLD: u64 = 2;
@@ -90,7 +91,7 @@ async fn change(network: &Network, suspend: bool) {
 #[tokio::test]
 async fn a_national_system_is_told_what_happened_while_it_and_the_node_were_down() {
     let mut network = Network::start().await;
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let port = localhost_port();
     let url = format!("http://127.0.0.1:{port}/");
     let admin = network.node(TOLD).client("admin");
     let topics = ["aeo.suspended", "aeo.reinstated"].map(String::from).into();
