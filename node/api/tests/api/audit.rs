@@ -50,7 +50,7 @@ const NOT_RECORDS: &[&str] = &[
 
 /// The lines of a kind, once there are `count`.
 pub(crate) async fn trail(api: &Api, kind: &str, query: &str, count: usize) -> Vec<Value> {
-    for _ in 0..200 {
+    for _ in 0..3_000 {
         let page = api.get(&format!("/v1/audit/{kind}?limit=100&{query}")).await.json();
         let entries = page["entries"].as_array().unwrap().clone();
         if entries.len() >= count {

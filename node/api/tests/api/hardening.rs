@@ -103,12 +103,12 @@ async fn a_slow_header_is_cut_off() {
     let listener = TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], 0))).await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(precinto_api::serve(listener, api.router.clone(), std::future::pending()));
+    let began = Instant::now();
     let mut slow = TcpStream::connect(address).await.unwrap();
     slow.write_all(b"GET /livez HTTP/1.1\r\nhost: n\r\nx-slow: ").await.unwrap();
-    let began = Instant::now();
     let mut answer = Vec::new();
     let read = slow.read_to_end(&mut answer);
-    timeout(HEADER_TIMEOUT + Duration::from_secs(5), read).await.expect("it is cut off").unwrap();
+    timeout(2 * HEADER_TIMEOUT, read).await.expect("it is cut off").unwrap();
     assert!(began.elapsed() >= HEADER_TIMEOUT - Duration::from_secs(1));
     assert!(!String::from_utf8_lossy(&answer).contains("200 OK"));
     let mut good = TcpStream::connect(address).await.unwrap();

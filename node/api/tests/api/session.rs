@@ -1,6 +1,9 @@
 //! Logging in, sessions, and one's own password.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    time::Duration,
+};
 
 use axum::{
     body::Body,
@@ -103,6 +106,17 @@ async fn failures_are_throttled_per_account_and_per_source_with_retry_after() {
         log_in_from(&api, last, "olga", "wrong").await.problem(401, "wrong-password");
     }
     guess_too_early(&api, 6, "olga").await;
+    // That delay may be about to end. Further guesses double it, until it outlasts a pause of the machine.
+    for _ in 0..10 {
+        let answer = log_in_from(&api, 6, "olga", "wrong").await;
+        if answer.status == StatusCode::TOO_MANY_REQUESTS {
+            let left: u64 = answer.headers[header::RETRY_AFTER].to_str().unwrap().parse().unwrap();
+            if left > 3 {
+                break;
+            }
+            tokio::time::sleep(Duration::from_secs(left)).await;
+        }
+    }
     let throttled = log_in_from(&api, 6, "olga", PASSWORD).await;
     throttled.problem(429, "too-many-attempts");
     assert!(throttled.headers[header::RETRY_AFTER].to_str().unwrap().parse::<u64>().unwrap() >= 1);
