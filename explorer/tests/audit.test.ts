@@ -15,7 +15,14 @@ story("proofs and records are verified in the browser, and an auditor reads the 
   async function post(path: string, data: object) {
     const response = await page.request.post(`${path}?wait=attested`, { data, headers: { Origin: url } });
     assert(response.ok(), await response.text());
-    return response.json();
+    const answer = await response.json();
+    // A proof needs more members than an attestation does. Until they have signed, proofs show an older state.
+    const proof = `/v1/transactions/${answer.id ?? answer.results[0].transaction.id}?proof=bundle`;
+    for (let tries = 0; !(await page.request.get(proof)).ok(); tries++) {
+      assert(tries < 300, `the node has no ${proof}`);
+      await page.waitForTimeout(200);
+    }
+    return answer;
   }
   const terms = { types: ["AEOS"], roles: ["importer"], valid_from: "2026-01-01" };
   await post("/v1/aeo/authorizations", { scheme: "duns", identifier: duns, number, ...terms });

@@ -22,6 +22,9 @@ const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 
 assert(BROWSER, "the tests need Chromium on the PATH");
 
+/** Query of a request that waits for its commit as long as the API allows. After the default of 10 s, it gets 202. */
+export const COMMITTED = "wait=committed&timeout_ms=30000";
+
 /** Text that must stay text wherever a page shows it. */
 export const MARKUP = `<img src=x onerror=alert(1)><b>{x}</b> & "Ñ"`;
 

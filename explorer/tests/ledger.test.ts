@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { methods } from "../src/pages/ledger/methods";
-import { inspect, login, press, see, story, unique } from "./browser";
+import { COMMITTED, inspect, login, press, see, story, unique } from "./browser";
 
 test("every method of every contract has a sentence", () => {
   const manifests = readdirSync("../contracts").filter((it) => existsSync(`../contracts/${it}/manifest.toml`));
@@ -20,7 +20,7 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
   const number = `PE-L-${unique().toUpperCase()}`;
   const operator = { scheme: "duns", identifier: String(Date.now()).slice(-9), number };
   async function post(path: string, data: object): Promise<string> {
-    const response = await page.request.post(`${path}?wait=committed`, { data, headers: { Origin: url } });
+    const response = await page.request.post(`${path}?${COMMITTED}`, { data, headers: { Origin: url } });
     assert(response.ok(), await response.text());
     return (await response.json()).id;
   }
@@ -81,7 +81,7 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
 
   await step("a rejected and an unknown transaction say so", async () => {
     const again = { data: { number, class: "examination" }, headers: { Origin: url } };
-    await page.request.post("/v1/aeo/authorizations/suspend?wait=committed", again);
+    await page.request.post(`/v1/aeo/authorizations/suspend?${COMMITTED}`, again);
     await page.goto("/ledger?status=rejected&member=pe-sunat&contract=aeo");
     await page.getByRole("row", { name: "Rejected" }).first().getByRole("link").first().click();
     await see(page, "Nothing was changed.");

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { encode } from "fast-png";
 import type { Page } from "playwright-core";
-import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { COMMITTED, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const [WIDTH, HEIGHT] = [1200, 480];
 /** A dense block hides an object. Their values differ by less than one step of 8 bits over the image's range. */
@@ -70,7 +70,7 @@ async function fileScan(page: Page): Promise<string> {
       view(Buffer.from(unique()), "png", 8),
     ],
   };
-  const { results } = await send(page, "POST", "/v1/records/reference-data?wait=committed", { records: [record] });
+  const { results } = await send(page, "POST", `/v1/records/reference-data?${COMMITTED}`, { records: [record] });
   assert.match(results[0].outcome, /filed|proposed/, JSON.stringify(results));
   return results[0].id;
 }
@@ -308,7 +308,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     async function approve(): Promise<void> {
       const { pending } = await (await supervisor.request.get("/v1/records/reference-data/pending")).json();
       const proposals = [{ id, proposal: pending.find((it: { id: string }) => it.id === id).proposal }];
-      await send(supervisor, "POST", "/v1/records/reference-data/approve?wait=committed", { proposals });
+      await send(supervisor, "POST", `/v1/records/reference-data/approve?${COMMITTED}`, { proposals });
     }
     await approve();
     await annotator.goto(`/images/cl-sna/${id}`);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { after } from "node:test";
 import type { Page, Route } from "playwright-core";
-import { inspect, login, NETWORK, press, see, SSO, story, unique } from "./browser";
+import { COMMITTED, inspect, login, NETWORK, press, see, SSO, story, unique } from "./browser";
 import { type Person, startProvider } from "./provider";
 
 assert(SSO?.issuer, "Peru's node needs the settings for single sign-on in tests/run.ts");
@@ -68,7 +68,7 @@ async function act(page: Page): Promise<{ id: string; pseudonym: string }> {
     identifier: String(Date.now()).slice(-9),
     number: `PE-S-${unique().toUpperCase()}`,
   };
-  const response = await page.request.post("/v1/aeo/authorizations?wait=committed", {
+  const response = await page.request.post(`/v1/aeo/authorizations?${COMMITTED}`, {
     data: { ...operator, types: ["AEOS"], roles: ["importer"], valid_from: "2026-01-01" },
     headers: { Origin: url },
   });

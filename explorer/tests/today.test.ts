@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Page } from "playwright-core";
-import { cli, inspect, MARKUP, NETWORK, press, see, story, unique } from "./browser";
+import { cli, COMMITTED, inspect, MARKUP, NETWORK, press, see, story, unique } from "./browser";
 
 const DAY_MS = 86_400_000;
 const EXAMPLE = "../schemas/records/aeo/examples/good/exporter.json";
 
 async function post(page: Page, path: string, data: object = {}): Promise<void> {
   const headers = { Origin: new URL(page.url()).origin };
-  const response = await page.request.post(`${path}?wait=committed`, { data, headers });
+  const response = await page.request.post(`${path}?${COMMITTED}`, { data, headers });
   assert(response.ok(), await response.text());
 }
 

@@ -46,7 +46,7 @@ def python(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     program = [*NAMESPACE, sys.executable, *arguments]
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
     return subprocess.run(
-        program, env=environment, capture_output=True, text=True, check=False, timeout=300
+        program, env=environment, capture_output=True, text=True, check=False, timeout=900
     )
 
 

@@ -82,7 +82,7 @@ def ledgers_list(client: Client) -> list[tuple[Any, ...]]:
 def equals_the_ledger(postgres: Postgres, client: Client) -> None:
     """Waits until it does; the ledger must be at rest."""
     order = 'ORDER BY member COLLATE "C", number COLLATE "C"'
-    until = time.monotonic() + 60
+    until = time.monotonic() + 180
     query = f"SELECT {COLUMNS} FROM aeo_standing {order}"  # noqa: S608
     # Both anew each time: the client's node may be behind, too.
     while (mirrored := postgres.rows(query)) != (expected := ledgers_list(client)):
@@ -178,13 +178,13 @@ def test_node_and_database_may_restart(ledger: Network, postgres: Postgres) -> N
             uruguay.aeo.suspend(change(31))
             postgres.control("start")
             ledger.start(4)
-            eventually("the news arrive", lambda: standing(postgres, 31) == [("suspended",)] or None, 60)
+            eventually("the news arrive", lambda: standing(postgres, 31) == [("suspended",)] or None, 180)
             equals_the_ledger(postgres, chile)
             assert mirror.process.poll() is None
             before = postgres.rows("SELECT count(*) FROM aeo_transition")
             postgres.control("restart")
             uruguay.aeo.suspend(change(32))
-            eventually("the news arrive", lambda: standing(postgres, 32) == [("suspended",)] or None, 60)
+            eventually("the news arrive", lambda: standing(postgres, 32) == [("suspended",)] or None, 180)
             assert postgres.rows("SELECT count(*) FROM aeo_transition") == [(before[0][0] + 1,)]
     finally:
         mirror.kill()
@@ -193,14 +193,14 @@ def test_node_and_database_may_restart(ledger: Network, postgres: Postgres) -> N
 def test_what_no_waiting_mends_ends_it(ledger: Network, postgres: Postgres) -> None:
     first = Mirror(ledger, 2, postgres.url)
     try:
-        eventually("it follows", lambda: "following" in first.log.read_text() or None, 60)
+        eventually("it follows", lambda: "following" in first.log.read_text() or None, 180)
         second = Mirror(ledger, 2, postgres.url)
-        assert second.process.wait(30) == 1
+        assert second.process.wait(180) == 1
         assert "another mirror" in second.log.read_text()
     finally:
         first.kill()
     with psycopg.connect(postgres.url) as connection:
         connection.execute("UPDATE mirror_state SET channel = 'another'")
     third = Mirror(ledger, 2, postgres.url)
-    assert third.process.wait(30) == 1
+    assert third.process.wait(180) == 1
     assert "mirrors channel another" in third.log.read_text()

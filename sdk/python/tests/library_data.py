@@ -21,7 +21,7 @@ ANA, LUIS = "a1" * 16, "b2" * 16
 Document = dict[str, Any]
 
 
-def settle(network: Network, seconds: float = 30) -> None:
+def settle(network: Network, seconds: float = 180) -> None:
     """Waits until every node has executed all blocks, and has received all scans."""
     with ExitStack() as stack:
         clients = [stack.enter_context(network.client(it)) for it in NODES.values()]

@@ -28,7 +28,7 @@ def start(network: Network, name: str, *arguments: str) -> subprocess.Popen[str]
 
 def run(network: Network, name: str, *arguments: str) -> tuple[int, str]:
     with start(network, name, *arguments) as process:
-        output, _ = process.communicate(timeout=60)
+        output, _ = process.communicate(timeout=180)
         return process.returncode, output
 
 

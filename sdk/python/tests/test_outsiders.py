@@ -41,7 +41,7 @@ def pem(key: Ed25519PublicKey) -> bytes:
 def ask(network: Network, path: str) -> httpx.Response:
     """What node 1 answers."""
     token = read_secret(network.token_file(1)).hex()
-    return httpx.get(network.url(1) + path, headers={"authorization": f"Bearer {token}"})
+    return httpx.get(network.url(1) + path, headers={"authorization": f"Bearer {token}"}, timeout=60)
 
 
 @pytest.fixture(scope="module", name="keys")
@@ -201,16 +201,19 @@ def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str) -
     assert "# witnesses = []" in text
     config.write_text(text.replace("# witnesses = []", f'witnesses = ["{witness}"]'))
     network.start(1)
+    quorum = 1 + len(NODES) // 2 + 1
 
     def cosigned() -> str | None:
         note = ask(network, "/tlog/checkpoint").text
-        return note if "witness.example" in note else None
+        # A node that has just started may have asked the witness before it had its peers' cosignatures.
+        return note if "witness.example" in note and len(parse_note(note).signatures) > quorum else None
 
-    note = parse_note(eventually("a cosigned checkpoint", cosigned))
+    # The node asks its witnesses once a minute.
+    note = parse_note(eventually("a cosigned checkpoint", cosigned, 180))
     policy = [line.split() for line in ask(network, "/tlog/policy").text.splitlines()]
     (log,) = [key for key in keys_of("log", policy) if key.key_id == note.signatures[0].key_id]
     witnesses = [parse_vkey(witness.split(maxsplit=1)[0]), *keys_of("witness", policy)]
-    result = verify_checkpoint(note, log, witnesses, quorum=1 + len(NODES) // 2 + 1)
+    result = verify_checkpoint(note, log, witnesses, quorum=quorum)
     assert result.ok, result
     assert "witness.example/w1" in result.witnesses
 

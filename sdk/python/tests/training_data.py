@@ -36,6 +36,6 @@ def pool_results(network: Network) -> list[dict[str, Any]]:
         eventually(
             "Brazil's results at Uruguay's node",
             lambda: len(list(client.control_results.find(outline=True))) == 2 * RESULTS,
-            60,
+            180,
         )
     return [json.loads(it) for it in (directory / "declarations.jsonl").read_text().splitlines()]

@@ -15,7 +15,7 @@ from pathlib import Path
 ID = r"[0-9a-f]{16,}|whsec_\S+"
 # Text that depends on timing: the signatures that a node has collected, the leader, and the age of a block.
 TIMING = re.compile(r"members \([a-z, -]+\)|Signed by [a-z, -]+, as of|leader(?= +\d)|\([\w. ]+ ago\)")
-PATIENCE_S = 60
+PATIENCE_S = 120
 
 
 def commands(page: str) -> list[tuple[str, str]]:
@@ -68,7 +68,7 @@ class Terminal:
         if background:
             self.jobs.append(self.start("exec " + command.removesuffix("&"), log))
         # Loading the samples takes 25 s on two idle cores, and minutes beside the Rust tests.
-        deadline, first = time.monotonic() + PATIENCE_S * (15 if background else 1), None
+        deadline, first = time.monotonic() + PATIENCE_S * (8 if background else 1), None
         while True:
             status = self.jobs[-1].poll() if background else self.wait(self.start(command, log))
             output = log.read_text().replace(self.address, "127.0.0.1")

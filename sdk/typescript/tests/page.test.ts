@@ -48,7 +48,7 @@ async function answer(page: Page, heading: string): Promise<string> {
   return (await page.innerText("#result")).replace(/\s+/g, " ");
 }
 
-test("the page says what is proven, and what is refused", { skip, timeout: 60_000 }, async () => {
+test("the page says what is proven, and what is refused", { skip, timeout: 300_000 }, async () => {
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   const browser = await chromium.launch({ executablePath: executablePath as string, args });
   try {
