@@ -76,7 +76,7 @@ async fn a_member_that_floods_through_every_node_slows_no_other_down() {
     }
     // An election may delay a few.
     waited.sort_unstable();
-    assert!(waited[waited.len() / 2] < Duration::from_secs(5), "another member waited: {waited:?}");
+    assert!(waited[waited.len() / 2] < Duration::from_secs(1), "another member waited: {waited:?}");
 
     // Each node took no more than the member's share, and the leader no more than that of all.
     let seconds = began.elapsed().as_secs() + 3;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use precinto_cluster_tests::{Author, LEARNER, Load, NODES, Network, VOTERS, audit, longest_pause};
 
 /// Longest time without a commit after the loss of one voter.
-const SERVICE_WITHIN: Duration = Duration::from_secs(30);
+const SERVICE_WITHIN: Duration = Duration::from_secs(10);
 
 /// Transactions before, during and after a loss: some dozens of blocks each.
 const SOME: usize = 40;

@@ -246,7 +246,7 @@ async fn ten_thousand_rows_are_imported() {
     let text = imported(&network, &file, &[]);
     let took = began.elapsed();
     assert!(text.contains(&format!("Imported {MANY} of {MANY} rows")), "{text}");
-    assert!(took < Duration::from_secs(600), "{took:?}: {text}");
+    assert!(took < Duration::from_secs(120), "{took:?}: {text}");
     let filter = ListFilter { member: Some("uy-dna".into()), ..ListFilter::default() };
     network.reached(2, network.status(1).await.as_of.height).await;
     let page = network.client(2).aeo_list(&filter, None, Some(100)).await.unwrap();
