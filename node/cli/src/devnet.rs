@@ -24,8 +24,8 @@ use super::{
     target::Target,
 };
 
-/// How long the nodes may take to elect a leader and answer.
-const READY_WITHIN: Duration = Duration::from_secs(30);
+/// How long the nodes may take to elect a leader and answer, on a busy machine. A node that exits is reported immediately.
+const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// How often a starting node is asked whether it is ready.
 const READY_POLL: Duration = Duration::from_millis(50);

@@ -28,7 +28,7 @@ T = TypeVar("T")
 _COUNT = itertools.count(1)
 
 
-def eventually(what: str, condition: Callable[[], T | None], seconds: float = 30.0) -> T:
+def eventually(what: str, condition: Callable[[], T | None], seconds: float = 180.0) -> T:
     """What a condition gives, once it gives anything."""
     until = time.monotonic() + seconds
     while not (found := condition()):
@@ -136,7 +136,7 @@ class Network:
             signer = Signer(seed, status.channel)
             until_ms = to_ms(status.time) + 24 * 60 * 60 * 1000
             args = [signer.public_key, sorted(roles), 0, until_ms, signer.possession(member)]
-            done = client.submit(client.sign(admin, "governance", "enrol", args), wait=20)
+            done = client.submit(client.sign(admin, "governance", "enrol", args), wait=30)
             assert done.status == "committed", done
         return signer
 
