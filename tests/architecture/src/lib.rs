@@ -1,2 +1,9 @@
-//! Tests of the house itself, in `tests/house`: what each crate may depend on, what the
-//! deterministic crates may not mention, and the shape of files. There is nothing to use here.
+//! Rules of the repository that no compiler checks. The tests are in `tests/house`.
+//!
+//! The library lists the public API of the Rust SDK, which the tests compare with the list of each release. It reads the
+//! sources with `syn`, so it needs neither a build of the crates nor a nightly rustdoc.
+
+mod api;
+mod modules;
+
+pub use api::{is_exhaustive_type, sdk_api};

@@ -4,6 +4,7 @@ mod cargo;
 mod dependencies;
 mod determinism;
 mod operation;
+mod rust_api;
 mod scripts;
 mod shape;
 mod sources;

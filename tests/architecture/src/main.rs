@@ -1,0 +1,17 @@
+//! Prints the public API of the Rust SDK in a checkout: the file `rust.txt` of a compatibility kit.
+
+use std::{
+    env,
+    io::{self, Write},
+    path::Path,
+};
+
+use anyhow::{Context, Result};
+
+fn main() -> Result<()> {
+    let checkout = env::args_os().nth(1).context("usage: precinto-rust-api CHECKOUT")?;
+    for line in precinto_architecture_tests::sdk_api(Path::new(&checkout))? {
+        writeln!(io::stdout(), "{line}")?;
+    }
+    Ok(())
+}

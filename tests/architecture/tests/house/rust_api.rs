@@ -1,0 +1,160 @@
+//! Rust programs that were written against a release still compile. Each kit in `tests/compat` lists its release's API.
+
+use std::{collections::BTreeSet, fs, path::PathBuf};
+
+use precinto_architecture_tests::{is_exhaustive_type, sdk_api};
+
+use crate::cargo::root;
+
+/// Lines of a release that need not hold, by their start.
+const EXEMPT: &[(&str, &str)] = &[
+    // These gained fields in f60a54c1, so both forms are released. CHANGELOG.md states the break.
+    ("8103445", "precinto_client::types::KeptRecord struct "),
+    ("8103445", "precinto_client::types::Reads struct "),
+    ("8103445", "precinto_client::types::RecordsAnswer struct "),
+];
+
+type Api = BTreeSet<String>;
+
+/// Returns the API of every release, by the name of its kit.
+fn releases() -> Vec<(String, Api)> {
+    let entries = fs::read_dir(root().join("tests/compat")).expect("the directory of the kits");
+    let kits = entries.map(|entry| entry.expect("a readable directory").path());
+    let read = |kit: PathBuf| {
+        let file = kit.join("rust.txt");
+        let text = fs::read_to_string(&file).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
+        let name = kit.file_name().expect("a directory has a name").to_string_lossy().into_owned();
+        (name, text.lines().map(str::to_owned).collect())
+    };
+    let releases: Vec<_> = kits.filter(|it| it.join("expected.json").exists()).map(read).collect();
+    assert!(releases.len() >= 2, "the kits are not where this test looks");
+    releases
+}
+
+fn new_exhaustive_types<'a>(released: &Api, now: &'a Api) -> Vec<&'a String> {
+    let path = |line: &str| line.split(' ').next().map(str::to_owned);
+    let known: BTreeSet<_> = released.iter().map(|line| path(line)).collect();
+    now.iter().filter(|line| is_exhaustive_type(line) && !known.contains(&path(line))).collect()
+}
+
+#[test]
+fn the_api_of_every_release_still_exists() {
+    let now = sdk_api(&root()).unwrap();
+    for (release, released) in releases() {
+        let mut lost: Vec<&String> = released.difference(&now).collect();
+        for (_, start) in EXEMPT.iter().filter(|(kit, _)| *kit == release) {
+            let found = lost.iter().position(|line| line.starts_with(start));
+            lost.remove(found.unwrap_or_else(|| panic!("{release} needs no exemption: {start}")));
+        }
+        assert!(lost.is_empty(), "released in {release}, and now changed or missing: {lost:#?}");
+    }
+}
+
+#[test]
+fn new_public_types_are_non_exhaustive() {
+    let released = releases().into_iter().flat_map(|(_, api)| api).collect();
+    let now = sdk_api(&root()).unwrap();
+    let new = new_exhaustive_types(&released, &now);
+    assert!(new.is_empty(), "these new types need #[non_exhaustive]: {new:#?}");
+}
+
+const SAMPLE: &str = r#"
+    mod inner {
+        pub struct Closed { pub a: u8 }
+        pub struct Private { pub b: u8, c: u8 }
+        #[derive(Clone, Debug)]
+        pub enum Choice { One { d: u8 }, Two(u8) }
+        #[non_exhaustive]
+        pub enum Growing { First }
+    }
+    mod methods {
+        use crate::Closed;
+        impl Closed { pub fn get(&self, name: &str) -> core::primitive::u8 { 0 } fn own() {} }
+    }
+    pub mod codes { named! { pub enum Code { A = 0, "a"; } } }
+    pub use inner::{Choice, Closed, Growing, Private};
+    pub trait Port { fn read(&self); }
+"#;
+
+/// Returns the API of an SDK whose crates consist of `source`.
+fn api_of(source: &str) -> anyhow::Result<Api> {
+    let checkout = tempfile::tempdir()?;
+    for name in ["client", "contract", "protocol"] {
+        let src = checkout.path().join("sdk").join(name).join("src");
+        fs::create_dir_all(&src)?;
+        fs::write(src.join("lib.rs"), source)?;
+    }
+    sdk_api(checkout.path())
+}
+
+fn changed(from: &str, to: &str) -> Api {
+    assert!(SAMPLE.contains(from), "{from}");
+    api_of(&SAMPLE.replace(from, to)).unwrap()
+}
+
+#[test]
+fn a_breaking_change_removes_a_line() {
+    let released = api_of(SAMPLE).unwrap();
+    for (from, to) in [
+        ("pub a: u8", "pub a: u8, pub z: u8"),
+        ("pub a: u8", "pub a: u8, z: u8"),
+        ("pub a: u8", "pub a: u16"),
+        ("pub b: u8, ", ""),
+        ("pub struct Closed", "#[non_exhaustive] pub struct Closed"),
+        ("Two(u8)", "Two(u8), Three"),
+        (", Two(u8)", ""),
+        ("Two(u8)", "Two(u8, u8)"),
+        ("d: u8", "d: u8, z: u8"),
+        ("First", "Second"),
+        (r#""a";"#, r#""a"; B = 1, "b";"#),
+        ("Clone, ", ""),
+        ("pub fn get", "pub(crate) fn get"),
+        ("name: &str", "name: &str, more: u8"),
+        ("Choice, Closed", "Closed"),
+        ("pub mod codes", "mod codes"),
+        ("fn read(&self);", "fn read(&self); fn write(&self);"),
+    ] {
+        assert!(!released.is_subset(&changed(from, to)), "{from} -> {to}");
+    }
+}
+
+#[test]
+fn a_compatible_change_removes_no_line() {
+    let released = api_of(SAMPLE).unwrap();
+    for (from, to) in [
+        ("c: u8", "c: u16, pub z: u8"),
+        ("First", "First, Second"),
+        ("fn own() {}", "pub fn other() {}"),
+        ("name: &str", "renamed: &str,"),
+        ("core::primitive::u8", "u8"),
+        ("inner", "moved"),
+        ("fn read(&self);", "fn read(&self); fn write(&self) {}"),
+    ] {
+        assert!(released.is_subset(&changed(from, to)), "{from} -> {to}");
+    }
+}
+
+#[test]
+fn only_a_new_type_that_cannot_grow_is_reported() {
+    let released = api_of(SAMPLE).unwrap();
+    for (added, reported) in [
+        ("pub struct New { pub a: u8 }", true),
+        ("pub struct New<T>(pub T);", true),
+        ("pub enum New { A }", true),
+        (r#"named! { pub enum New { A = 0, "a"; } }"#, true),
+        (r#"named! { #[non_exhaustive] pub enum New { A = 0, "a"; } }"#, false),
+        ("#[non_exhaustive] pub struct New { pub a: u8 }", false),
+        ("pub struct New { a: u8 }", false),
+        ("pub(crate) enum New { A }", false),
+    ] {
+        let now = api_of(&format!("{SAMPLE} {added}")).unwrap();
+        assert_eq!(!new_exhaustive_types(&released, &now).is_empty(), reported, "{added}");
+    }
+}
+
+#[test]
+fn names_that_cannot_be_listed_are_an_error() {
+    for hidden in ["mod inner {} pub use inner::*;", "define! { Name }"] {
+        assert!(api_of(hidden).unwrap_err().to_string().contains("cannot list"), "{hidden}");
+    }
+}
