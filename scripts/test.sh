@@ -37,7 +37,6 @@ together() {
 
 rust_and_typescript() {
   stage "main workspace" env RUST_TEST_THREADS=$(($(nproc) + 1)) cargo test --workspace
-  stage "contracts workspace" cargo test --workspace --manifest-path contracts/Cargo.toml
   stage "TypeScript" scripts/typescript.sh
 }
 python_packages() { stage "Python" scripts/python.sh; }

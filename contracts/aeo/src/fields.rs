@@ -74,18 +74,3 @@ pub(crate) fn check_distance(now_ms: u64, effective_ms: u64) -> Result<()> {
         "effective_ms: must be within 366 days of ledger time (Unix time in milliseconds)",
     ))
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn references_at_their_limits() {
-        for good in ["", "RG 12/2026-a.1", &"a".repeat(64)] {
-            assert_eq!(check_reference(&good.replace(' ', "-")), Ok(()), "{good}");
-        }
-        for bad in ["a b", "a_b", "é", "a\n", &"a".repeat(65)] {
-            assert!(check_reference(bad).is_err(), "{bad}");
-        }
-    }
-}

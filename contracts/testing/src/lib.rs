@@ -37,18 +37,24 @@ pub fn on_both<C: Contract + 'static>(name: &'static str, test: impl Fn(MockLedg
     test(MockLedger::new(Built(name)));
 }
 
-/// Makes two tests of each named function of a ledger: one on the caller's `crate::native()`, one on
-/// its `crate::wasm()`.
+/// Creates two tests from each named function of a ledger: one on `native()`, and one on `wasm()`.
+///
+/// The list starts with `in crate::module;`, the module that defines these two functions. The default is the crate's root.
 #[macro_export]
 #[allow(clippy::crate_in_macro_def, reason = "the two functions are the calling crate's")]
 macro_rules! native_and_wasm {
-    ($($test:ident),+ $(,)?) => {
+    (in $module:path; $($test:ident),+ $(,)?) => {
         mod native {
-            $(#[test] fn $test() { super::$test(crate::native()); })+
+            use $module as ledgers;
+            $(#[test] fn $test() { super::$test(ledgers::native()); })+
         }
         mod wasm {
-            $(#[test] fn $test() { super::$test(crate::wasm()); })+
+            use $module as ledgers;
+            $(#[test] fn $test() { super::$test(ledgers::wasm()); })+
         }
+    };
+    ($($test:ident),+ $(,)?) => {
+        $crate::native_and_wasm!(in crate; $($test),+);
     };
 }
 

@@ -100,6 +100,8 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-checkers", Some(&[PROTOCOL, "precinto-consensus"])),
     (MUTATION, Some(&[])),
     ("precinto-cluster-tests", None),
+    ("precinto-contract-testing", Some(&[CONTRACT, PROTOCOL, "precinto-vm"])),
+    ("precinto-contract-tests", None),
     ("precinto-simulation", None),
     ("precinto-fuzzing", None),
     ("precinto-load", None),
@@ -108,7 +110,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-steps", None),
 ];
 
-/// The same for the contracts' workspace. `testing` runs modules in the node's engine.
+/// The same for the contracts' workspace.
 const CONTRACTS: &[(&str, Option<&[&str]>)] = &[
     ("precinto-aeo", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-aeo-details", Some(&[CONTRACT, PROTOCOL, NOTARY])),
@@ -124,7 +126,6 @@ const CONTRACTS: &[(&str, Option<&[&str]>)] = &[
     ("precinto-probe", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-reference-data", Some(&[CONTRACT, PROTOCOL, NOTARY])),
     ("precinto-reference-tables", Some(&[CONTRACT, PROTOCOL])),
-    ("precinto-contract-testing", Some(&[CONTRACT, PROTOCOL, "precinto-vm"])),
 ];
 
 /// Never behind these crates, at any distance: they are the same on every node because nothing

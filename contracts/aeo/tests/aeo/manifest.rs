@@ -1,7 +1,0 @@
-//! The manifest lists methods that the contract has.
-
-#[test]
-fn the_contract_knows_every_method_of_its_manifest() {
-    let manifest = include_str!("../../manifest.toml");
-    precinto_contract_testing::check_manifest::<aeo::Aeo>(manifest);
-}

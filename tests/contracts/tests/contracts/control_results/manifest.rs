@@ -1,0 +1,7 @@
+//! The manifest lists methods that the contract has.
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../../../../../contracts/control-results/manifest.toml");
+    precinto_contract_testing::check_manifest::<control_results::ControlResults>(manifest);
+}

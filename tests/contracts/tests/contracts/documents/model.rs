@@ -1,0 +1,216 @@
+//! Random calls against naive models: one remembers who was given a title last, the other where each
+//! single piece of goods is.
+
+use documents::code;
+use precinto_contract::testing::MockLedger;
+use precinto_protocol::documents::{
+    DocumentPage, HeldQuery, Movement, Revoke, RevokeReason, carnet::ON_ITS_WAY, title::ISSUER,
+};
+use proptest::prelude::*;
+
+use super::{
+    BR, CL, UY, ask, bill, carnet,
+    carnets::{moved, places},
+    date, document, file, key, native, officer,
+    titles::{surrender, transfer},
+    wasm,
+};
+
+const TRADERS: std::ops::Range<u8> = 1..4;
+
+/// What is tried with one of two titles. Numbers are counted from the right one.
+#[derive(Clone, Debug)]
+enum Step {
+    Transfer { from: u8, to: u8, off: i32 },
+    Surrender { from: u8, off: i32 },
+    Revoke,
+}
+
+fn steps() -> impl Strategy<Value = Vec<(u8, Step)>> {
+    let off = || prop_oneof![6 => Just(0), 1 => -1..2_i32];
+    let step = prop_oneof![
+        20 => (TRADERS, TRADERS, off())
+            .prop_map(|(from, to, off)| Step::Transfer { from, to, off }),
+        2 => (TRADERS, off()).prop_map(|(from, off)| Step::Surrender { from, off }),
+        1 => Just(Step::Revoke),
+    ];
+    prop::collection::vec((1..3_u8, step), 0..40)
+}
+
+/// A title: every holder in turn, and what ended it.
+struct Held {
+    holders: Vec<[u8; 32]>,
+    ended: Option<&'static str>,
+}
+
+impl Held {
+    fn try_to_give(&mut self, from: u8, to: [u8; 32], number: i32) -> Option<&'static str> {
+        if self.ended.is_some() {
+            return self.ended;
+        }
+        if number != self.holders.len() as i32 {
+            return Some(code::STALE_TRANSFER);
+        }
+        if self.holders.last() != Some(&key(from)) {
+            return Some(code::NOT_THE_HOLDER);
+        }
+        self.holders.push(to);
+        None
+    }
+}
+
+fn check_titles(mut ledger: MockLedger, steps: Vec<(u8, Step)>) -> Result<(), TestCaseError> {
+    let mut titles = [1, 2].map(|_| Held { holders: vec![key(1)], ended: None });
+    for number in [1, 2] {
+        let args = bill(&ledger, file(number), 1);
+        ledger.call(&officer(UY), "issue", &args).expect("issued");
+    }
+    for (number, step) in steps {
+        let title = &mut titles[usize::from(number) - 1];
+        let next = |off: i32| title.holders.len() as i32 + off;
+        let (expected, result) = match step {
+            Step::Transfer { from, to, off } => {
+                let next = next(off);
+                let expected = title.try_to_give(from, key(to), next);
+                (expected, transfer(&mut ledger, file(number), from, to, next as u32))
+            }
+            Step::Surrender { from, off } => {
+                let next = next(off);
+                let expected = title.try_to_give(from, ISSUER, next);
+                if expected.is_none() {
+                    title.ended = Some(code::DOCUMENT_SURRENDERED);
+                }
+                (expected, surrender(&mut ledger, file(number), from, next as u32))
+            }
+            Step::Revoke => {
+                let expected = title.ended;
+                title.ended = title.ended.or(Some(code::DOCUMENT_REVOKED));
+                let args = Revoke { document: file(number), reason: RevokeReason::Order };
+                (expected, ledger.call(&officer(UY), "revoke", &args))
+            }
+        };
+        let refusal = result.err().map(|it| it.code);
+        prop_assert_eq!(refusal.as_deref(), expected);
+        check_holders(&ledger, &titles)?;
+    }
+    Ok(())
+}
+
+/// Each title has exactly one holder, in its document and in the index by holder.
+fn check_holders(ledger: &MockLedger, titles: &[Held]) -> Result<(), TestCaseError> {
+    for (number, title) in (1..).zip(titles) {
+        let expected = *title.holders.last().expect("always one");
+        let recorded = document(ledger, file(number)).title.expect("a title");
+        prop_assert_eq!(recorded.holder, expected);
+        let holds = |holder: &[u8; 32]| {
+            let query = HeldQuery { holder: *holder, after: vec![], limit: 100 };
+            let held: DocumentPage = ask(ledger, "held", &query);
+            held.items.iter().any(|it| it.digest == file(number))
+        };
+        let holders: Vec<_> = TRADERS.map(key).filter(holds).collect();
+        let expected: Vec<_> = Some(expected).into_iter().filter(|it| *it != ISSUER).collect();
+        prop_assert_eq!(holders, expected);
+    }
+    Ok(())
+}
+
+/// Pieces of item 1 and item 2.
+const LISTED: [u32; 2] = [5, 2];
+
+type Crossing = (Movement, &'static str, Vec<(u32, u32)>);
+
+fn crossings() -> impl Strategy<Value = Vec<Crossing>> {
+    let movement = prop::sample::select(Movement::ALL);
+    let abroad = prop::sample::select(vec![BR, CL]);
+    let goods = prop_oneof![
+        (1..4_u32).prop_map(|pieces| vec![(1, pieces)]),
+        (1..3_u32, 1..3_u32).prop_map(|(one, two)| vec![(1, one), (2, two)]),
+    ];
+    prop::collection::vec((movement, abroad, goods), 0..60)
+}
+
+/// Moves single pieces; how many there are if those are too few.
+fn carry(
+    pieces: &mut [Vec<&'static str>],
+    from: &str,
+    to: &'static str,
+    goods: &[(u32, u32)],
+) -> Result<(), usize> {
+    for &(item, wanted) in goods {
+        let of_item = &mut pieces[item as usize - 1];
+        let there = of_item.iter().filter(|place| **place == from).count();
+        if there < wanted as usize {
+            return Err(there);
+        }
+        let moving = of_item.iter_mut().filter(|place| **place == from).take(wanted as usize);
+        moving.for_each(|place| *place = to);
+    }
+    Ok(())
+}
+
+fn check_goods(mut ledger: MockLedger, crossings: Vec<Crossing>) -> Result<(), TestCaseError> {
+    ledger.call(&officer(UY), "issue", &carnet(file(1), &LISTED)).expect("issued");
+    let mut pieces: Vec<Vec<&str>> = LISTED.map(|count| vec![UY; count as usize]).into();
+    for (movement, abroad, goods) in crossings {
+        let (member, from, to, none, few) = match movement {
+            Movement::Export => {
+                (UY, UY, ON_ITS_WAY, code::EXPORT_EXCEEDS_LIST, code::EXPORT_EXCEEDS_LIST)
+            }
+            Movement::Import => {
+                let codes = (code::IMPORT_BEFORE_EXPORT, code::IMPORT_EXCEEDS_EXPORT);
+                (abroad, ON_ITS_WAY, abroad, codes.0, codes.1)
+            }
+            Movement::ReExport => {
+                let codes = (code::RE_EXPORT_BEFORE_IMPORT, code::RE_EXPORT_EXCEEDS_IMPORT);
+                (abroad, abroad, ON_ITS_WAY, codes.0, codes.1)
+            }
+            Movement::ReImport => {
+                let codes = (code::RE_IMPORT_BEFORE_EXPORT, code::RE_IMPORT_EXCEEDS_EXPORT);
+                (UY, ON_ITS_WAY, UY, codes.0, codes.1)
+            }
+        };
+        let mut after = pieces.clone();
+        let expected = match carry(&mut after, from, to, &goods) {
+            Ok(()) => {
+                pieces = after;
+                None
+            }
+            Err(0) => Some(none),
+            Err(_) => Some(few),
+        };
+        let result = moved(&mut ledger, member, movement, date("2026-01-01"), &goods);
+        let refusal = result.err().map(|it| it.code);
+        prop_assert_eq!(refusal.as_deref(), expected);
+        for (place, stock) in places(&ledger, file(1)) {
+            let there = |of: &Vec<&str>| of.iter().filter(|it| **it == place).count() as u32;
+            prop_assert_eq!(stock, pieces.iter().map(there).collect::<Vec<_>>(), "{}", place);
+        }
+    }
+    Ok(())
+}
+
+proptest! {
+    #[test]
+    fn a_title_has_one_holder_always(steps in steps()) {
+        check_titles(native(), steps)?;
+    }
+
+    #[test]
+    fn each_piece_is_in_one_place_always(crossings in crossings()) {
+        check_goods(native(), crossings)?;
+    }
+}
+
+proptest! {
+    // Each call is an instance of its own: fewer cases keep the test short.
+    #![proptest_config(ProptestConfig::with_cases(24))]
+    #[test]
+    fn the_module_keeps_titles_as_the_model(steps in steps()) {
+        check_titles(wasm(), steps)?;
+    }
+
+    #[test]
+    fn the_module_keeps_goods_as_the_model(crossings in crossings()) {
+        check_goods(wasm(), crossings)?;
+    }
+}

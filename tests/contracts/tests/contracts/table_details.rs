@@ -1,0 +1,46 @@
+//! What is special about the details of reference tables; all else is tested with the contract `control-results`.
+
+use precinto_contract::testing::{MockLedger, signer};
+use precinto_contract_testing::{Built, native_and_wasm};
+use precinto_protocol::{
+    cbor,
+    hash::Hash,
+    identity::Role,
+    records::{Notarize, RecordId, RecordQuery, TableFacts, Version},
+    tables::TableKind,
+};
+use table_details::TableDetails;
+
+fn native() -> MockLedger {
+    MockLedger::native::<TableDetails>()
+}
+
+fn wasm() -> MockLedger {
+    MockLedger::new(Built("table-details"))
+}
+
+native_and_wasm!(in crate::table_details; everybody_knows_only_the_kind);
+
+fn everybody_knows_only_the_kind(mut ledger: MockLedger) {
+    let id = RecordId([1; 16]);
+    let facts = TableFacts { kind: TableKind::Nomenclature };
+    let stated = Notarize {
+        id,
+        commitment: Hash([1; 32]),
+        schema: Hash([2; 32]),
+        tags: Vec::new(),
+        facts: facts.clone(),
+        approved_by: None,
+    };
+    ledger.call(&[signer("uy-dna", &[Role::Officer])], "notarize", &stated).unwrap();
+    let query = RecordQuery { member: "uy-dna".into(), id };
+    let found = ledger.query("record", &query).unwrap();
+    let found: Option<Version<TableFacts>> = cbor::decode(&found).unwrap();
+    assert_eq!(found.map(|it| it.facts), Some(facts));
+}
+
+#[test]
+fn the_contract_knows_every_method_of_its_manifest() {
+    let manifest = include_str!("../../../../contracts/table-details/manifest.toml");
+    precinto_contract_testing::check_manifest::<TableDetails>(manifest);
+}
