@@ -20,7 +20,7 @@ verify-proposal: ## rebuild the modules and compare them with a proposal (PROPOS
 build: ## build everything that the tests need
 	@scripts/build.sh
 
-run: ## build the node and run the development network until Ctrl-C
+run: ## build the node and run the development network until Ctrl-C (RELEASE=1 for speed trials)
 	@scripts/run.sh
 
 package: ## build the Debian package and the Python wheel into dist/ (BINARY=path skips the build)

@@ -1,20 +1,29 @@
 #!/usr/bin/env bash
-# Builds an optimized node and runs the development network until Ctrl-C.
+# Builds the node and runs the development network until Ctrl-C.
+#
+#   RELEASE=1    use the release profile, as speed trials need; the default is the build that the tests use
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh
+case "${RELEASE:-0}" in
+0) profile=dev output=debug minutes=15 ;;
+1) profile=release output=release minutes=45 ;;
+*)
+  echo "run: RELEASE must be 0 or 1, not '$RELEASE'" >&2
+  exit 2
+  ;;
+esac
+echo "run: the first build takes about $minutes minutes on two cores; later builds compile only what changed"
+scripts/build.sh --profile "$profile" --bin precinto
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
-scripts/build-contracts.sh
-scripts/build-explorer.sh
-# With --package instead of --workspace, the dependencies would get other features than in the tests, and compile twice.
-cargo build --config .cargo/run.toml --workspace --bin precinto
 
-# The next test build replaces debug/precinto. The rename leaves a running copy intact.
+# The network runs from a copy, which later builds do not replace. The rename leaves a running copy intact.
+built="$CARGO_TARGET_DIR/$output/precinto"
 bin="$CARGO_TARGET_DIR/run"
-if ! cmp --silent "$CARGO_TARGET_DIR/debug/precinto" "$bin/precinto"; then
-  install -D "$CARGO_TARGET_DIR/debug/precinto" "$bin/precinto.$$"
+if ! cmp --silent "$built" "$bin/precinto"; then
+  install -D "$built" "$bin/precinto.$$"
   mv "$bin/precinto.$$" "$bin/precinto"
 fi
 PATH="$bin:$PATH"
+echo "run: starting the network with the $profile build"
 exec precinto network run --config network-configs/dev.toml --dir "${PRECINTO_DIR:-network}" --samples

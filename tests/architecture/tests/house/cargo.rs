@@ -92,6 +92,20 @@ pub(crate) fn closure_alone(package: &str, leaves: &[&str]) -> BTreeSet<String> 
     lines.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
 }
 
+/// Returns each package that the workspace builds with these kinds of dependencies, with its features.
+pub(crate) fn features(edges: &str) -> BTreeSet<String> {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--locked", "--offline", "--workspace", "--edges", edges])
+        // Without a target, the tree merges a build dependency with the same package in the product.
+        .args(["--prefix=none", "--format={p} {f}", "--target", &host()])
+        .current_dir(root())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).expect("cargo writes text");
+    lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
 /// The package of an edge of the graph, unless only tests use it.
 fn needed(edge: &Value) -> Option<&str> {
     let normal = list(&edge["dep_kinds"]).any(|kind| kind["kind"] != "dev");
