@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test lint simulate mutations properties chaos fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -29,10 +29,13 @@ package: ## build the Debian package and the Python wheel into dist/ (BINARY=pat
 deployment-test: ## follow docs/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
 	@tests/deployment/run.sh
 
-test: ## run all tests
-	@scripts/test.sh
+test: ## run all tests (STAGES="cluster python" selects stages)
+	@scripts/test.sh $(STAGES)
 
-lint: ## check formatting, clippy, licences and advisories
+check: ## run the linters and the tests that start no network
+	@scripts/check.sh
+
+lint: ## check formatting, style, types, licences and advisories
 	@scripts/lint.sh
 
 mutations: ## check that simulation finds every deliberate bug

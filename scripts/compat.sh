@@ -12,9 +12,7 @@ if [ ! -x "$binary" ]; then
 fi
 
 venv="$(scripts/python.sh --venv | tail -n 1)"
-export PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true COMPAT_MODULES="$CARGO_TARGET_DIR/compat-modules"
-"$venv/bin/ruff" format --quiet --check tests/compat
-"$venv/bin/ruff" check --quiet tests/compat
+export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/compat-modules"
 
 status=0
 # Without any kit, the unexpanded pattern fails both checks.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Format, clippy with warnings as errors, and licences and advisories of dependencies.
+# Formatting, linters and type checks of all languages, and the licences and advisories of dependencies.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/setup.sh lint
@@ -10,8 +10,10 @@ scripts/setup.sh lint
 
 for manifest in Cargo.toml contracts/Cargo.toml; do
   cargo fmt --all --check --manifest-path "$manifest"
-  cargo clippy --workspace --all-targets --manifest-path "$manifest" -- -D warnings
+  cargo clippy --quiet --workspace --all-targets --manifest-path "$manifest" -- -D warnings
 done
+
+scripts/python.sh --lint
 
 # The golden vectors against the programs that wrote them from docs/FORMATS.md.
 venv="$(scripts/python.sh --venv | tail -n 1)"

@@ -2,8 +2,9 @@
 # Checks and tests what is written in Python: sdk/python, and examples that use it. Real networks are
 # started from the built program.
 #
-#   python.sh              everything; arguments go to pytest, and leave out the tests of training
+#   python.sh              runs all tests except those of training; arguments go to pytest
 #   python.sh --training   only tests the extra `training`; further arguments go to pytest
+#   python.sh --lint       only checks formatting, style, types and the wheel
 #   python.sh --venv       only makes the environment and prints where it is
 #   python.sh --measure    measures a list of 10,000 authorizations instead
 set -euo pipefail
@@ -44,6 +45,20 @@ test_training() {
     -c pyproject.toml -p no:cacheprovider tests/test_training.py "$@"
 }
 
+# Runs in sdk/python.
+lint() {
+  local paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/{compat,deployment})
+  "$venv/bin/ruff" format --quiet --check "${paths[@]}"
+  "$venv/bin/ruff" check --quiet "${paths[@]}"
+  "$venv/bin/mypy" --cache-dir "$venv/mypy"
+  # The package as it would be published: whole, and with its types.
+  built="$(mktemp -d)"
+  trap 'rm -rf "$built"' EXIT
+  "$venv/bin/python" -m hatchling build --target wheel --directory "$built" >/dev/null
+  # Not into `grep -q`: it closes the pipe at the first match, and the list fails for that.
+  [[ "$("$venv/bin/python" -m zipfile --list "$built"/*.whl)" == *precinto/py.typed* ]]
+}
+
 scripts/setup.sh python
 make_venv "$venv" sdk/python/requirements-dev.txt python3
 if [ "${1:-}" = --venv ]; then
@@ -51,27 +66,16 @@ if [ "${1:-}" = --venv ]; then
   exit
 fi
 
-scripts/build.sh
+[ "${1:-}" = --lint ] || scripts/build.sh
 # Nothing is left in the clone.
 export PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true
 cd sdk/python
-if [ "${1:-}" = --measure ]; then
+case "${1:-}" in
+--measure)
   tests=../../examples/postgres-mirror/tests
   PYTHONPATH="src:tests:$tests" exec "$venv/bin/python" "$tests/measure.py"
-fi
-if [ "${1:-}" = --training ]; then
-  test_training "${@:2}"
-  exit
-fi
-paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/deployment)
-"$venv/bin/ruff" format --quiet --check "${paths[@]}"
-"$venv/bin/ruff" check --quiet "${paths[@]}"
-"$venv/bin/mypy" --cache-dir "$venv/mypy"
-# The package as it would be published: whole, and with its types.
-built="$(mktemp -d)"
-trap 'rm -rf "$built"' EXIT
-"$venv/bin/python" -m hatchling build --target wheel --directory "$built" >/dev/null
-# Not into `grep -q`: it closes the pipe at the first match, and the list fails for that.
-[[ "$("$venv/bin/python" -m zipfile --list "$built"/*.whl)" == *precinto/py.typed* ]]
-"$venv/bin/python" -m pytest -q -c pyproject.toml -p no:cacheprovider "$@"
-[ $# -gt 0 ] || test_training
+  ;;
+--training) test_training "${@:2}" ;;
+--lint) lint ;;
+*) "$venv/bin/python" -m pytest -q -c pyproject.toml -p no:cacheprovider "$@" ;;
+esac

@@ -18,6 +18,8 @@ ADDRESS = new_address()
 RUN = re.search(r"^exec (.*)", (ROOT / "scripts/run.sh").read_text(), re.DOTALL | re.MULTILINE)[1].strip()
 RUNNING = "... The network is running. ..."
 
+pytestmark = pytest.mark.network
+
 
 def terminal_in(clone):
     """Returns a terminal in a directory that has the files to which the pages refer."""

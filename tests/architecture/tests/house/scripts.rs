@@ -34,16 +34,67 @@ fn a_failed_installation_fails_its_script() {
     }
 }
 
+/// Replaces the build, the stages' scripts, `cargo` and `npm` with scripts that append their command to the file `calls`,
+/// and fail if that command matches `$FAILING`. `cargo metadata` lists three test targets.
+const RECORD_CALLS: &str = r#"mkdir bin && PATH=$PWD/bin:$PATH
+for it in bin/{cargo,npm} scripts/{build,compat,lint,python,typescript}.sh tests/security/schemathesis.sh; do
+  cat >$it <<'END' && chmod +x $it
+#!/bin/bash
+echo "${0##*/} $*" >>calls
+target() { echo "{\"kind\": [\"test\"], \"name\": \"$1\"}"; }
+[ "$1" != metadata ] || echo "{\"packages\": [{\"targets\": [$(target api), $(target cluster), $(target new)]}]}"
+[[ "${0##*/} $*" != $FAILING ]]
+END
+done"#;
+
 #[test]
 fn a_failure_in_any_concurrent_stage_fails_the_tests() {
-    let stages =
-        "scripts/python.sh scripts/typescript.sh scripts/compat.sh tests/security/schemathesis.sh";
-    for failing in stages.split(' ').chain(["nothing"]) {
-        let output = run(&format!(
-            "for it in scripts/build.sh {stages}; do echo true >$it; done; echo false >{failing}
-            mkdir bin && ln -s /bin/true bin/cargo && ln -s /bin/true bin/npm && PATH=$PWD/bin:$PATH scripts/test.sh"
-        ));
-        assert_eq!(output.status.success(), failing == "nothing", "{failing}");
+    for (script, failing) in [
+        ("test", "python.sh "),
+        ("test", "python.sh --training"),
+        ("test", "typescript.sh *"),
+        ("test", "compat.sh *"),
+        ("test", "schemathesis.sh *"),
+        ("test", "npm *"),
+        ("test", "cargo metadata *"),
+        ("test", "cargo * --lib *"),
+        ("test", "cargo * --doc"),
+        ("test", "cargo * cluster"),
+        ("test", "cargo * rounds"),
+        ("test", "cargo * worlds"),
+        ("test", "build.sh *"),
+        ("test", "nothing"),
+        ("check", "lint.sh *"),
+        ("check", "cargo * --lib *"),
+        ("check", "nothing"),
+    ] {
+        let output = run(&format!("{RECORD_CALLS}\nFAILING='{failing}' scripts/{script}.sh"));
+        assert_eq!(output.status.success(), failing == "nothing", "{script}: {failing}");
+    }
+}
+
+#[test]
+fn every_rust_test_target_runs_in_one_stage() {
+    let output = run(&format!("{RECORD_CALLS}\nscripts/test.sh >/dev/null && cat calls"));
+    let calls = String::from_utf8_lossy(&output.stdout).replace("--test=", "--test ");
+    for target in ["api", "cluster", "new"] {
+        assert_eq!(calls.matches(&format!("--test {target}")).count(), 1, "{target}: {calls}");
+    }
+}
+
+#[test]
+fn make_run_selects_the_profile_and_prints_errors_without_downloads() {
+    let cargo = r#"echo true | tee scripts/build-{contracts,explorer}.sh >/dev/null
+        cargo() { printf '%s\n' '  Downloaded a v1.0.0' '   Compiling a v1.0.0' "error: $*" >&2; return 1; }
+        export -f cargo"#;
+    for (release, shown) in [
+        ("", "error: build --workspace --profile dev --bin precinto\n"),
+        ("1", "error: build --workspace --profile release --bin precinto\n"),
+        ("yes", "run: RELEASE must be 0 or 1, not 'yes'\n"),
+    ] {
+        let output = run(&format!("{cargo}\nRELEASE={release} scripts/run.sh"));
+        assert!(!output.status.success());
+        assert_eq!(String::from_utf8_lossy(&output.stderr), shown);
     }
 }
 

@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# The quick check before a commit: formatting, lint, and the tests that start no network of nodes.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+scripts/setup.sh lint ops python typescript
+# shellcheck source=scripts/env.sh
+. scripts/env.sh
+# shellcheck source=scripts/skips.sh
+. scripts/skips.sh
+# shellcheck source=scripts/stages.sh
+. scripts/stages.sh
+
+build_tests
+run_stages 2 rust lint python_without_network typescript doctests
+report_skips
