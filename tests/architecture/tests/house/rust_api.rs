@@ -89,7 +89,7 @@ fn api_of(source: &str) -> anyhow::Result<Api> {
 
 fn changed(from: &str, to: &str) -> Api {
     assert!(SAMPLE.contains(from), "{from}");
-    api_of(&SAMPLE.replace(from, to)).unwrap()
+    api_of(&SAMPLE.replace(from, to)).expect("the changed sample is valid Rust")
 }
 
 #[test]
