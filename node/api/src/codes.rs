@@ -177,6 +177,8 @@ pub const GOVERNANCE_NOT_ENABLED: &str = "governance-not-enabled";
 pub const MODULE_REFUSED: &str = "module-refused";
 /// Some nodes are offline, or cannot execute protocol version 2.
 pub const NODES_NOT_READY: &str = "nodes-not-ready";
+/// The request needs a newer version of a contract than the channel has.
+pub const CONTRACT_OUTDATED: &str = "contract-outdated";
 
 const fn info(
     code: &'static str,
@@ -397,6 +399,7 @@ const CONTRACTS: &[CodeInfo] = &[
 const GOVERNANCE: &[CodeInfo] = &[
     info(GOVERNANCE_NOT_ENABLED, 409, "Governance not enabled", "Upgrade all nodes, then enable governance with `precinto root enable`. Every member must sign."),
     info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/CONTRACTS.md lists the rules for modules."),
+    info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/GOVERNANCE.md)."),
     info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
     info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
     info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),
