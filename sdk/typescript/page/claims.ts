@@ -2,8 +2,10 @@
 import {
   type Authorization,
   type Disclosed,
+  documentAt,
   type Documents,
   documentStanding,
+  type Movements,
   type ProvenListing,
   type ProvenTransaction,
   type RecordVersion,
@@ -39,12 +41,13 @@ export function transaction(it: ProvenTransaction): HTMLElement {
 }
 
 export function listing(
-  { prefix, records, authorizations, versions, documents, table }: ProvenListing,
+  { prefix, records, authorizations, versions, documents, movements, table }: ProvenListing,
   times: Times,
   provenMs: bigint,
 ): HTMLElement {
   if (versions?.length) return element("section", ...versions.map(version));
-  if (documents !== null) return issued(documents, provenMs);
+  if (documents !== null) return issued(documents, records, times, provenMs);
+  if (movements !== null) return crossings(movements, times);
   if (table !== null) return tableVersions(table);
   if (authorizations === null) return other(prefix, records);
   const { operator, member, number, found } = authorizations;
@@ -83,8 +86,13 @@ function version({ member, id, number, facts: known, recordedMs, withdrawn }: Re
   );
 }
 
-/** Documents, with their status at the time of the proof. */
-function issued({ digest, found }: Documents, provenMs: bigint): HTMLElement {
+/** Documents, with their status at the requested times; without a history, at the time of the proof. */
+function issued(
+  { digest, found }: Documents,
+  records: StateRecord[],
+  times: Times,
+  provenMs: bigint,
+): HTMLElement {
   if (found.length === 0) {
     return element(
       "article",
@@ -93,8 +101,12 @@ function issued({ digest, found }: Documents, provenMs: bigint): HTMLElement {
       facts(["SHA-256 of the file", digest && element("code", digest)]),
     );
   }
-  const articles = found.map((it) => {
-    const status = documentStanding(it, provenMs);
+  const articles = found.map((last, index) => {
+    const history = records[index]?.entries;
+    const it = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
+    if (it === null)
+      return element("article", element("p.standing.ended", "The document was not yet recorded"));
+    const status = documentStanding(it, history ? times.effectiveMs : provenMs);
     return element(
       "article",
       element("h3", `Document (${it.kind}), issued by ${it.issuer}`),
@@ -104,6 +116,7 @@ function issued({ digest, found }: Documents, provenMs: bigint): HTMLElement {
       ),
       facts(
         ["SHA-256 of the file", element("code", it.digest)],
+        ["Later status", last.status === it.status ? null : last.status],
         ["Issued at", time(it.issuedMs)],
         ["Valid from", day(it.validFrom)],
         ["Valid until", it.validUntil === null ? null : day(it.validUntil)],
@@ -114,6 +127,27 @@ function issued({ digest, found }: Documents, provenMs: bigint): HTMLElement {
     );
   });
   return element("section", ...articles);
+}
+
+function crossings({ digest, found }: Movements, { knownMs }: Times): HTMLElement {
+  const known = found.filter((it) => it.recordedMs <= knownMs);
+  return element(
+    "article",
+    element("h3", known.length > 0 ? "Movements under the carnet" : "No movements under the carnet"),
+    facts(["SHA-256 of the file", element("code", digest)]),
+    ...known.flatMap((it) => [
+      element("h4", `${it.number}. ${it.movement} at ${it.member}`),
+      facts(
+        [
+          "Cancelled at",
+          it.cancelledMs !== null && it.cancelledMs <= knownMs ? time(it.cancelledMs) : null,
+        ],
+        ["Date", `${day(it.day)}${it.late ? " (late: after the carnet’s last day)" : ""}`],
+        ["Goods", list(it.goods.map(({ item, pieces }) => `${pieces} of item ${item}`))],
+        ["Voucher", it.voucher?.toString() ?? null],
+      ),
+    ]),
+  );
 }
 
 function tableVersions({ owner, name, versions }: TableHistory): HTMLElement {

@@ -24,7 +24,11 @@ export function answer(proven: Proven): HTMLElement {
     const when = `Status on ${time(times.effectiveMs)}, according to data recorded by ${time(times.knownMs)}:`;
     said.replaceChildren(element("p.asked", when), ...say(proven, times));
   };
-  const hasHistory = claims.some((it) => it.kind === "listing" && it.authorizations?.found.length);
+  const hasHistory = claims.some(
+    (it) =>
+      it.kind === "listing" &&
+      (it.authorizations?.found.length || (it.documents && it.records[0]?.entries)),
+  );
   return element(
     "section",
     element(

@@ -25,7 +25,14 @@ export {
   verifyExported,
 } from "./exported.js";
 export type { Cosigner } from "./head.js";
-export { type Documents, type DocumentStanding, documentStanding, type IssuedDocument } from "./issued.js";
+export {
+  documentAt,
+  type Documents,
+  type DocumentStanding,
+  documentStanding,
+  type IssuedDocument,
+} from "./issued.js";
+export type { Movement, Movements } from "./movements.js";
 export type { Role } from "./leaves.js";
 export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";

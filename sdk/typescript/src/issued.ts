@@ -1,7 +1,7 @@
 /** Contract documents: certificates, carnets and titles that members issue, identified by their files. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
-import type { StateRecord } from "./listing.js";
+import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
 const DAY_MS = 86_400_000n;
@@ -48,12 +48,28 @@ export interface Documents {
   found: IssuedDocument[];
 }
 
-/** Returns the status of a document at a time after its last change, such as `Proven.timeMs`. */
+/** Returns the status of a document at a time after its last change, or at the time passed to `documentAt`. */
 export function documentStanding(document: IssuedDocument, timeMs: bigint): DocumentStanding {
   const { status, validFrom, validUntil } = document;
   if (status !== "valid") return status;
   if (timeMs < BigInt(validFrom) * DAY_MS) return "not-yet-valid";
   return validUntil !== null && timeMs >= BigInt(validUntil + 1) * DAY_MS ? "expired" : "valid";
+}
+
+/**
+ * Returns a document as it was at `effectiveMs`, from the entries of its history; null if it was not recorded
+ * by `knownMs`. The first entry applies even before its recording, and every other entry from its recording.
+ *
+ * @throws {Refused} if the entry that applies is not a change of a document
+ */
+export function documentAt(
+  history: LogEntry[],
+  effectiveMs: bigint,
+  knownMs: bigint,
+): IssuedDocument | null {
+  const known = history.filter((it) => it.timeMs <= knownMs);
+  const entry = known.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? known[0];
+  return entry ? decode(entry.payload, "a document's history", readChange) : null;
 }
 
 /**

@@ -4,6 +4,7 @@ import { toHex } from "./bytes.js";
 import type { Reader } from "./cbor.js";
 import { type Documents, documents } from "./issued.js";
 import { rootOf } from "./log.js";
+import { type Movements, movements } from "./movements.js";
 import { type RecordVersion, versions } from "./notarized.js";
 import { Refused, unlessRefused } from "./refused.js";
 import {
@@ -34,6 +35,8 @@ export interface ProvenListing {
   versions: RecordVersion[] | null;
   /** The issued documents; null if the listing is of something else, or in an unknown format. */
   documents: Documents | null;
+  /** The movements under one carnet; null if the listing is of something else, or in an unknown format. */
+  movements: Movements | null;
   /** The versions of one reference table; null if the listing is of something else, or in an unknown format. */
   table: TableHistory | null;
 }
@@ -131,6 +134,7 @@ export function checkListing(
     authorizations: aeo === undefined ? null : authorizations(aeo, prefix, records),
     versions: versions(contracts, prefix, records),
     documents: unlessRefused(() => documents(contracts.get("documents"), prefix, records)),
+    movements: unlessRefused(() => movements(contracts.get("documents"), prefix, records)),
     table: unlessRefused(() => tableHistory(contracts.get("reference-tables"), prefix, records)),
   };
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encode } from "../src/cbor.js";
 import {
+  documentAt,
   documentStanding,
   eventSubject,
   type IssuedDocument,
@@ -12,6 +13,7 @@ import {
   versionInForce,
 } from "../src/index.js";
 import { documents } from "../src/issued.js";
+import { movements } from "../src/movements.js";
 import { stateKey } from "../src/state.js";
 import { tableHistory } from "../src/tables.js";
 import { hex, vectors } from "./vectors.js";
@@ -29,9 +31,9 @@ const [TABLES, DOCUMENTS] = [5, 6];
 const time = BigInt(time_ms);
 
 function log(key: Uint8Array, payloads: Uint8Array[]): StateRecord[] {
-  const entries = payloads.map((payload) => ({
+  const entries = payloads.map((payload, index) => ({
     height: 1n,
-    timeMs: time,
+    timeMs: time + BigInt(index),
     transaction: "",
     member: "",
     payload,
@@ -97,6 +99,30 @@ test("a document is valid from the start of its first day to the end of its last
     ["not-yet-valid", "valid", "valid", "expired"],
   );
   assert.equal(documentStanding(after(5), start), "revoked");
+});
+
+test("a change applies from its recording, and the issue also before", () => {
+  const entries = log(history, changes.map(hex))[0]?.entries ?? [];
+  assert.deepEqual(
+    [-1n, 0n, 1n, 3n, 4n].map((it) => documentAt(entries, time + it, time + 4n)),
+    [1, 1, 2, 4, 5].map(after),
+  );
+  assert.deepEqual(documentAt(entries, time + 4n, time + 1n), after(2));
+  assert.equal(documentAt(entries, time, time - 1n), null);
+});
+
+test("notes mark the movements of a carnet", () => {
+  const [key, below] = [stateKey(DOCUMENTS, "m", hex(digest)), stateKey(DOCUMENTS, "m", hex(digest), "n")];
+  const moved = encode(["br-rfb", [hex(digest), 2, day, [[1, 10]]]]);
+  const notes = log(below, [encode([0, [2, 7]]), encode([1, [2]]), encode([2, [1]])]);
+  const same = { member: "br-rfb", movement: "re-export", day, goods: [{ item: 1, pieces: 10 }] };
+  assert.deepEqual(movements(DOCUMENTS, key, [...log(key, [moved, moved]), ...notes])?.found, [
+    { ...same, number: 1, voucher: null, late: false, recordedMs: time, cancelledMs: time + 2n },
+    { ...same, number: 2, voucher: 7, late: true, recordedMs: time + 1n, cancelledMs: null },
+  ]);
+  assert.throws(() => movements(DOCUMENTS, key, [...log(key, [moved]), ...notes]), Refused);
+  assert.equal(movements(DOCUMENTS, below, []), null);
+  assert.equal(movements(DOCUMENTS, history, []), null);
 });
 
 test("a table's history has its versions and withdrawals", () => {

@@ -1,0 +1,87 @@
+/** Contract documents: the border crossings under an ATA carnet. */
+import { toHex } from "./bytes.js";
+import { decode, type Reader } from "./cbor.js";
+import type { LogEntry, StateRecord } from "./listing.js";
+import { parseKey } from "./state.js";
+
+const KINDS = ["export", "import", "re-export", "re-import"] as const;
+
+export interface Movement {
+  /** Position among the carnet's movements, from 1. */
+  number: number;
+  /** The member whose border the goods crossed. */
+  member: string;
+  movement: (typeof KINDS)[number];
+  /** The day on the voucher, in days since 1970-01-01. */
+  day: number;
+  goods: { item: number; pieces: number }[];
+  voucher: number | null;
+  /** Whether the goods crossed after the carnet's last day. */
+  late: boolean;
+  recordedMs: bigint;
+  /** Time of the cancellation. A cancelled movement does not count. */
+  cancelledMs: bigint | null;
+}
+
+/** All movements under the carnet with `digest`, in order of recording. */
+export interface Movements {
+  digest: string;
+  found: Movement[];
+}
+
+/**
+ * Reads the movements of a listing; null if the listing is of something else.
+ *
+ * @throws {Refused} if an entry is malformed
+ */
+export function movements(
+  contract: number | undefined,
+  prefix: Uint8Array,
+  records: StateRecord[],
+): Movements | null {
+  const key = parseKey(prefix);
+  if (key === null || key.contract !== contract) return null;
+  const [kind, digest, ...deeper] = key.components;
+  if (text(kind) !== "m" || !digest || deeper.length > 0) return null;
+  const found: Movement[] = [];
+  // Records are in key order, so the movements precede their notes.
+  for (const record of records) {
+    const below = parseKey(record.key)?.components.slice(2);
+    const read = below?.length === 0 ? readMovement : below?.map(text).join() === "n" ? readNote : null;
+    if (read === null || record.entries === null) return null;
+    for (const entry of record.entries) decode(entry.payload, "a movement", (it) => read(it, entry, found));
+  }
+  return { digest: toHex(digest), found };
+}
+
+const text = (bytes?: Uint8Array): string => new TextDecoder().decode(bytes);
+
+function readMovement(reader: Reader, { timeMs }: LogEntry, found: Movement[]): void {
+  reader.array(2);
+  const member = reader.text();
+  reader.array(4);
+  reader.bytes(32);
+  found.push({
+    number: found.length + 1,
+    member,
+    movement: reader.oneOf(KINDS),
+    day: reader.number(),
+    goods: reader.list(() => {
+      reader.array(2);
+      return { item: reader.number(), pieces: reader.number() };
+    }),
+    voucher: null,
+    late: false,
+    recordedMs: timeMs,
+    cancelledMs: null,
+  });
+}
+
+function readNote(reader: Reader, { timeMs }: LogEntry, found: Movement[]): void {
+  const noted = (): Movement => found[reader.number() - 1] ?? reader.fail("a note names no movement");
+  reader.variant<Movement>(
+    [2, () => Object.assign(noted(), { voucher: reader.number() })],
+    [1, () => Object.assign(noted(), { late: true })],
+    [1, () => Object.assign(noted(), { cancelledMs: timeMs })],
+  );
+}
