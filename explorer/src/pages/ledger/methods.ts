@@ -209,6 +209,12 @@ export const methods = {
     "registra uma passagem de fronteira com um carnê ATA",
     "enregistre un passage de frontière sous carnet ATA",
   ],
+  "documents/cancel-movement": [
+    "cancels a border crossing under an ATA carnet",
+    "anula un cruce de frontera con un cuaderno ATA",
+    "cancela uma passagem de fronteira com um carnê ATA",
+    "annule un passage de frontière sous carnet ATA",
+  ],
   "example-quota/open": ["opens a quota", "abre un contingente", "abre uma cota", "ouvre un contingent"],
   "example-quota/draw": [
     "draws from a quota",

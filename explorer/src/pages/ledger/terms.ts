@@ -113,6 +113,7 @@ export const terms = {
   "event.replaced": ["Replacement", "Sustitución", "Substituição", "Remplacement"],
   "event.transferred": ["Transfer", "Transferencia", "Transferência", "Transfert"],
   "event.surrendered": ["Surrender", "Devolución", "Devolução", "Remise"],
+  "event.movement-cancelled": ["Crossing cancelled", "Cruce anulado", "Passagem cancelada", "Passage annulé"],
   "event.moved": ["Border crossing", "Cruce de frontera", "Passagem de fronteira", "Passage de frontière"],
   "event.published": ["Publication", "Publicación", "Publicação", "Publication"],
   "event.identity": [
