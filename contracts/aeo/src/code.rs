@@ -9,7 +9,7 @@ pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
 /// The authorization was changed as often as it may be: what ends or suspends it is still possible.
 pub const HISTORY_FULL: &str = "history-full";
-/// The authorization is revoked, withdrawn or annulled, for ever; or will be, and no earlier end was asked for.
+/// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";
 /// The authorization has expired: only annulment is left.
 pub const EXPIRED: &str = "authorization-expired";
@@ -19,6 +19,10 @@ pub const ALREADY_SUSPENDED: &str = "already-suspended";
 pub const NOT_SUSPENDED: &str = "not-suspended";
 /// The new terms are those it has.
 pub const NOTHING_TO_AMEND: &str = "nothing-to-amend";
+/// The amendment would overwrite one that takes effect later.
+pub const LATER_AMENDMENT: &str = "later-amendment";
+/// The change follows another version than the newest.
+pub const NOT_NEWEST: &str = "not-newest";
 /// A change would take effect before the authorization's first day.
 pub const EFFECTIVE_BEFORE_GRANT: &str = "effective-before-grant";
 /// A change would take effect too far from now.

@@ -14,7 +14,7 @@
 //!                                    v  person, approved by another)
 //!                    withdrawn, revoked, annulled   (for ever)
 //! ```
-//! An end that was recorded ahead gives way to an earlier one, and to nothing else. That it expired is
+//! A scheduled end gives way only to an earlier end; other changes can precede it. That it expired is
 //! not recorded: it follows from the validity and the time that is asked about.
 //! Every change writes the authorization as it now stands, appends a
 //! [`Transition`](precinto_protocol::aeo::Transition) to its record log and emits the same as an
@@ -27,7 +27,7 @@
 //!
 //! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`,
 //! `decline`, `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`. Queries:
-//! `find`, `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`. Arguments
+//! `find`, `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments
 //! and results are defined in [`precinto_protocol::aeo`], reasons of refusal in [`code`].
 //!
 //! # Invariants
@@ -48,6 +48,7 @@
 extern crate alloc;
 
 mod aliases;
+mod changes;
 pub mod code;
 mod fields;
 mod keys;
@@ -66,8 +67,8 @@ pub use record::MAX_TRANSITIONS;
 
 use alloc::vec::Vec;
 
-use precinto_contract::{Contract, Host, Rejection, Result};
-use precinto_protocol::aeo::Action;
+use precinto_contract::{Contract, Host, Rejection, Result, encode_result};
+use precinto_protocol::aeo::{Action, schedule::GUARDED_REVISION};
 
 /// The contract.
 pub struct Aeo;
@@ -76,10 +77,10 @@ impl Contract for Aeo {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "certify" => methods::certify(host, args),
-            "amend" => methods::amend(host, args),
-            "suspend" => methods::change_status(host, Action::Suspend, args),
-            "reinstate" => methods::change_status(host, Action::Reinstate, args),
-            "withdraw" => methods::change_status(host, Action::Withdraw, args),
+            "amend" => changes::amend(host, args),
+            "suspend" => changes::change_status(host, Action::Suspend, args),
+            "reinstate" => changes::change_status(host, Action::Reinstate, args),
+            "withdraw" => changes::change_status(host, Action::Withdraw, args),
             "revoke" => pending::propose(host, Action::Revoke, args),
             "annul" => pending::propose(host, Action::Annul, args),
             "approve" => pending::approve(host, args),
@@ -104,6 +105,7 @@ impl Contract for Aeo {
             "mra" => queries::mra(host, args),
             "mras" => queries::mras(host, args),
             "benefit" => queries::benefit(host, args),
+            "revision" => encode_result(&GUARDED_REVISION),
             other => Err(Rejection::unknown_method(other)),
         }
     }

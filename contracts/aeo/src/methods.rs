@@ -1,15 +1,14 @@
-//! Methods that change an authorization by one person's call.
+//! The grant of an authorization.
 
 use alloc::{format, vec::Vec};
 
 use precinto_contract::{Host, Rejection, Result, author, bad_argument, check_number, decode_args};
-use precinto_protocol::aeo::{Action, AeoStatus, Amend, Authorization, Certify, ChangeStatus};
+use precinto_protocol::aeo::{AeoStatus, Authorization, Certify};
 
 use crate::{
     code,
     fields::{self, MAX_EFFECTIVE_DISTANCE_MS},
-    keys,
-    record::{self, Change},
+    keys, record,
 };
 
 /// Authorizations that one member may grant to one operator over time: bounds what a look-up of the
@@ -58,42 +57,4 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         terms_ms: starts_ms,
     };
     record::grant(host, authorization)
-}
-
-/// `amend`: other terms of an authorization that the author's member granted.
-pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let Amend { operator, number, effective_ms, terms } = decode_args(args)?;
-    let present = record::own(host, &operator, &number)?;
-    let now_ms = host.context().time_ms;
-    let status = record::next_status(&present, Action::Amend, now_ms)?;
-    let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
-    fields::check_terms(present.valid_from, &terms)?;
-    if terms == present.terms {
-        return Err(Rejection::new(
-            code::NOTHING_TO_AMEND,
-            "nothing to amend: the terms are unchanged",
-        ));
-    }
-    let changed = Authorization { terms, status, ..present.clone() };
-    let change = Change {
-        action: Action::Amend,
-        effective_ms,
-        class: None,
-        reference: Default::default(),
-        proposed_by: None,
-    };
-    record::change(host, &present, change, changed)
-}
-
-/// `suspend`, `reinstate` and `withdraw`, for an authorization that the author's member granted.
-pub(crate) fn change_status(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
-    let ChangeStatus { operator, number, effective_ms, class, reference } = decode_args(args)?;
-    fields::check_reference(&reference)?;
-    let present = record::own(host, &operator, &number)?;
-    let now_ms = host.context().time_ms;
-    let status = record::next_status(&present, action, now_ms)?;
-    let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
-    let changed = Authorization { status, ..present.clone() };
-    let change = Change { action, effective_ms, class: Some(class), reference, proposed_by: None };
-    record::change(host, &present, change, changed)
 }

@@ -9,15 +9,16 @@ use precinto_protocol::aeo::{
 };
 
 use crate::{
-    code, fields, keys,
+    changes, code, fields, keys,
     record::{self, Change},
 };
 
 /// `revoke` and `annul`: proposes it.
 pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
-    let mut args: ChangeStatus = decode_args(args)?;
+    let (mut args, guard) = changes::arguments::<ChangeStatus>(args)?;
     fields::check_reference(&args.reference)?;
     let present = record::own(host, &args.operator, &args.number)?;
+    changes::followed(host, &present, &guard)?;
     let context = host.context();
     let now_ms = context.time_ms;
     record::next_status(&present, action, now_ms)?;
@@ -73,15 +74,15 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let status = record::next_status(&present, pending.action, context.time_ms)?;
     let approved_ms = context.time_ms.max(present.valid_from.start_ms());
-    let changed = Authorization { status, ..present.clone() };
     let change = Change {
         action: pending.action,
         effective_ms: pending.effective_ms.unwrap_or(approved_ms),
         class: Some(pending.class),
         reference: pending.reference,
         proposed_by: Some(pending.proposed_by),
+        by: None,
     };
-    record::change(host, &present, change, changed)
+    record::end(host, &present, change, status)
 }
 
 /// `decline`: it will not be done. The proposer may, too, and also after it expired.

@@ -31,6 +31,15 @@ pub(crate) struct Change {
     pub(crate) class: Option<ReasonClass>,
     pub(crate) reference: String,
     pub(crate) proposed_by: Option<Person>,
+    /// The person who made a change that is recorded again. Otherwise, the change is the author's.
+    pub(crate) by: Option<Person>,
+}
+
+impl From<Transition> for Change {
+    fn from(transition: Transition) -> Change {
+        let Transition { action, effective_ms, class, reference, proposed_by, by, .. } = transition;
+        Change { action, effective_ms, class, reference, proposed_by, by: Some(by) }
+    }
 }
 
 /// The authorization of this number that the author's member granted to this operator.
@@ -63,16 +72,7 @@ pub(crate) fn next_status(
 ) -> Result<AeoStatus> {
     use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
     let refuse = |code, message: &str| Err(Rejection::new(code, message));
-    let ends = matches!(action, Action::Revoke | Action::Withdraw | Action::Annul);
-    let is_ahead = present.effective_ms > now_ms;
-    // What is recorded last counts: a suspension would take the place of the end from its day on.
-    if present.status.is_terminal() && is_ahead && !ends {
-        return refuse(
-            code::TERMINAL_STATUS,
-            "the authorization is already set to end: it can only be ended earlier",
-        );
-    }
-    if present.status.is_terminal() && !is_ahead {
+    if present.status.is_terminal() && present.effective_ms <= now_ms {
         let message = format!(
             "the authorization is {}, which is final: issue a new one with a new number",
             present.status
@@ -83,24 +83,18 @@ pub(crate) fn next_status(
     if let (Some(last), false) = (ended, action == Action::Annul) {
         return refuse(code::EXPIRED, &format!("the authorization expired after {last}"));
     }
-    match (present.status, action) {
-        (_, Action::Certify) => refuse(code::NUMBER_TAKEN, "the number is already in use"),
-        (status, Action::Amend) => Ok(status),
-        (Suspended, Action::Suspend) => {
-            refuse(code::ALREADY_SUSPENDED, "the authorization is already suspended")
-        }
-        (_, Action::Suspend) => Ok(Suspended),
-        (Suspended, Action::Reinstate) => Ok(Valid),
-        (_, Action::Reinstate) => {
-            refuse(code::NOT_SUSPENDED, "the authorization is valid, not suspended")
-        }
-        (_, Action::Revoke) => Ok(Revoked),
-        (_, Action::Withdraw) => Ok(Withdrawn),
-        (_, Action::Annul) => Ok(Annulled),
+    match action {
+        Action::Certify => refuse(code::NUMBER_TAKEN, "the number is already in use"),
+        Action::Amend => Ok(present.status),
+        Action::Suspend => Ok(Suspended),
+        Action::Reinstate => Ok(Valid),
+        Action::Revoke => Ok(Revoked),
+        Action::Withdraw => Ok(Withdrawn),
+        Action::Annul => Ok(Annulled),
     }
 }
 
-/// Refuses to put an end that is still ahead off: only an earlier one takes its place.
+/// Refuses a change that would take effect at or after a scheduled end.
 pub(crate) fn check_end(present: &Authorization, effective_ms: u64) -> Result<()> {
     if present.status.is_terminal() && effective_ms >= present.effective_ms {
         let message = format!("the authorization is already {} at that time", present.status);
@@ -117,30 +111,49 @@ pub(crate) fn grant(host: &mut dyn Host, authorization: Authorization) -> Result
         class: None,
         reference: String::new(),
         proposed_by: None,
+        by: None,
     };
     let keys = Keys::of(&authorization);
     write(host, &keys, change, authorization)
 }
 
-/// Records a change of `present`: `changed` is what the action made of it.
+/// Refuses another transition after this many.
+pub(crate) fn check_room(transitions: usize) -> Result<()> {
+    if transitions < MAX_TRANSITIONS {
+        return Ok(());
+    }
+    Err(Rejection::new(
+        code::HISTORY_FULL,
+        "the authorization has reached the limit of 128 changes: withdraw it and issue a new one",
+    ))
+}
+
+/// Records the end of `present`, and removes its pending proposal.
+pub(crate) fn end(
+    host: &mut dyn Host,
+    present: &Authorization,
+    end: Change,
+    status: AeoStatus,
+) -> Result<Vec<u8>> {
+    check_end(present, end.effective_ms)?;
+    // Ends that each come a little earlier could go on for ever.
+    if present.status.is_terminal() {
+        check_room(moments(host, present)?.len())?;
+    }
+    host.remove(&Keys::of(present).pending);
+    change(host, present, end, Authorization { status, ..present.clone() })?;
+    encode_result(&())
+}
+
+/// Records a change of `present`: `changed` is what the action made of it. Returns the stored authorization.
 pub(crate) fn change(
     host: &mut dyn Host,
     present: &Authorization,
     change: Change,
     mut changed: Authorization,
-) -> Result<Vec<u8>> {
-    check_end(present, change.effective_ms)?;
+) -> Result<Authorization> {
     let keys = Keys::of(present);
     let mut moments = time_line(host, &keys, present)?;
-    // Ends that each come a little earlier could go on for ever.
-    let optional =
-        matches!(change.action, Action::Amend | Action::Reinstate) || present.status.is_terminal();
-    if optional && moments.len() >= MAX_TRANSITIONS {
-        return Err(Rejection::new(
-            code::HISTORY_FULL,
-            "the authorization has reached the limit of 128 changes: withdraw it and issue a new one",
-        ));
-    }
     let (recorded_ms, effective_ms) = (host.context().time_ms, change.effective_ms);
     let status = (change.action != Action::Amend).then_some(changed.status);
     moments.push(Moment { recorded_ms, effective_ms, status });
@@ -150,10 +163,8 @@ pub(crate) fn change(
         None => changed.terms_ms = effective_ms,
     }
     changed.recorded_ms = recorded_ms;
-    if changed.status.is_terminal() {
-        host.remove(&keys.pending);
-    }
-    write(host, &keys, change, changed)
+    write(host, &keys, change, changed.clone())?;
+    Ok(changed)
 }
 
 /// Writes the authorization, its history and the event.
@@ -163,8 +174,8 @@ fn write(
     change: Change,
     authorization: Authorization,
 ) -> Result<Vec<u8>> {
-    let by = Person::of(author(&host.context())?);
-    let Change { action, effective_ms, class, reference, proposed_by } = change;
+    let Change { action, effective_ms, class, reference, proposed_by, by } = change;
+    let by = by.unwrap_or(Person::of(author(&host.context())?));
     host.write(&keys.authorization, &authorization);
     let transition =
         Transition { action, effective_ms, class, reference, proposed_by, by, authorization };
@@ -202,7 +213,27 @@ pub(crate) fn stood(
     transition
         .and_then(|recorded| deciding.authorization(&moments, recorded.authorization))
         .map(|authorization| Some(authorization.stand(as_of.effective_ms)))
-        .ok_or_else(|| Rejection::new(Rejection::CORRUPT_STATE, "timeline and history differ"))
+        .ok_or_else(inconsistent)
+}
+
+/// Returns a transition by its index in the time line.
+pub(crate) fn transition(
+    host: &dyn Host,
+    present: &Authorization,
+    index: usize,
+) -> Result<Transition> {
+    let key = keys::history(&present.operator, &present.member, &present.number);
+    let entry = host.log_read(&key, index as u64).ok_or_else(inconsistent)?;
+    decode_stored(&entry.payload)
+}
+
+fn inconsistent() -> Rejection {
+    Rejection::new(Rejection::CORRUPT_STATE, "timeline and history differ")
+}
+
+/// Returns one moment for each transition of an authorization.
+pub(crate) fn moments(host: &dyn Host, present: &Authorization) -> Result<Vec<Moment>> {
+    time_line(host, &Keys::of(present), present)
 }
 
 /// The time line of an authorization: while it was only granted, that is not kept.

@@ -29,6 +29,7 @@ pub mod identifier;
 pub mod mra;
 pub mod pending;
 pub mod query;
+pub mod schedule;
 pub(crate) mod spelling;
 pub mod standing;
 

@@ -159,11 +159,9 @@ fn an_end_that_is_ahead_gives_way_to_an_earlier_one(mut ledger: MockLedger) {
     let notice =
         ChangeStatus { effective_ms: Some(end_ms), ..change(&ledger, operator(1), NUMBER) };
     ledger.call(&officer("uy-dna"), "withdraw", &notice).expect("in 60 days");
-    for action in ["amend", "suspend", "reinstate"] {
-        let refused = act(&mut ledger, action, operator(1), NUMBER);
-        assert_eq!(code_of(refused), code::TERMINAL_STATUS, "{action}");
-    }
-    for method in ["withdraw", "revoke"] {
+    let late = Amend { effective_ms: Some(end_ms), ..amend(&ledger, operator(1), NUMBER) };
+    assert_eq!(code_of(ledger.call(&officer("uy-dna"), "amend", &late)), code::TERMINAL_STATUS);
+    for method in ["suspend", "reinstate", "withdraw", "revoke"] {
         let no_earlier = ledger.call(&officer("uy-dna"), method, &notice);
         assert_eq!(code_of(no_earlier), code::TERMINAL_STATUS, "{method}");
     }

@@ -56,6 +56,19 @@ fn terms_until(validity: u32) -> Terms {
     Terms { valid_until: Some(last), ..terms() }
 }
 
+/// Returns the transitions that give the terms, or the status, from a time on: day by day, without repetitions.
+fn course(history: &[Accepted], of_terms: bool, from_ms: u64) -> Vec<Accepted> {
+    let on = |day: u64| {
+        let counts = |it: &Accepted| {
+            (it.action == Action::Amend) == of_terms && it.effective_ms <= from_ms + day * DAY_MS
+        };
+        history.iter().rposition(counts).unwrap_or(0)
+    };
+    let mut indexes: Vec<usize> = (0..=60).map(on).collect();
+    indexes.dedup();
+    indexes.into_iter().map(|it| history[it].clone()).collect()
+}
+
 impl Model {
     /// The code of the refusal, if it is refused.
     fn act(&mut self, step: &Step, now_ms: u64, effective_ms: u64) -> Option<&'static str> {
@@ -83,30 +96,52 @@ impl Model {
         }
         let ends = |action| matches!(action, Action::Revoke | Action::Withdraw | Action::Annul);
         let end_ms = history.iter().rev().find(|it| ends(it.action)).map(|it| it.effective_ms);
-        if end_ms.is_some_and(|end_ms| end_ms <= now_ms || !ends(step.action)) {
+        if end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
             return Some(code::TERMINAL_STATUS);
         }
         let changed_terms = |it: &&Accepted| matches!(it.action, Action::Certify | Action::Amend);
-        let terms = &history.iter().rev().find(changed_terms)?.terms;
+        let terms = history.iter().rev().find(changed_terms)?.terms.clone();
         let expired = terms.valid_until.is_some_and(|last| last.end_ms() <= now_ms);
         if expired && !annul {
             return Some(code::EXPIRED);
         }
-        let suspensions = history.iter().filter(|it| it.action == Action::Suspend).count();
-        let suspended =
-            suspensions > history.iter().filter(|it| it.action == Action::Reinstate).count();
-        match step.action {
-            Action::Suspend if suspended => return Some(code::ALREADY_SUSPENDED),
-            Action::Reinstate if !suspended => return Some(code::NOT_SUSPENDED),
-            _ if effective_ms < starts_ms => return Some(code::EFFECTIVE_BEFORE_GRANT),
-            _ if end_ms.is_some_and(|end_ms| effective_ms >= end_ms) => {
-                return Some(code::TERMINAL_STATUS);
-            }
-            Action::Amend if *terms == terms_until(step.validity) => {
+        if effective_ms < starts_ms {
+            return Some(code::EFFECTIVE_BEFORE_GRANT);
+        }
+        if end_ms.is_some_and(|end_ms| effective_ms >= end_ms) {
+            return Some(code::TERMINAL_STATUS);
+        }
+        let new = accepted(effective_ms);
+        let mut again = Vec::new();
+        if step.action == Action::Amend {
+            if terms == new.terms
+                && course(history, true, effective_ms.max(now_ms))[0].terms == terms
+            {
                 return Some(code::NOTHING_TO_AMEND);
             }
-            _ => history.push(accepted(effective_ms)),
+            let course = course(history, true, effective_ms);
+            if course.iter().any(|it| it.terms != course[0].terms && it.terms != new.terms) {
+                return Some(code::LATER_AMENDMENT);
+            }
+        } else if !ends(step.action) {
+            let suspends = |it: &Accepted| it.action == Action::Suspend;
+            let mut course = course(history, false, effective_ms.max(now_ms));
+            let end = course.pop_if(|it| ends(it.action));
+            course.dedup_by_key(|it| suspends(it));
+            if [&course[0], course.last()?].iter().all(|it| suspends(it) == suspends(&new)) {
+                return Some(if suspends(&new) {
+                    code::ALREADY_SUSPENDED
+                } else {
+                    code::NOT_SUSPENDED
+                });
+            }
+            if step.action == Action::Reinstate {
+                again.extend(course.into_iter().skip(2).skip_while(|it| !suspends(it)));
+            }
+            again.extend(end);
         }
+        history.push(new);
+        history.extend(again.into_iter().map(|it| Accepted { recorded_ms: now_ms, ..it }));
         None
     }
 

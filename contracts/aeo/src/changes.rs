@@ -1,0 +1,161 @@
+//! Amendments, suspensions and reinstatements, and their effect on the changes that take effect later.
+
+use alloc::{format, string::String, vec::Vec};
+
+use minicbor::{Decode, Encode};
+use precinto_contract::{Host, Rejection, Result, decode_args, encode_result};
+use precinto_protocol::aeo::{
+    Action, AeoStatus, Amend, Authorization, ChangeStatus, Date, Moment,
+    schedule::{Guard, Guarded, amendments_after, deciding_at, statuses_after},
+};
+
+use crate::{
+    code, fields,
+    record::{self, Change},
+};
+
+/// Decodes the arguments of a change in either form.
+pub(crate) fn arguments<T>(args: &[u8]) -> Result<Guarded<T>>
+where
+    T: for<'b> Decode<'b, ()> + Encode<()>,
+{
+    decode_args(args).map(|plain| (plain, Guard::default())).or_else(|_| decode_args(args))
+}
+
+/// Returns the time line of an authorization, if the authorization has the version that the guard names.
+pub(crate) fn followed(
+    host: &dyn Host,
+    present: &Authorization,
+    guard: &Guard,
+) -> Result<Vec<Moment>> {
+    let moments = record::moments(host, present)?;
+    guard.check_version(moments.len()).map_err(|it| Rejection::new(code::NOT_NEWEST, it))?;
+    Ok(moments)
+}
+
+/// `amend`: other terms of an authorization that the author's member granted.
+pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let (Amend { operator, number, effective_ms, terms }, guard) = arguments(args)?;
+    let present = record::own(host, &operator, &number)?;
+    let moments = followed(host, &present, &guard)?;
+    let now_ms = host.context().time_ms;
+    record::next_status(&present, Action::Amend, now_ms)?;
+    let mut effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
+    fields::check_terms(present.valid_from, &terms)?;
+    record::check_end(&present, effective_ms)?;
+
+    let terms_of =
+        |index| record::transition(host, &present, index).map(|it| it.authorization.terms);
+    let at = |time_ms| deciding_at(&moments, time_ms).terms;
+    if terms == present.terms && terms == terms_of(at(effective_ms.max(now_ms)))? {
+        let message = "nothing to amend: the terms are unchanged";
+        return Err(Rejection::new(code::NOTHING_TO_AMEND, message));
+    }
+    let before = terms_of(at(effective_ms))?;
+    for later in amendments_after(&moments, effective_ms) {
+        guard
+            .check_amendment(&before, &terms, (&terms_of(later)?, moments[later].effective_ms))
+            .map_err(|it| Rejection::new(code::LATER_AMENDMENT, it))?;
+    }
+    let continuing = at(effective_ms.saturating_sub(1));
+    if guard.cancels && terms == terms_of(continuing)? {
+        effective_ms = moments[continuing].effective_ms;
+    }
+    record::check_room(moments.len())?;
+    let change = Change {
+        action: Action::Amend,
+        effective_ms,
+        class: None,
+        reference: String::new(),
+        proposed_by: None,
+        by: None,
+    };
+    record::change(host, &present, change, Authorization { terms, ..present.clone() })?;
+    encode_result(&())
+}
+
+/// `suspend`, `reinstate` and `withdraw`, for an authorization that the author's member granted.
+pub(crate) fn change_status(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
+    let (ChangeStatus { operator, number, effective_ms, class, reference }, guard) =
+        arguments(args)?;
+    fields::check_reference(&reference)?;
+    let present = record::own(host, &operator, &number)?;
+    let moments = followed(host, &present, &guard)?;
+    let now_ms = host.context().time_ms;
+    let status = record::next_status(&present, action, now_ms)?;
+    let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
+    let mut change =
+        Change { action, effective_ms, class: Some(class), reference, proposed_by: None, by: None };
+    if status.is_terminal() {
+        return record::end(host, &present, change, status);
+    }
+    record::check_end(&present, effective_ms)?;
+    let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
+    let before = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
+    let kept = kept(&moments, &scheduled, before, status, now_ms)?;
+    // An immediate suspension is always possible. Suspensions that each come a little earlier could go on without end.
+    if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
+        record::check_room(moments.len() + kept.len())?;
+    }
+    let continuing = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
+    if guard.cancels && continuing.status == Some(status) {
+        change.effective_ms = continuing.effective_ms;
+    }
+    let mut last =
+        record::change(host, &present, change, Authorization { status, ..present.clone() })?;
+    // The new transition overrides all scheduled ones, so those that stay are recorded again.
+    for index in kept {
+        let again = record::transition(host, &present, index)?;
+        let changed = Authorization { status: again.authorization.status, ..last.clone() };
+        last = record::change(host, &last, again.into(), changed)?;
+    }
+    encode_result(&())
+}
+
+/// Returns the `scheduled` changes that stay when the status changes from that of `before` to `status`.
+///
+/// A scheduled end always stays. A suspension replaces all other scheduled changes, so that no earlier decision lifts
+/// it. A reinstatement replaces only the next one.
+fn kept(
+    moments: &[Moment],
+    scheduled: &[usize],
+    before: Moment,
+    status: AeoStatus,
+    now_ms: u64,
+) -> Result<Vec<usize>> {
+    let is_end = |index: &usize| moments[*index].status.is_some_and(AeoStatus::is_terminal);
+    let last = scheduled.iter().rfind(|it| !is_end(it)).map_or(before, |it| moments[*it]);
+    if before.status == Some(status) && last.status == Some(status) {
+        return Err(unchanged(status, before.effective_ms, now_ms));
+    }
+    let mut kept = Vec::new();
+    let mut reached = Some(status);
+    let changing = scheduled.iter().skip_while(|it| moments[**it].status == before.status);
+    for (position, index) in changing.enumerate() {
+        let stays = is_end(index) || (status == AeoStatus::Valid && position > 0);
+        if stays && moments[*index].status != reached {
+            reached = moments[*index].status;
+            kept.push(*index);
+        }
+    }
+    Ok(kept)
+}
+
+/// Returns the refusal of a change to the status that the authorization has from `since_ms` on.
+fn unchanged(status: AeoStatus, since_ms: u64, now_ms: u64) -> Rejection {
+    let day = Date::of_ms(since_ms);
+    let (code, message) = match (status, since_ms > now_ms) {
+        (AeoStatus::Suspended, true) => {
+            (code::ALREADY_SUSPENDED, format!("a suspension is already scheduled for {day}"))
+        }
+        (AeoStatus::Suspended, false) => {
+            (code::ALREADY_SUSPENDED, "the authorization is already suspended".into())
+        }
+        (_, true) => (
+            code::NOT_SUSPENDED,
+            format!("the authorization is already scheduled to be valid from {day}"),
+        ),
+        (_, false) => (code::NOT_SUSPENDED, "the authorization is valid, not suspended".into()),
+    };
+    Rejection::new(code, message)
+}

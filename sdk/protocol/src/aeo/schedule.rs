@@ -1,0 +1,191 @@
+//! Scheduled and concurrent changes of an authorization.
+//!
+//! A transition overrides all earlier transitions of its kind (status or terms) from its effective time on, also those
+//! that take effect later. The functions here find what a new transition would override. The *version* of an
+//! authorization is the number of its transitions.
+
+use alloc::{format, string::String, vec::Vec};
+
+use minicbor::{Decode, Encode};
+
+use super::{
+    AsOf, Date, Moment, Terms,
+    standing::{Deciding, Recorded},
+};
+use crate::names::named;
+
+/// Result of the query `revision` from which the contract accepts [`Guarded`]. Earlier modules lack that query.
+pub const GUARDED_REVISION: u32 = 2;
+
+named! {
+    /// A field of [`Terms`], by its name in the HTTP API.
+    #[derive(PartialOrd, Ord)]
+    #[non_exhaustive]
+    pub enum Term {
+        /// The AEO types.
+        Types = 0, "types";
+        /// The roles in the supply chain.
+        Roles = 1, "roles";
+        /// The last day of validity.
+        ValidUntil = 2, "valid_until";
+        /// The holder's consent.
+        Consent = 3, "consent";
+        /// The published identifier.
+        Publish = 4, "publish";
+        /// The commitment of the private record.
+        Record = 5, "record";
+    }
+}
+
+impl Term {
+    /// Whether this term has different values in `one` and `other`.
+    pub fn differs(self, one: &Terms, other: &Terms) -> bool {
+        match self {
+            Term::Types => one.types != other.types,
+            Term::Roles => one.roles != other.roles,
+            Term::ValidUntil => one.valid_until != other.valid_until,
+            Term::Consent => one.consent != other.consent,
+            Term::Publish => one.identifier != other.identifier,
+            Term::Record => one.record != other.record,
+        }
+    }
+}
+
+/// The second form of the arguments of `amend` and of the changes of status: the usual arguments, and a [`Guard`].
+pub type Guarded<T> = (T, Guard);
+
+/// What the author of a change knows about the authorization's other changes.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
+#[non_exhaustive]
+pub struct Guard {
+    /// The version that the author saw. The change is refused if the authorization has another version.
+    #[n(0)]
+    pub follows: Option<u32>,
+    /// The terms in which an amendment may override amendments that take effect later.
+    #[n(1)]
+    pub overwrite: Vec<Term>,
+    /// Whether the change cancels the one that is scheduled for the same time. The contract then records the change
+    /// with the effective time of the status or terms that continue, so that their "since" stays true.
+    #[n(2)]
+    pub cancels: bool,
+}
+
+impl Guard {
+    /// Checks [`Guard::follows`] against the present version.
+    ///
+    /// # Errors
+    /// The message for the code `not-newest`.
+    pub fn check_version(&self, version: usize) -> Result<(), String> {
+        match self.follows {
+            Some(seen) if seen as usize != version => Err(format!(
+                "the change follows version {seen}, but the authorization has version {version}"
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that amending `before` to `amended` loses nothing of `later`, which takes effect at `later_ms`.
+    ///
+    /// # Errors
+    /// The message for the code `later-amendment`.
+    pub fn check_amendment(
+        &self,
+        before: &Terms,
+        amended: &Terms,
+        (later, later_ms): (&Terms, u64),
+    ) -> Result<(), String> {
+        let is_lost = |term: &&Term| {
+            term.differs(before, later)
+                && term.differs(amended, later)
+                && !self.overwrite.contains(term)
+        };
+        let lost: Vec<&str> = Term::ALL.iter().filter(is_lost).map(|term| term.name()).collect();
+        if lost.is_empty() {
+            return Ok(());
+        }
+        let (lost, day) = (lost.join(", "), Date::of_ms(later_ms));
+        Err(format!(
+            "this change would overwrite the amendment of {lost} that takes effect on {day}"
+        ))
+    }
+}
+
+/// Returns the transitions that decide at an effective time, according to all of `moments`.
+pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
+    Deciding::of(moments, AsOf { effective_ms, recorded_ms: u64::MAX })
+        .unwrap_or(Deciding { status: 0, terms: 0 })
+}
+
+/// Returns the indexes of the amendments that take effect after a time and are not overridden, in order.
+pub fn amendments_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
+    after(moments, time_ms, false)
+}
+
+/// Returns the indexes of the changes of status that take effect after a time and are not overridden, in order.
+pub fn statuses_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
+    after(moments, time_ms, true)
+}
+
+fn after(moments: &[Moment], time_ms: u64, of_status: bool) -> Vec<usize> {
+    let mut found: Vec<usize> = Vec::new();
+    for (index, moment) in moments.iter().enumerate().skip(1) {
+        if moment.status.is_some() == of_status {
+            found.truncate(
+                found.partition_point(|it| moments[*it].effective_ms < moment.effective_ms),
+            );
+            found.extend((moment.effective_ms > time_ms).then_some(index));
+        }
+    }
+    found
+}
+
+named! {
+    /// What has become of a transition.
+    #[non_exhaustive]
+    pub enum Phase {
+        /// The grant, or a change that has taken effect.
+        Applied = 0, "applied";
+        /// A change that will take effect.
+        Scheduled = 1, "scheduled";
+        /// A change that another transition cancelled or replaced before its effective time.
+        Replaced = 2, "replaced";
+        /// A transition that repeats the status or the terms, and so cancels a scheduled change.
+        Cancellation = 3, "cancellation";
+    }
+}
+
+/// Returns the phase of each transition of a history at the ledger time `now_ms`.
+pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
+    let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
+    let terms = |index: usize| &history[index].transition.authorization.terms;
+    let mut phases: Vec<Phase> = Vec::with_capacity(moments.len());
+    for (index, &Moment { recorded_ms, effective_ms, status }) in moments.iter().enumerate() {
+        let repeats = |time_ms: u64| {
+            let before = deciding_at(&moments[..index], time_ms);
+            match status {
+                Some(_) => moments[before.status].status == status,
+                None => terms(before.terms) == terms(index),
+            }
+        };
+        // A repetition leaves a change in place that is scheduled for the same time.
+        let continues = repeats(effective_ms.max(recorded_ms));
+        let from_ms = (effective_ms + u64::from(continues)).max(recorded_ms + 1);
+        let mut replaces = false;
+        for (earlier, phase) in moments.iter().zip(&mut phases).skip(1) {
+            let is_overridden =
+                earlier.status.is_some() == status.is_some() && earlier.effective_ms >= from_ms;
+            if is_overridden && matches!(phase, Phase::Applied | Phase::Scheduled) {
+                (*phase, replaces) = (Phase::Replaced, true);
+            }
+        }
+        let reverts = effective_ms > recorded_ms && repeats(effective_ms - 1);
+        phases.push(if replaces && (continues || reverts) {
+            Phase::Cancellation
+        } else if index > 0 && effective_ms > now_ms {
+            Phase::Scheduled
+        } else {
+            Phase::Applied
+        });
+    }
+    phases
+}
