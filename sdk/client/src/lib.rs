@@ -18,6 +18,7 @@
 #![forbid(unsafe_code)]
 
 mod aeo;
+mod aeo_versions;
 mod agreements;
 mod analytics;
 mod client;

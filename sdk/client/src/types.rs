@@ -3,6 +3,7 @@
 
 mod aeo;
 mod aeo_requests;
+mod aeo_versions;
 mod agreements;
 mod analytics;
 mod channels;
@@ -30,6 +31,7 @@ pub use aeo_requests::{
     BenefitQuestion, CertifyRequest, ChangeRequest, DecideRequest, ListFilter, NewMra,
     RetireRequest, WrittenIdentifier,
 };
+pub use aeo_versions::{AuthorizationVersion, AuthorizationVersions, ChangeGuard, ChangedTerm};
 pub use agreements::{
     Agreement, AgreementsAnswer, Grant, GrantsAnswer, NewAgreement, Party, Share, SharingTerms,
 };

@@ -385,3 +385,16 @@ def test_members_change_a_parameter_by_vote(network: Network) -> None:
         assert [it.id for it in own.list(page_size=1)] == [second.id, proposal.id]
         assert [it.id for it in own.list(status=ProposalStatus.ENACTED)] == [proposal.id]
         assert b"reading-period-ms" in own.configuration().encoded
+
+
+def test_a_scheduled_suspension_has_a_version_and_is_cancelled(uruguay):
+    form, soon = certification(), datetime.now(UTC).date() + timedelta(days=3)
+    uruguay.aeo.certify(form)
+    uruguay.aeo.suspend(change(form, "examination", effective=soon, follows=1))
+    with pytest.raises(PrecintoError, match="not-newest"):
+        uruguay.aeo.suspend(change(form, "security", follows=1))
+    scheduled = uruguay.aeo.versions("uy-dna", form.number)[-1]
+    assert (scheduled.phase, scheduled.effective.date()) == ("scheduled", soon)
+    uruguay.aeo.cancel(form.number, scheduled.version)
+    later = uruguay.aeo.number("uy-dna", form.number, effective=soon)
+    assert (later.standing, later.since.date()) == (Standing.VALID, form.valid_from)

@@ -51,6 +51,7 @@ RESPONSES = {
     aeo_types.Alias: "get /v1/aeo/operators/{scheme}/{identifier}/aliases aliases",
     aeo_types.StandingAuthorization: "get /v1/aeo/numbers/{member}/{number} authorization",
     aeo_types.HistoryEntry: "get /v1/aeo/numbers/{member}/{number}/history entries",
+    aeo_types.AuthorizationVersion: "get /v1/aeo/numbers/{member}/{number}/versions versions",
     aeo_types.Page: "get /v1/aeo/authorizations",
     aeo_types.Benefit: "get /v1/aeo/benefit",
     aeo_types.PendingAction: "get /v1/aeo/pending pending",

@@ -42,7 +42,7 @@ fn tag() -> Hash {
 }
 
 /// The arguments of the last call, which must be of `method` and made in `role`.
-fn last<T>(api: &Api, method: &str, role: Role) -> T
+pub(crate) fn last<T>(api: &Api, method: &str, role: Role) -> T
 where
     T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
 {

@@ -86,6 +86,11 @@ fn the_clients_types_are_those_of_the_document() {
         check::<TransactionAnswer>(&document, "post", "/v1/aeo/authorizations"),
         check::<ListAnswer>(&document, "get", "/v1/aeo/authorizations"),
         check::<BatchAnswer>(&document, "post", "/v1/aeo/authorizations/batch"),
+        check::<AuthorizationVersions>(
+            &document,
+            "get",
+            "/v1/aeo/numbers/{member}/{number}/versions",
+        ),
         check::<BenefitAnswer>(&document, "get", "/v1/aeo/benefit"),
         check::<MrasAnswer>(&document, "get", "/v1/aeo/mras"),
         check::<MraAnswer>(&document, "get", "/v1/aeo/mras/{id}"),

@@ -75,7 +75,11 @@ impl FakeNode {
     pub(crate) fn new() -> FakeNode {
         let (heights, closed) = watch::channel(HEIGHT);
         FakeNode {
-            seen: Mutex::default(),
+            seen: Mutex::new(Seen {
+                answers: [("revision".into(), cbor::encode(&aeo::schedule::GUARDED_REVISION))]
+                    .into(),
+                ..Seen::default()
+            }),
             heights: Mutex::new(Some(heights)),
             closed,
             health: Mutex::new(Health {

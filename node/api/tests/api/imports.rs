@@ -8,13 +8,16 @@ use axum::{
 };
 use base64ct::{Base64, Encoding};
 use precinto_api::limits::{MAX_BODY_BYTES, MAX_PREVIEW_ROWS, MAX_PREVIEWS};
-use precinto_protocol::{aeo::StandingAuthorization, hash::sha256};
+use precinto_protocol::{
+    aeo::{Action, StandingAuthorization},
+    hash::sha256,
+};
 use serde_json::{Value, json};
 use tokio::{sync::mpsc, time::timeout};
 use tower::ServiceExt;
 
 use crate::{
-    aeo_queries::authorization,
+    aeo_changes,
     audit::trail,
     support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, request},
 };
@@ -114,7 +117,7 @@ async fn authorizations_are_compared_with_the_ledger() {
     let batch = json!({ "rows": [new["request"]] });
     assert_eq!(api.post("/v1/aeo/authorizations/batch", batch).await.json()["accepted"], 1);
 
-    api.node.answer("number", &Some(authorization("UY-1", "2028-12-31")));
+    aeo_changes::record(&api, &[]);
     let same = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
     assert_eq!((&same["verdict"], same.get("request")), (&json!("unchanged"), None));
     let longer = listed(&api, "UY-1", "2030-12-31", ("status", "valid")).await;
@@ -126,6 +129,12 @@ async fn authorizations_are_compared_with_the_ledger() {
     let suspended = listed(&api, "UY-1", "2030-12-31", ("status", "suspended")).await;
     assert_eq!((&suspended["verdict"], suspended.get("request")), (&json!("conflict"), None));
     assert_eq!(suspended["errors"][0]["field"], "status");
+
+    aeo_changes::record(&api, &[(Action::Amend, 2)]);
+    let outdated = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
+    assert_eq!((&outdated["verdict"], outdated.get("request")), (&json!("conflict"), None));
+    let newer = listed(&api, "UY-1", "2033-12-31", ("status", "valid")).await;
+    assert_eq!(newer["request"]["follows"], 2);
 }
 
 #[tokio::test]
@@ -133,7 +142,7 @@ async fn a_changed_name_keeps_the_other_fields_of_the_record() {
     let api = api();
     let mut record: Value = serde_json::from_str(EXPORTER).unwrap();
     (record["number"], record["names"][0]["name"]) = (json!("UY-1"), json!("Arrozal SA"));
-    api.node.answer("number", &Some(authorization("UY-1", "2028-12-31")));
+    aeo_changes::record(&api, &[]);
     let first =
         listed(&api, "UY-1", "2028-12-31", ("name,city,country", "Arrozal SA,Salto,UY")).await;
     assert_eq!(first["document"]["names"][0]["name"], "Arrozal SA", "{first}");

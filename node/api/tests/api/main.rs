@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a failed unwrap is a failed test")]
 
 mod aeo;
+mod aeo_changes;
 mod aeo_list;
 mod aeo_queries;
 mod aeo_tags;

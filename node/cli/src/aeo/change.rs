@@ -4,18 +4,19 @@ use clap::{ArgAction, Args};
 use precinto_client::{
     Client, Consistency,
     types::{
-        AmendRequest, Asked, CertifyRequest, ChangeRequest, DecideRequest, Detailed, PendingAction,
-        Terms, TransactionAnswer,
+        AmendRequest, Asked, BatchRow, CertifyRequest, ChangeGuard, ChangeRequest, DecideRequest,
+        Detailed, PendingAction, Terms, TransactionAnswer,
     },
 };
 use precinto_protocol::{
-    aeo::{Date, ReasonClass, SupplyChainRole},
+    aeo::{Date, ReasonClass, SupplyChainRole, schedule::Term},
     transaction::TransactionId,
 };
 
 use super::{
     args::{Authorization, Existing, Kinds, TYPE_NAMES, names},
     report,
+    scheduled::announced,
     show::name,
 };
 use crate::{
@@ -108,51 +109,62 @@ pub struct Amend {
     /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
+    /// Fail unless the authorization still has this version; `aeo history` prints the versions
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
 }
+
+/// Attempts of an amendment while colleagues change the same authorization.
+const AMEND_ATTEMPTS: u32 = 8;
 
 impl Amend {
     /// Amends it: the terms as they stand when it takes effect, with what was named changed.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (_, _, number) = &self.authorization.parts()?;
-        let member = client.status().await?.member;
-        let at = |effective| Asked {
-            effective,
-            consistency: Consistency::Linearizable,
-            ..Asked::default()
-        };
-        let last = client.aeo_number(&member, number, at(Some(Date::LAST.to_string()))).await?;
-        let (now_ms, last) = (last.as_of.state.time_ms, last.authorization);
-        // What is not valid yet is amended from its first day on, unless another time is named.
-        let first = Date::parse(&last.authorization.valid_from);
-        let first = first.filter(|day| day.start_ms() > now_ms).map(|day| day.to_string());
-        let begins = self.effective.clone().or(first);
-        let then = client.aeo_number(&member, number, at(begins)).await?.authorization;
-        let last = (last.authorization.terms, last.terms_since_ms);
-        let request = self.request(then.authorization.terms, last)?;
-        report(&client.aeo_amend(&request, Some(WAIT)).await?, json)
+        announced(client, number, self.write(client, number), json).await.map(drop)
     }
 
-    /// What to send, by the terms as they stand then, and the last that are recorded, with their beginning.
-    ///
-    /// From its beginning on an amendment counts in the place of all that were recorded before it, also of those
-    /// that begin later: a renewal would be lost without a word.
-    fn request(
-        &self,
-        then: Terms,
-        (last, begins_ms): (Terms, u64),
-    ) -> Result<AmendRequest, Failure> {
-        let request = self.amended(then)?;
-        if request == self.amended(last)? {
-            return Ok(request);
+    /// Reads the terms and writes them back as the next version, so that a colleague's change is never undone.
+    async fn write(&self, client: &Client, number: &str) -> anyhow::Result<TransactionAnswer> {
+        let member = client.status().await?.member;
+        let mut guard = ChangeGuard::default();
+        guard.overwrite = self.named_terms();
+        let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
+        loop {
+            let read =
+                client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
+            guard.follows = self.follows.or(Some(read.version));
+            // What is not valid yet is amended from its first day on, unless another time is named.
+            let first_ms = read.versions.first().map_or(0, |grant| grant.effective_ms);
+            let begins = match &self.effective {
+                // In a query, a date would mean the end of the day.
+                Some(text) => {
+                    Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
+                }
+                None => first_ms.max(read.as_of.time_ms).to_string(),
+            };
+            let asked = Asked { effective: Some(begins), ..Asked::default() };
+            let then = client.aeo_number(&member, number, asked).await?.authorization;
+            let change = BatchRow::Amend(self.amended(then.authorization.terms)?);
+            attempts -= 1;
+            match client.aeo_change(&change, &guard, Some(WAIT)).await {
+                Err(error) if attempts > 0 && error.code() == Some("not-newest") => {}
+                done => return Ok(done?),
+            }
         }
-        let begins = output::time(begins_ms);
-        let message =
-            format!("this change would overwrite the amendment that takes effect at {begins} UTC");
-        let hint = format!(
-            "also specify the terms that the later amendment changed (see `precinto aeo history`), or amend from \
-             that time onward with --effective {begins_ms}"
-        );
-        Err(Failure::failed("later-amendment", message, hint))
+    }
+
+    /// Returns the terms that the options name. Their values also replace those of later amendments.
+    fn named_terms(&self) -> Vec<String> {
+        let named = [
+            (Term::Types, !self.types.is_empty()),
+            (Term::Roles, !self.roles.is_empty()),
+            (Term::ValidUntil, self.until.is_some() || self.no_until),
+            (Term::Consent, self.consent.is_some()),
+            (Term::Publish, self.publish.is_some()),
+            (Term::Record, self.record.is_some()),
+        ];
+        named.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
     }
 
     /// These terms, with what was named changed.
@@ -188,6 +200,9 @@ pub struct Change {
     /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
+    /// Fail unless the authorization still has this version; `aeo history` prints the versions
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
 }
 
 /// Which change.
@@ -217,15 +232,17 @@ impl Change {
             reference: self.reference,
             effective: self.effective,
         };
-        let wait = Some(WAIT);
-        let done = match kind {
-            Kind::Suspend => client.aeo_suspend(&request, wait).await?,
-            Kind::Reinstate => client.aeo_reinstate(&request, wait).await?,
-            Kind::Withdraw => client.aeo_withdraw(&request, wait).await?,
-            Kind::Revoke => client.aeo_revoke(&request, wait).await?,
-            Kind::Annul => client.aeo_annul(&request, wait).await?,
-        };
-        report(&done, json)?;
+        let change = match kind {
+            Kind::Suspend => BatchRow::Suspend,
+            Kind::Reinstate => BatchRow::Reinstate,
+            Kind::Withdraw => BatchRow::Withdraw,
+            Kind::Revoke => BatchRow::Revoke,
+            Kind::Annul => BatchRow::Annul,
+        }(request.clone());
+        let mut guard = ChangeGuard::default();
+        guard.follows = self.follows;
+        let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).await?) };
+        let done = announced(client, &request.number, write, json).await?;
         if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
             explain_proposal(&request, &done);
         }
@@ -304,41 +321,4 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
     output::table(&table);
     print_as_of(&as_of);
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{super::args::SchemeOrNumber, *};
-
-    fn terms(valid_until: &str) -> Terms {
-        Terms {
-            types: vec!["AEOS".into()],
-            roles: vec!["exporter".into()],
-            valid_until: Some(valid_until.into()),
-            consent: true,
-            identifier: None,
-            record: None,
-        }
-    }
-
-    #[test]
-    fn an_amendment_does_not_undo_a_renewal_that_is_still_to_begin() {
-        let first = SchemeOrNumber::Number("UY-1".into());
-        let mut amend = Amend {
-            authorization: Existing { first, identifier: None, number: None },
-            types: vec![],
-            roles: vec![],
-            until: None,
-            no_until: false,
-            consent: Some(false),
-            publish: None,
-            record: None,
-            effective: None,
-        };
-        let request = |amend: &Amend| amend.request(terms("2026-12-31"), (terms("2029-12-31"), 0));
-        assert!(request(&amend).is_err());
-        // Who names what the renewal changed knows of it.
-        amend.until = Some("2029-12-31".into());
-        assert!(!request(&amend).unwrap().consent);
-    }
 }

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::{
     args::{Times, normal_number},
+    scheduled::Schedule,
     show::print_as_known,
 };
 use crate::{
@@ -111,7 +112,12 @@ impl Eligibility {
             let results: Vec<_> = results.iter().map(entry).collect();
             output::json(&json!({ "due": due, "results": results, "as_of": as_of }));
         } else if let Some(as_of) = &as_of {
-            results.iter().for_each(|(found, answer)| print_eligibility(&own, found, answer));
+            for (found, answer) in &results {
+                print_eligibility(&own, found, answer);
+                Schedule::read(client, &found.authorization.public.authorization, as_of)
+                    .await?
+                    .print();
+            }
             print_as_known(as_of);
         } else {
             print_matches(&text, &[]);

@@ -7,6 +7,7 @@ pub mod export;
 pub mod find;
 pub mod list;
 pub mod mra;
+pub mod scheduled;
 pub mod show;
 
 use std::path::PathBuf;
@@ -38,6 +39,8 @@ pub enum AeoCommand {
     Suspend(change::Change),
     /// Reinstate a suspended authorization
     Reinstate(change::Change),
+    /// Cancel a scheduled amendment, suspension or reinstatement
+    Cancel(scheduled::Cancel),
     /// Permanently end an authorization that its holder has given up
     Withdraw(change::Change),
     /// Propose to revoke an authorization permanently; another person must approve (four-eyes approval)
@@ -86,6 +89,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Withdraw(change) => change.run(&client, change::Kind::Withdraw, json).await,
         AeoCommand::Revoke(change) => change.run(&client, change::Kind::Revoke, json).await,
         AeoCommand::Annul(change) => change.run(&client, change::Kind::Annul, json).await,
+        AeoCommand::Cancel(cancel) => cancel.run(&client, json).await,
         AeoCommand::Pending => change::pending(&client, json).await,
         AeoCommand::Approve(decide) => decide.run(&client, true, json).await,
         AeoCommand::Decline(decide) => decide.run(&client, false, json).await,

@@ -4,14 +4,18 @@ use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency, ProofOf,
     types::{
-        AsKnown, Asked, BenefitQuestion, Detailed, DetailedFound, HistoryEntry, OperatorDetails,
+        AsKnown, Asked, AuthorizationVersion, BenefitQuestion, Detailed, DetailedFound,
+        HistoryEntry, OperatorDetails,
     },
 };
-use precinto_protocol::aeo::{AeoType, SupplyChainRole};
+use precinto_protocol::aeo::{AeoType, SupplyChainRole, schedule::Phase};
 
-use super::args::{
-    Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normal_number,
-    wrong_arguments,
+use super::{
+    args::{
+        Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normal_number,
+        wrong_arguments,
+    },
+    scheduled::{Schedule, describe},
 };
 use crate::{
     exit::{Failure, Negative},
@@ -83,10 +87,17 @@ impl Shown<'_> {
             self.suggest_number(&normal_number(identifier)).await;
         }
         let answer = answer?;
+        let mut schedules = Vec::new();
+        for it in authorizations(&answer) {
+            schedules
+                .push(Schedule::read(self.client, &it.public.authorization, &answer.as_of).await?);
+        }
         if self.json {
-            output::json(&answer)
+            let mut answer = serde_json::json!(answer);
+            answer["schedules"] = serde_json::json!(schedules);
+            output::json(&answer);
         } else {
-            print_found(&answer)
+            print_found(&answer, &schedules);
         }
         self.proof.write(self.client, ProofOf::Operator { scheme, identifier }).await?;
         Ok(authorizations(&answer).any(|it| it.public.in_force))
@@ -114,12 +125,15 @@ impl Shown<'_> {
             }
             None => self.client.members().await?.members.into_iter().map(|it| it.id).collect(),
         };
-        let (mut found, mut as_of) = (Vec::new(), None);
+        let (mut found, mut schedules, mut as_of) = (Vec::new(), Vec::new(), None);
         for member in &members {
             match self.client.aeo_number_with_names(member, number, &self.asked).await {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
                 answer => {
                     let answer = answer?;
+                    let authorization = &answer.authorization.public.authorization;
+                    schedules
+                        .push(Schedule::read(self.client, authorization, &answer.as_of).await?);
                     found.push(answer.authorization);
                     as_of = Some(answer.as_of);
                 }
@@ -127,7 +141,9 @@ impl Shown<'_> {
         }
         match &as_of {
             _ if self.json => {
-                output::json(&serde_json::json!({ "authorizations": found, "as_of": as_of }));
+                output::json(
+                    &serde_json::json!({ "authorizations": found, "schedules": schedules, "as_of": as_of }),
+                );
             }
             None => output::line(format_args!(
                 "No matching authorization has the number {number}. To search by name or \
@@ -135,6 +151,7 @@ impl Shown<'_> {
             )),
             Some(as_of) => {
                 output::table(&standings(found.iter()));
+                schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
             }
         }
@@ -159,7 +176,7 @@ pub fn name(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
-fn print_found(answer: &DetailedFound) {
+fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
     if authorizations(answer).next().is_none() {
         let (scheme, identifier) = (&answer.scheme, &answer.identifier);
         output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
@@ -168,6 +185,7 @@ fn print_found(answer: &DetailedFound) {
         ));
     } else {
         output::table(&standings(authorizations(answer)));
+        schedules.iter().for_each(Schedule::print);
     }
     for operator in &answer.operators {
         for via in &operator.via {
@@ -251,22 +269,28 @@ impl History {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let Operator { scheme, identifier } = &self.operator;
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
-        let mut entries: Vec<HistoryEntry> = Vec::new();
+        let (mut entries, mut versions) = (Vec::new(), Vec::new());
         let only = self.number.as_deref().map(normal_number);
         for standing in found.authorizations() {
             let (member, number) = (&standing.authorization.member, &standing.authorization.number);
             let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
             if wanted(&self.member, member) && wanted(&only, number) {
                 entries.extend(self.one(client, member, number).await?);
+                let read =
+                    client.aeo_versions(member, number, self.known.as_deref(), Consistency::Local);
+                versions.extend(read.await?.versions);
+                versions.truncate(entries.len());
             }
         }
         if json {
-            output::json(&serde_json::json!({ "entries": entries, "as_of": found.as_of.state }));
+            output::json(
+                &serde_json::json!({ "entries": entries, "versions": versions, "as_of": found.as_of.state }),
+            );
         } else if entries.is_empty() {
             let now = Asked::default();
-            print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?);
+            print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?, &[]);
         } else {
-            print_history(&entries);
+            print_history(&entries, &versions);
             print_as_of(&found.as_of.state);
         }
         Ok(())
@@ -290,11 +314,12 @@ impl History {
     }
 }
 
-fn print_history(entries: &[HistoryEntry]) {
+fn print_history(entries: &[HistoryEntry], versions: &[AuthorizationVersion]) {
     let mut table = Table::new([
         "RECORDED (UTC)",
         "ISSUED BY",
         "AUTHORIZATION NO.",
+        "VERSION",
         "ACTION",
         "REASON",
         "REFERENCE",
@@ -303,13 +328,17 @@ fn print_history(entries: &[HistoryEntry]) {
         "HEIGHT",
         "TRANSACTION",
     ]);
-    for entry in entries {
+    for (entry, version) in entries.iter().zip(versions) {
         let transition = &entry.transition;
         table.row([
             output::time(entry.recorded_ms),
             entry.member.clone(),
             transition.authorization.number.clone(),
-            transition.action.clone(),
+            version.version.to_string(),
+            match version.phase.parse() {
+                Ok(Phase::Applied | Phase::Cancellation) => describe(version),
+                _ => format!("{} ({})", describe(version), version.phase),
+            },
             transition.class.clone().unwrap_or_default(),
             transition.reference.clone(),
             output::time(transition.effective_ms),
@@ -381,6 +410,9 @@ impl Benefit {
             output::line(format_args!("{} [{}]", answer.explanation, answer.reason));
             if let Some(since_ms) = answer.since_ms {
                 output::line(format_args!("Since {} UTC", output::time(since_ms)));
+            }
+            if let Some(it) = &answer.authorization {
+                Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
             }
             print_as_known(&answer.as_of);
         }

@@ -75,7 +75,7 @@ impl Import {
         mut report: Report,
         talk: bool,
     ) -> anyhow::Result<Report> {
-        let ledger = ledger::read(&self.client, &self.member).await?;
+        let ledger = self.ledger(options).await?;
         let mut open = Vec::new();
         for at in 0..self.rows.len() {
             let verdict = self.verdict(at, &ledger);
@@ -94,7 +94,7 @@ impl Import {
             report.print_difference();
         }
         if !options.dry_run {
-            self.write(open, ledger, &mut report, talk).await?;
+            self.write(open, ledger, options, &mut report, talk).await?;
         }
         // A name is filed only for an authorization that the ledger has for this operator.
         let named = self.rows.iter().filter(|row| row.name.is_some());
@@ -106,6 +106,23 @@ impl Import {
             report.print_names(talk);
         }
         Ok(report)
+    }
+
+    /// Reads the member's authorizations, with the versions of those that a row would amend.
+    async fn ledger(&self, options: &Options) -> Result<Ledger, ClientError> {
+        let mut ledger = ledger::read(&self.client, &self.member).await?;
+        if options.restore || options.no_amend {
+            return Ok(ledger);
+        }
+        for (at, row) in self.rows.iter().enumerate() {
+            if matches!(self.verdict(at, &ledger), Verdict::Amend(_))
+                && let Some(recorded) = ledger.get_mut(&row.number)
+            {
+                recorded.versions =
+                    ledger::versions(&self.client, &self.member, &row.number).await?;
+            }
+        }
+        Ok(ledger)
     }
 
     /// Returns a row with the status that its authorization has after the import.
@@ -129,6 +146,7 @@ impl Import {
         &self,
         mut open: Vec<usize>,
         mut ledger: Ledger,
+        options: &Options,
         report: &mut Report,
         talk: bool,
     ) -> anyhow::Result<()> {
@@ -147,7 +165,7 @@ impl Import {
                 break;
             }
             tokio::time::sleep(PAUSE).await;
-            match ledger::read(&self.client, &self.member).await {
+            match self.ledger(options).await {
                 Ok(read) => ledger = read,
                 Err(error) if error.retryable() => continue,
                 Err(error) => return Err(error.into()),

@@ -3,7 +3,7 @@
 use precinto_client::{
     Client, ClientError, Consistency, Problem,
     types::{
-        Asked, BatchMode, BatchRow, ItemAnswer, ListFilter, StandingAuthorization,
+        Asked, BatchMode, BatchRow, ItemAnswer, ListFilter, StandingAuthorization, Terms,
         WrittenIdentifier,
     },
 };
@@ -81,20 +81,39 @@ fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
     Some(Recorded {
         operator: authorization.operator.parse().ok()?,
         valid_from: Date::parse(&authorization.valid_from)?,
-        terms: ListedTerms {
-            types: terms.types.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
-            roles: terms.roles.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
-            valid_until: match &terms.valid_until {
-                Some(date) => Some(Date::parse(date)?),
-                None => None,
-            },
-            consent: terms.consent,
-            publish: terms.identifier.is_some(),
-        },
+        terms: to_listed(terms)?,
         later: None,
+        versions: Vec::new(),
         record: terms.record.clone(),
         standing: standing.standing.parse().ok()?,
     })
+}
+
+fn to_listed(terms: &Terms) -> Option<ListedTerms> {
+    Some(ListedTerms {
+        types: terms.types.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+        roles: terms.roles.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+        valid_until: match &terms.valid_until {
+            Some(date) => Some(Date::parse(date)?),
+            None => None,
+        },
+        consent: terms.consent,
+        publish: terms.identifier.is_some(),
+    })
+}
+
+/// Returns the terms of each version of an authorization.
+///
+/// # Errors
+/// If the node cannot be asked.
+pub async fn versions(
+    client: &Client,
+    member: &str,
+    number: &str,
+) -> Result<Vec<ListedTerms>, ClientError> {
+    let answer = client.aeo_versions(member, number, None, Consistency::Local).await?;
+    // Terms with a value that this release does not know cannot equal a row.
+    Ok(answer.versions.iter().filter_map(|it| to_listed(&it.terms)).collect())
 }
 
 /// The lookup tag of each row's identifier; none for rows without one.

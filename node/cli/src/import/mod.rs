@@ -59,7 +59,8 @@ Any other column that looks like a status (\"Revoked on\") stops the import, unl
 The import validates every row before writing anything. It then compares the file with the ledger and writes only the
 differences: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
 differing legal name is changed. An authorization is never suspended or ended because it is missing from the file. The
-import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again.
+import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again. A row
+with terms that were amended since is a conflict, unless you specify --restore.
 ";
 
 /// How to import.
@@ -74,6 +75,9 @@ pub struct Options {
     /// Do not amend authorizations and company names that differ from the file
     #[arg(long)]
     no_amend: bool,
+    /// Also import rows that equal an earlier version, which undoes the later changes
+    #[arg(long, conflicts_with = "no_amend")]
+    restore: bool,
     /// Also list the authorizations that are on the ledger but not in the file
     #[arg(long)]
     report_missing: bool,

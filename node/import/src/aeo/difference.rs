@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::{
-    aeo::{Date, Standing, StandingAuthorization},
+    aeo::{Date, Standing, StandingAuthorization, Terms},
     hash::Hash,
 };
 use serde::Serialize;
@@ -24,10 +24,24 @@ pub struct Recorded {
     pub terms: ListedTerms,
     /// What will be granted by the last amendment, if that is still to begin.
     pub later: Option<ListedTerms>,
+    /// The terms of each version, oldest first. Needed only for a row that would amend the authorization.
+    pub versions: Vec<ListedTerms>,
     /// Commitment of the private record, which no list has.
     pub record: Option<String>,
     /// How it stands.
     pub standing: Standing,
+}
+
+impl From<&Terms> for ListedTerms {
+    fn from(terms: &Terms) -> ListedTerms {
+        ListedTerms {
+            types: terms.types.clone(),
+            roles: terms.roles.clone(),
+            valid_until: terms.valid_until,
+            consent: terms.consent,
+            publish: terms.identifier.is_some(),
+        }
+    }
 }
 
 impl From<&StandingAuthorization> for Recorded {
@@ -36,14 +50,9 @@ impl From<&StandingAuthorization> for Recorded {
         Recorded {
             operator: authorization.operator,
             valid_from: authorization.valid_from,
-            terms: ListedTerms {
-                types: terms.types.clone(),
-                roles: terms.roles.clone(),
-                valid_until: terms.valid_until,
-                consent: terms.consent,
-                publish: terms.identifier.is_some(),
-            },
+            terms: terms.into(),
             later: None,
+            versions: Vec::new(),
             record: terms.record.map(|it| it.to_string()),
             standing: standing.standing,
         }
@@ -161,6 +170,14 @@ impl Verdict {
                 let hint = "see `aeo history`; correct the file, or use `aeo amend`";
                 Verdict::conflict("an amendment with different terms takes effect later", hint)
             }
+            _ if recorded.versions.contains(&row.terms) => {
+                let reason = format!(
+                    "the row has earlier terms, and would undo an amendment of {}",
+                    fields(&changes)
+                );
+                let hint = "correct the file; to return to these terms, amend the authorization or use --restore";
+                Verdict::conflict(reason, hint)
+            }
             _ => Verdict::Amend(changes),
         }
     }
@@ -221,7 +238,15 @@ mod tests {
 
     fn recorded(row: &Row, standing: Standing) -> Recorded {
         let (terms, valid_from) = (ListedTerms::clone(&row.terms), row.valid_from);
-        Recorded { operator: TAG, valid_from, terms, later: None, record: None, standing }
+        Recorded {
+            operator: TAG,
+            valid_from,
+            terms,
+            later: None,
+            versions: Vec::new(),
+            record: None,
+            standing,
+        }
     }
 
     fn verdict(row: &Row, recorded: Recorded) -> Verdict {
@@ -288,6 +313,18 @@ mod tests {
             Verdict::Unchanged,
             "it is what the list has"
         );
+    }
+
+    #[test]
+    fn an_old_file_does_not_restore_a_withdrawn_consent() {
+        let row = row();
+        let mut there = recorded(&row, Standing::Valid);
+        there.terms.consent = false;
+        there.versions = vec![there.terms.clone()];
+        assert!(matches!(verdict(&row, there.clone()), Verdict::Amend(_)));
+        there.versions.insert(0, ListedTerms::clone(&row.terms));
+        let Verdict::Conflict { reason, .. } = verdict(&row, there) else { panic!("no conflict") };
+        assert!(reason.ends_with("undo an amendment of consent"), "{reason}");
     }
 
     #[test]

@@ -75,10 +75,14 @@ impl Row {
             request["valid_until"] = last.to_string().into();
         }
         match amends {
-            Some(Recorded { record: Some(record), .. }) => {
-                request["record"] = record.as_str().into();
+            Some(Recorded { record, versions, .. }) => {
+                if let Some(record) = record {
+                    request["record"] = record.as_str().into();
+                }
+                if !versions.is_empty() {
+                    request["follows"] = versions.len().into();
+                }
             }
-            Some(_) => {}
             None => {
                 request["valid_from"] = self.valid_from.to_string().into();
                 if self.accepts_irregular_rfc {

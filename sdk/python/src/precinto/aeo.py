@@ -20,6 +20,7 @@ from precinto.aeo_forms import (
 from precinto.aeo_types import (
     Action,
     Alias,
+    AuthorizationVersion,
     Benefit,
     Found,
     HistoryEntry,
@@ -117,6 +118,14 @@ class Aeo:
     ) -> Iterator[HistoryEntry]:
         """The same of a number, for who does not know the operator's identifier."""
         return self._entries((*_AEO, "numbers", member, number, "history"), {}, known)
+
+    def versions(
+        self, member: str, number: str, *, known: When | None = None, consistency: Consistency = Consistency.LOCAL
+    ) -> Sequence[AuthorizationVersion]:
+        """Returns the versions of an authorization, oldest first, including its scheduled changes."""
+        query = _as_of(None, known, consistency)
+        answer = self._transport.get(*_AEO, "numbers", member, number, "versions", query=query)
+        return [read(AuthorizationVersion, it) for it in answer["versions"]]
 
     def _entries(self, path: tuple[str, ...], query: Query, known: When | None) -> Iterator[HistoryEntry]:
         start, known_at = 0, to_parameter(known)
@@ -234,6 +243,10 @@ class Aeo:
     def reinstate(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Reinstates a suspended authorization."""
         return self._command((*_AUTHORIZATIONS, "reinstate"), form, wait)
+
+    def cancel(self, number: str, version: int, *, wait: float | None = WAIT) -> Transaction:
+        """Cancels the amendment, suspension or reinstatement that `version` scheduled."""
+        return self._command((*_AUTHORIZATIONS, "cancel"), {"number": number, "version": version}, wait)
 
     def withdraw(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
         """Records that the holder gave an authorization up."""

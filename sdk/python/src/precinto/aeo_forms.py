@@ -90,6 +90,10 @@ class Amendment:
     record: str | None = None
     effective: When | None = None
     """Now if absent."""
+    follows: int | None = None
+    """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
+    overwrite: Sequence[str] | None = None
+    """The terms in which later amendments may be overwritten; otherwise `later-amendment`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -105,6 +109,8 @@ class Change:
     """The member's own reference of its decision; no personal data."""
     effective: When | None = None
     """Now if absent."""
+    follows: int | None = None
+    """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -172,6 +172,27 @@ class StandingAuthorization(Authorization):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ChangedTerm:
+    """A term before and after an amendment. Lists are joined by `+`, and an absent value is empty."""
+
+    term: str
+    before: str = field(metadata={"json": "from"})
+    after: str = field(metadata={"json": "to"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuthorizationVersion:
+    """The grant of an authorization, or one change."""
+
+    version: int
+    action: Action
+    effective: datetime
+    phase: str
+    """`applied`, `scheduled`, `replaced` or `cancellation`."""
+    changes: tuple[ChangedTerm, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class AsOf(Answer):
     """An answer about one time, as it was known at another."""
 

@@ -67,7 +67,7 @@ impl From<Authorization> for AuthorizationAnswer {
 
 /// The terms of an authorization.
 #[derive(Debug, Serialize, ToSchema)]
-struct TermsAnswer {
+pub(super) struct TermsAnswer {
     /// AEO types: `AEOC`, `AEOS`, or both.
     types: Vec<String>,
     /// The operator's roles in the supply chain.

@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 
 use super::{
     fields::{self, Operator, Wrong},
+    guarding,
     queries::by_number,
     times::{self, TimeForm},
 };
@@ -125,6 +126,13 @@ pub(crate) struct AmendForm {
     record: Option<String>,
     /// Effective time of the new terms. Default: now.
     effective: Option<TimeForm>,
+    /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
+    /// authorization has another version, the request fails with `not-newest`.
+    follows: Option<u32>,
+    /// The terms in which this amendment may overwrite amendments that take effect later: `types`, `roles`,
+    /// `valid_until`, `consent`, `publish` or `record`. The loss of any other fails with `later-amendment`.
+    #[serde(default)]
+    overwrite: Vec<String>,
 }
 
 impl AmendForm {
@@ -154,7 +162,11 @@ impl AmendForm {
             record: self.record,
         };
         let args = Amend { operator, number, effective_ms, terms: written.read(identifier)? };
-        Ok(call(Action::Amend.name(), &args))
+        let mut guard = guarding::following(self.follows);
+        if !self.overwrite.is_empty() {
+            guard.overwrite = fields::set("overwrite", &self.overwrite)?;
+        }
+        guarding::amendment(node, args, guard).await
     }
 }
 
@@ -173,7 +185,7 @@ fn specified_operator(
 }
 
 /// Returns an authorization of the node's member, with its terms at an effective time (default: now).
-async fn own_authorization(
+pub(super) async fn own_authorization(
     node: &dyn NodePort,
     number: &str,
     effective_ms: Option<u64>,
@@ -234,6 +246,9 @@ pub(crate) struct ChangeForm {
     /// Effective time of the change. Default: now. An annulment ignores this value and takes effect
     /// from the start of validity.
     effective: Option<TimeForm>,
+    /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
+    /// authorization has another version, the request fails with `not-newest`.
+    follows: Option<u32>,
 }
 
 impl ChangeForm {
@@ -256,7 +271,7 @@ impl ChangeForm {
             class: fields::named("class", &self.class)?,
             reference: reference(self.reference)?,
         };
-        Ok(call(action.name(), &args))
+        guarding::status_change(node, action, args, guarding::following(self.follows)).await
     }
 }
 

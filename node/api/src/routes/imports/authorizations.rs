@@ -6,7 +6,7 @@ use precinto_import::{
     Mapping, RowError,
     aeo::{self, Ledger, List, Recorded, Row, Verdict, disagreement},
 };
-use precinto_protocol::aeo::{AsOf, Date, StandingAuthorization, query::NumberQuery};
+use precinto_protocol::aeo::{Date, StandingAuthorization, query::NumberQuery};
 use tokio::task::yield_now;
 
 use super::{
@@ -19,7 +19,7 @@ use crate::{
     error::ApiError,
     model::ConsistencyParam,
     port::NodePort,
-    routes::aeo::{queries::ask, read_row},
+    routes::aeo::{queries::ask, read_row, versions::History},
     state::AppState,
 };
 
@@ -128,18 +128,16 @@ async fn recorded(
     number: &str,
     consistency: ConsistencyParam,
 ) -> Result<(Ledger, Date), ApiError> {
-    let mut query = NumberQuery { member: node.member(), number: number.into(), as_of: None };
+    let query = NumberQuery { member: node.member(), number: number.into(), as_of: None };
     let (present, at): (Option<StandingAuthorization>, _) =
         ask(node, "number", &query, consistency).await?;
     let mut ledger = Ledger::new();
     if let Some(present) = present {
         let mut recorded = Recorded::from(&present);
-        query.as_of = Some(AsOf { effective_ms: Date::LAST.end_ms(), recorded_ms: u64::MAX });
-        let (last, _): (Option<StandingAuthorization>, _) =
-            ask(node, "number", &query, ConsistencyParam::Local).await?;
-        if let Some(last) = last {
-            recorded.expect(Recorded::from(&last));
-        }
+        let history = History::read(node, recorded.operator, &query.member, number).await?;
+        let read = history.all.iter().filter(|it| it.recorded_ms <= at.time_ms);
+        recorded.versions = read.map(|it| (&it.transition.authorization.terms).into()).collect();
+        recorded.later = recorded.versions.last().filter(|it| **it != recorded.terms).cloned();
         ledger.insert(query.number, recorded);
     }
     Ok((ledger, Date::of_ms(at.time_ms)))

@@ -1,0 +1,107 @@
+//! The cancellation of a scheduled change: a change of the same time that repeats the status or terms before it.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use precinto_protocol::aeo::{
+    Action, Amend, ChangeStatus, ReasonClass,
+    schedule::{Phase, deciding_at, phases},
+};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::{
+    commands::{Answer, ROLE, run},
+    fields,
+    forms::own_authorization,
+    guarding,
+    versions::History,
+};
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::{ApiJson, ApiQuery},
+    model::{ConsistencyParam, TransactionAnswer, WaitParams},
+    port::{NodePort, OfficerCall},
+};
+
+/// A scheduled change to cancel.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CancelScheduledForm {
+    /// Authorization number.
+    #[schema(example = "UY-OEC-0001")]
+    number: String,
+    /// The version that scheduled the change: see `/v1/aeo/numbers/{member}/{number}/versions`.
+    #[schema(example = 2)]
+    version: u32,
+    /// The newest version that the caller saw. If the authorization has another, the request fails with
+    /// `not-newest`.
+    follows: Option<u32>,
+}
+
+/// Cancels a scheduled amendment, suspension or reinstatement of an authorization of the caller's member.
+///
+/// The request calls `amend`, `reinstate` or `suspend`, under that method's policy. A scheduled withdrawal
+/// or revocation cannot be cancelled.
+#[utoipa::path(
+    post, path = "/v1/aeo/authorizations/cancel", operation_id = "cancel_scheduled", tag = "aeo", params(WaitParams), request_body = CancelScheduledForm,
+    responses(
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn cancel(
+    State(node): State<Arc<dyn NodePort>>,
+    caller: Caller,
+    ApiQuery(wait): ApiQuery<WaitParams>,
+    ApiJson(form): ApiJson<CancelScheduledForm>,
+) -> Answer {
+    let officer = caller.acting_as(ROLE, &node.channel())?;
+    run(&*node, officer, &wait, form.read(&*node).await?).await
+}
+
+impl CancelScheduledForm {
+    async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
+        let number = fields::number(&self.number)?;
+        let operator =
+            own_authorization(node, &number, None, ConsistencyParam::Linearizable).await?.operator;
+        let history = History::read(node, operator, &node.member(), &number).await?;
+        let mut guard = guarding::following(self.follows.or(Some(history.all.len() as u32)));
+        guard.check_version(history.all.len()).map_err(|it| ApiError::new("not-newest", it))?;
+        guard.cancels = true;
+
+        let index = self.version.saturating_sub(1) as usize;
+        if phases(&history.all, history.at.time_ms).get(index) != Some(&Phase::Scheduled) {
+            let detail = format!("version {} of {number} is not a scheduled change", self.version);
+            return Err(ApiError::new("not-scheduled", detail));
+        }
+        let scheduled = &history.all[index].transition;
+        let effective_ms = Some(scheduled.effective_ms);
+        let before = deciding_at(&history.moments, scheduled.effective_ms - 1);
+        let (action, class, reference) = match scheduled.action {
+            Action::Amend => {
+                let terms = history.terms(before.terms).clone();
+                return guarding::amendment(
+                    node,
+                    Amend { operator, number, effective_ms, terms },
+                    guard,
+                )
+                .await;
+            }
+            Action::Suspend => (Action::Reinstate, None, scheduled.reference.clone()),
+            Action::Reinstate => {
+                let suspension = &history.all[before.status].transition;
+                (Action::Suspend, suspension.class, suspension.reference.clone())
+            }
+            Action::Certify | Action::Revoke | Action::Withdraw | Action::Annul => {
+                let detail = "the end of an authorization is final, also while it is scheduled";
+                return Err(ApiError::new("terminal-status", detail));
+            }
+        };
+        let class = class.unwrap_or(ReasonClass::Correction);
+        let args = ChangeStatus { operator, number, effective_ms, class, reference };
+        guarding::status_change(node, action, args, guard).await
+    }
+}

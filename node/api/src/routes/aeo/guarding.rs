@@ -1,0 +1,124 @@
+//! The calls of changes with their [`Guard`].
+//!
+//! The contract checks the guard when it executes the change. A channel with an earlier module gets the same checks from
+//! this node's state, before the node signs; a change that commits between the two steps then goes unnoticed.
+
+use minicbor::Encode;
+use precinto_protocol::{
+    aeo::{
+        Action, AeoStatus, Amend, ChangeStatus,
+        schedule::{GUARDED_REVISION, Guard, amendments_after, deciding_at, statuses_after},
+    },
+    hash::Hash,
+};
+
+use super::{forms::call, queries::ask, versions::History};
+use crate::{
+    codes,
+    error::ApiError,
+    model::ConsistencyParam,
+    port::{NodePort, OfficerCall},
+};
+
+/// Returns a guard that names the version which the change follows.
+pub(super) fn following(version: Option<u32>) -> Guard {
+    let mut guard = Guard::default();
+    guard.follows = version;
+    guard
+}
+
+/// Returns the call of an amendment.
+pub(super) async fn amendment(
+    node: &dyn NodePort,
+    args: Amend,
+    guard: Guard,
+) -> Result<OfficerCall, ApiError> {
+    if contract_checks(node).await? {
+        return Ok(guarded(Action::Amend, args, guard));
+    }
+    if let Some((history, effective_ms)) =
+        followed(node, args.operator, &args.number, args.effective_ms, &guard).await?
+    {
+        let before = history.terms(deciding_at(&history.moments, effective_ms).terms);
+        for index in amendments_after(&history.moments, effective_ms) {
+            let (later, later_ms) = (history.terms(index), history.moments[index].effective_ms);
+            guard
+                .check_amendment(before, &args.terms, (later, later_ms))
+                .map_err(|it| ApiError::new("later-amendment", it))?;
+        }
+        let then = history
+            .terms(deciding_at(&history.moments, effective_ms.max(history.at.time_ms)).terms);
+        if args.terms == *history.terms(history.all.len() - 1) && args.terms != *then {
+            return Err(cannot_precede());
+        }
+    }
+    Ok(call(Action::Amend.name(), &args))
+}
+
+/// Returns the call of a change of status.
+pub(super) async fn status_change(
+    node: &dyn NodePort,
+    action: Action,
+    args: ChangeStatus,
+    guard: Guard,
+) -> Result<OfficerCall, ApiError> {
+    if contract_checks(node).await? {
+        return Ok(guarded(action, args, guard));
+    }
+    if let Some((history, effective_ms)) =
+        followed(node, args.operator, &args.number, args.effective_ms, &guard).await?
+    {
+        // An earlier module looks only at the last recorded status, and drops all scheduled changes.
+        let from_ms = effective_ms.max(history.at.time_ms);
+        let deciding = [deciding_at(&history.moments, from_ms).status];
+        let indexes = deciding.into_iter().chain(statuses_after(&history.moments, from_ms));
+        let mut statuses: Vec<_> = indexes.filter_map(|it| history.moments[it].status).collect();
+        statuses.dedup();
+        use AeoStatus::{Suspended, Valid};
+        if matches!(
+            (action, &statuses[..]),
+            (Action::Suspend, [_, .., Suspended])
+                | (Action::Reinstate, [_, .., Valid] | [_, _, .., Suspended])
+        ) {
+            return Err(cannot_precede());
+        }
+    }
+    Ok(call(action.name(), &args))
+}
+
+fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
+    if guard == Guard::default() {
+        call(action.name(), &args)
+    } else {
+        call(action.name(), &(args, guard))
+    }
+}
+
+async fn contract_checks(node: &dyn NodePort) -> Result<bool, ApiError> {
+    match ask::<_, u32>(node, "revision", &(), ConsistencyParam::Local).await {
+        Err(error) if error.problem().code == "unknown-method" => Ok(false),
+        answer => Ok(answer?.0 >= GUARDED_REVISION),
+    }
+}
+
+/// Checks the version, and returns the history and the change's effective time. Returns `None` if this node does not
+/// know the authorization: its grant may be an earlier row of the same batch.
+async fn followed(
+    node: &dyn NodePort,
+    operator: Hash,
+    number: &str,
+    stated_ms: Option<u64>,
+    guard: &Guard,
+) -> Result<Option<(History, u64)>, ApiError> {
+    let history = History::read(node, operator, &node.member(), number).await?;
+    let Some(grant) = history.moments.first() else { return Ok(None) };
+    guard.check_version(history.all.len()).map_err(|it| ApiError::new("not-newest", it))?;
+    let effective_ms = stated_ms.unwrap_or(history.at.time_ms.max(grant.effective_ms));
+    Ok(Some((history, effective_ms)))
+}
+
+fn cannot_precede() -> ApiError {
+    let detail = "this channel's aeo contract cannot record the change before a scheduled one: cancel the scheduled \
+                  changes, starting with the last, and then make the change";
+    ApiError::new(codes::CONTRACT_OUTDATED, detail)
+}

@@ -1,0 +1,194 @@
+//! The versions of an authorization: what each one changed, and which changes are scheduled.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    aeo::{
+        Action, Moment, Terms,
+        query::{HistoryQuery, NumberQuery},
+        schedule::{Phase, Term, deciding_at, phases},
+        standing::Recorded,
+    },
+    cbor,
+    hash::Hash,
+    state::RecordLogEntry,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    answers::TermsAnswer,
+    queries::{ask, by_number},
+    times,
+};
+use crate::{
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    limits::MAX_PAGE,
+    model::{AsOf, ConsistencyParam},
+    port::NodePort,
+    reading::Reading,
+};
+
+/// The whole history of an authorization; empty if the authorization does not exist.
+pub(in crate::routes) struct History {
+    pub(in crate::routes) all: Vec<Recorded>,
+    pub(super) moments: Vec<Moment>,
+    pub(super) at: AsOf,
+}
+
+impl History {
+    /// Reads the history from the node's state. The contract limits its length to two pages.
+    pub(in crate::routes) async fn read(
+        node: &dyn NodePort,
+        operator: Hash,
+        member: &str,
+        number: &str,
+    ) -> Result<History, ApiError> {
+        let mut query =
+            HistoryQuery { operator, member: member.into(), number: number.into(), from: 0 };
+        let mut all = Vec::new();
+        loop {
+            let (page, at): (Vec<RecordLogEntry>, _) =
+                ask(node, "history", &query, ConsistencyParam::Local).await?;
+            for entry in &page {
+                let transition = cbor::decode(&entry.payload)
+                    .map_err(|error| ApiError::undecodable("a transition", error))?;
+                all.push(Recorded { recorded_ms: entry.time_ms, transition });
+            }
+            if page.len() < MAX_PAGE as usize {
+                return Ok(History { moments: all.iter().map(Moment::of).collect(), all, at });
+            }
+            query.from = all.len() as u64;
+        }
+    }
+
+    pub(super) fn terms(&self, index: usize) -> &Terms {
+        &self.all[index].transition.authorization.terms
+    }
+}
+
+/// The recorded time and the consistency of a list of versions.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct VersionsParams {
+    /// Recorded time: the response is the one that the node would have given at this time. Format: a date
+    /// (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: now.
+    known: Option<String>,
+    /// Read consistency: `local` (default) or `linearizable`.
+    #[serde(default)]
+    #[param(inline)]
+    consistency: ConsistencyParam,
+}
+
+/// The versions of an authorization.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct AuthorizationVersions {
+    /// The newest version. A change names this number in `follows`.
+    version: u32,
+    /// One version for each entry of the history, oldest first.
+    versions: Vec<AuthorizationVersion>,
+    #[serde(flatten)]
+    as_of: AsOf,
+}
+
+/// The grant of an authorization, or one change.
+#[derive(Serialize, ToSchema)]
+struct AuthorizationVersion {
+    /// Number of the version, starting at 1.
+    version: u32,
+    /// Kind of change: `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
+    action: String,
+    /// Effective time, Unix time in milliseconds.
+    effective_ms: u64,
+    /// `applied`; `scheduled`: the change will take effect; `replaced`: the change was cancelled or replaced
+    /// before its effective time; `cancellation`: the version only cancels a scheduled change.
+    phase: String,
+    /// The terms that were recorded with this version.
+    terms: TermsAnswer,
+    /// For an amendment, the terms that it changed.
+    changes: Vec<ChangedTerm>,
+}
+
+/// A term before and after an amendment. Lists are joined by `+`, and an absent value is empty.
+#[derive(Serialize, ToSchema)]
+struct ChangedTerm {
+    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
+    term: String,
+    /// The value before the amendment.
+    from: String,
+    /// The value after the amendment.
+    to: String,
+}
+
+fn text(term: Term, terms: &Terms) -> String {
+    match term {
+        Term::Types => terms.types.iter().map(|it| it.name()).collect::<Vec<_>>().join("+"),
+        Term::Roles => terms.roles.iter().map(|it| it.name()).collect::<Vec<_>>().join("+"),
+        Term::ValidUntil => terms.valid_until.map(|it| it.to_string()).unwrap_or_default(),
+        Term::Consent => terms.consent.to_string(),
+        Term::Publish => terms.identifier.is_some().to_string(),
+        Term::Record => terms.record.map(|it| it.to_hex()).unwrap_or_default(),
+        _ => String::new(),
+    }
+}
+
+fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersion {
+    let transition = &history.all[index].transition;
+    // An amendment that replaces one of the same time is compared with the terms before both.
+    let is_ahead = transition.effective_ms > history.all[index].recorded_ms;
+    let before_ms = transition.effective_ms - u64::from(is_ahead);
+    let before = history.terms(deciding_at(&history.moments[..index], before_ms).terms);
+    let after = history.terms(index);
+    let changed = Term::ALL
+        .iter()
+        .filter(|it| transition.action == Action::Amend && it.differs(before, after));
+    let describe = |&term: &Term| ChangedTerm {
+        term: term.to_string(),
+        from: text(term, before),
+        to: text(term, after),
+    };
+    AuthorizationVersion {
+        version: index as u32 + 1,
+        action: transition.action.to_string(),
+        effective_ms: transition.effective_ms,
+        phase: phase.to_string(),
+        terms: after.clone().into(),
+        changes: changed.map(describe).collect(),
+    }
+}
+
+/// Returns the versions of an authorization, with its scheduled changes.
+#[utoipa::path(
+    get, path = "/v1/aeo/numbers/{member}/{number}/versions", operation_id = "authorization_versions", tag = "aeo",
+    params(
+        ("member" = String, Path, description = "Id of the member that granted the authorization"),
+        ("number" = String, Path, description = "Authorization number"),
+        VersionsParams,
+    ),
+    responses(
+        (status = 200, description = "The versions", body = AuthorizationVersions),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(node): State<Arc<dyn NodePort>>,
+    reading: Reading,
+    ApiPath((member, number)): ApiPath<(String, String)>,
+    ApiQuery(params): ApiQuery<VersionsParams>,
+) -> Result<Json<AuthorizationVersions>, ApiError> {
+    let as_of = times::as_of(None, params.known.as_deref())?;
+    let query = NumberQuery { member, number, as_of };
+    let found = by_number(&*node, query, params.consistency).await?.0.authorization;
+    let history = History::read(&*node, found.operator, &found.member, &found.number).await?;
+    let known_ms = as_of.map_or(u64::MAX, |it| it.recorded_ms).min(history.at.time_ms);
+    let count = history.all.partition_point(|it| it.recorded_ms <= known_ms);
+    let phases = phases(&history.all[..count], known_ms).into_iter().enumerate();
+    let versions = phases.map(|(index, phase)| version(&history, index, phase)).collect();
+    let asked = json!({ "operator": found.operator.to_hex(), "history": true });
+    reading.record(asked, history.at.height, count)?;
+    Ok(Json(AuthorizationVersions { version: count as u32, versions, as_of: history.at }))
+}

@@ -1,0 +1,70 @@
+//! Versions of authorizations: scheduled changes, and changes that name the version which they follow.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::{
+    client::{Client, Consistency},
+    error::ClientError,
+    types::{AuthorizationVersions, BatchRow, ChangeGuard, TransactionAnswer},
+};
+
+impl Client {
+    /// Returns the versions of the authorization that `member` granted under `number`, now or as `known` earlier.
+    ///
+    /// # Errors
+    /// `unknown-authorization` if there is none.
+    pub async fn aeo_versions(
+        &self,
+        member: &str,
+        number: &str,
+        known: Option<&str>,
+        consistency: Consistency,
+    ) -> Result<AuthorizationVersions, ClientError> {
+        let query = (("known", known), ("consistency", consistency));
+        self.get(&["v1", "aeo", "numbers", member, number, "versions"], &query).await
+    }
+
+    /// Amends an authorization or changes its status, if `guard` holds. A grant ignores the guard.
+    ///
+    /// # Errors
+    /// `not-newest` if the authorization has another version than the guard names; see [`ClientError`].
+    pub async fn aeo_change(
+        &self,
+        change: &BatchRow,
+        guard: &ChangeGuard,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let (action, mut form) = match change {
+            BatchRow::Certify(it) => return self.aeo_certify(it, wait).await,
+            BatchRow::Amend(it) => ("amend", json!(it)),
+            BatchRow::Suspend(it) => ("suspend", json!(it)),
+            BatchRow::Reinstate(it) => ("reinstate", json!(it)),
+            BatchRow::Withdraw(it) => ("withdraw", json!(it)),
+            BatchRow::Revoke(it) => ("revoke", json!(it)),
+            BatchRow::Annul(it) => ("annul", json!(it)),
+        };
+        if let Some(version) = guard.follows {
+            form["follows"] = version.into();
+        }
+        if !guard.overwrite.is_empty() {
+            form["overwrite"] = json!(guard.overwrite);
+        }
+        self.post(&["v1", "aeo", "authorizations", action], wait, &form).await
+    }
+
+    /// Cancels the amendment, suspension or reinstatement that `version` scheduled.
+    ///
+    /// # Errors
+    /// `not-scheduled` if the change has taken effect or was replaced; see [`ClientError`].
+    pub async fn aeo_cancel(
+        &self,
+        number: &str,
+        version: u32,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let form = json!({ "number": number, "version": version });
+        self.post(&["v1", "aeo", "authorizations", "cancel"], wait, &form).await
+    }
+}

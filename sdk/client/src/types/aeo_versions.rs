@@ -1,0 +1,58 @@
+//! Versions of authorizations.
+
+use serde::{Deserialize, Serialize};
+
+use super::{AsOf, Terms};
+
+/// The versions of an authorization.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuthorizationVersions {
+    /// The newest version.
+    pub version: u32,
+    /// One version for each entry of the history, oldest first.
+    pub versions: Vec<AuthorizationVersion>,
+    /// The state of the response.
+    #[serde(flatten)]
+    pub as_of: AsOf,
+}
+
+/// The grant of an authorization, or one change.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuthorizationVersion {
+    /// Number of the version, starting at 1.
+    pub version: u32,
+    /// `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
+    pub action: String,
+    /// Effective time, Unix time in milliseconds.
+    pub effective_ms: u64,
+    /// `applied`, `scheduled`, `replaced` or `cancellation`.
+    pub phase: String,
+    /// The terms that were recorded with this version.
+    pub terms: Terms,
+    /// For an amendment, the terms that it changed.
+    pub changes: Vec<ChangedTerm>,
+}
+
+/// A term before and after an amendment. Lists are joined by `+`, and an absent value is empty.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChangedTerm {
+    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
+    pub term: String,
+    /// The value before the amendment.
+    pub from: String,
+    /// The value after the amendment.
+    pub to: String,
+}
+
+/// The conditions of a change to an authorization.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct ChangeGuard {
+    /// The version that the authorization must have.
+    pub follows: Option<u32>,
+    /// The terms ([`ChangedTerm::term`]) in which an amendment may overwrite amendments that take effect later.
+    pub overwrite: Vec<String>,
+}
