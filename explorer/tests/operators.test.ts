@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
-import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const word = `Ñandú${unique()}`;
 const name = `=${word} ${MARKUP}`;
@@ -170,4 +170,83 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     await chile.getByRole("row", { name: id }).getByText("Not yet accepted").waitFor({ state: "detached" });
   });
   rmSync(directory, { recursive: true });
+});
+
+story("scheduled and concurrent changes are announced, and never lost", async ({ open, step }) => {
+  const number = `UY-S-${unique().toUpperCase()}`;
+  const inDays = (days: number): string => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+  const aeo = (...args: string[]) => cli("--at", "uy-dna", "aeo", ...args);
+  const stored = async (days: number) => (await aeo("show", number, "--effective", inDays(days))).authorizations[0];
+  await aeo(
+    "certify",
+    "eori",
+    `UY${Date.now()}`,
+    number,
+    "--types=AEOS",
+    "--roles=exporter",
+    "--from=2026-01-01",
+    "--consent",
+  );
+  const page = await open("uy-dna", "officer", `/operators/uy-dna/${number}`);
+  const dialog = page.getByRole("dialog");
+  async function submit(label: string): Promise<void> {
+    await press(dialog, label);
+    await dialog.waitFor({ state: "detached" });
+  }
+
+  await step("Cancel discards the input, and a restored draft says so", async () => {
+    await press(page, "Amend");
+    await dialog.getByLabel("The holder consents").uncheck();
+    await page.reload();
+    await press(page, "Amend");
+    await see(dialog, "This form has your earlier input");
+    await submit("Cancel");
+    await page.reload();
+    await press(page, "Amend");
+    assert(await dialog.getByLabel("The holder consents").isChecked());
+  });
+
+  await step("a colleague's amendments are shown and kept", async () => {
+    await dialog.getByLabel("Manufacturer").check();
+    await Promise.all([aeo("amend", number, "--roles=exporter+carrier"), aeo("amend", number, "--consent=false")]);
+    await press(dialog, "Amend");
+    await see(dialog.getByRole("alert"), "[not-newest]");
+    await see(dialog, "Consent to benefits abroad: Yes → No");
+    await inspect(page, "operator-conflict");
+    await submit("Amend");
+    const { roles, consent } = await stored(0);
+    assert.deepEqual([roles, consent], [["manufacturer", "exporter", "carrier"], false]);
+  });
+
+  await step("an amendment does not drop a scheduled end date", async () => {
+    await aeo("amend", number, "--until", inDays(90), "--effective", inDays(21));
+    await see(page, /Scheduled for .*Amendment.*No end date →/);
+    await press(page, "Amend");
+    await dialog.getByLabel("Importer").check();
+    await press(dialog, "Amend");
+    await see(dialog, "would undo an amendment that takes effect later");
+    await dialog.getByLabel("Effective from").fill(inDays(30));
+    await submit("Amend");
+    const { roles, valid_until } = await stored(40);
+    assert.deepEqual([roles.includes("importer"), valid_until], [true, inDays(90)]);
+  });
+
+  await step("a scheduled suspension is cancelled, and another is advanced", async () => {
+    const scheduled = page.getByText(/Scheduled for .*Suspension/);
+    await aeo("suspend", number, "--reason=examination", "--effective", inDays(2));
+    await press(scheduled.locator(".."), "Cancel this change");
+    await submit("Cancel this change");
+    assert.equal((await stored(5)).standing, "valid");
+    await aeo("suspend", number, "--reason=examination", "--effective", inDays(3));
+    await scheduled.waitFor();
+    await see(page, "Authorized by Uruguay since 1 Jan 2026.");
+    await see(page, "Verified in this browser");
+    await inspect(page, "operator-scheduled");
+    assert.equal((await aeo("show", number)).schedules[0].scheduled[0].action, "suspend");
+    await press(page, "Suspend");
+    await dialog.getByLabel("Reason", { exact: true }).selectOption("security");
+    await submit("Suspend");
+    assert.equal((await stored(0)).standing, "suspended");
+    await scheduled.waitFor({ state: "detached" });
+  });
 });

@@ -7,6 +7,12 @@ export const common = {
   no: ["No", "No", "Não", "Non"],
   actions: ["Actions", "Acciones", "Ações", "Actions"],
   cancel: ["Cancel", "Cancelar", "Cancelar", "Annuler"],
+  restored: [
+    "This form has your earlier input, which was not submitted. Cancel discards that input.",
+    "Este formulario tiene los datos que escribió antes y no envió. Cancelar los descarta.",
+    "Este formulário tem os dados que você digitou antes e não enviou. Cancelar os descarta.",
+    "Ce formulaire contient votre saisie précédente, qui n’a pas été envoyée. Annuler l’efface.",
+  ],
   close: ["Close", "Cerrar", "Fechar", "Fermer"],
   choose: ["Choose…", "Elija…", "Escolha…", "Choisir…"],
   chooseOne: ["Choose at least one.", "Elija al menos uno.", "Escolha pelo menos um.", "Choisissez-en au moins un."],

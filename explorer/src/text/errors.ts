@@ -381,11 +381,23 @@ export const errors = {
     "A autorização já tem estas condições. Altere um campo ou cancele.",
     "L’autorisation a déjà ces conditions. Modifiez un champ, ou annulez.",
   ],
+  "error.later-amendment": [
+    "This change would undo an amendment that takes effect later. Include that amendment’s terms, choose a later day, or cancel that amendment first.",
+    "Este cambio desharía una modificación que surte efecto después. Incluya sus condiciones, elija un día posterior o cancele primero esa modificación.",
+    "Esta alteração desfaria outra que entra em vigor depois. Inclua as condições dela, escolha um dia posterior ou cancele-a primeiro.",
+    "Ce changement effacerait une modification qui prend effet plus tard. Reprenez ses conditions, choisissez un jour ultérieur ou supprimez d’abord cette modification.",
+  ],
+  "error.not-scheduled": [
+    "This change is no longer scheduled: it has taken effect, or was cancelled or replaced.",
+    "Este cambio ya no está programado: surtió efecto, o fue cancelado o sustituido.",
+    "Esta alteração não está mais agendada: entrou em vigor, ou foi cancelada ou substituída.",
+    "Ce changement n’est plus prévu : il a pris effet, ou a été supprimé ou remplacé.",
+  ],
   "error.already-suspended": [
-    "A suspension is already in force. To suspend on other terms, end that suspension first.",
-    "Ya hay una suspensión vigente. Para suspender con otras condiciones, levante primero esa suspensión.",
-    "Já há uma suspensão em vigor. Para suspender em outras condições, encerre primeiro essa suspensão.",
-    "Une suspension est déjà en vigueur. Pour suspendre à d’autres conditions, levez d’abord cette suspension.",
+    "A suspension already covers that time. To suspend on other terms, end or cancel that suspension first.",
+    "Ya hay una suspensión para ese momento. Para suspender con otras condiciones, levántela o cancélela primero.",
+    "Já há uma suspensão para esse momento. Para suspender em outras condições, encerre-a ou cancele-a primeiro.",
+    "Une suspension couvre déjà ce moment. Pour suspendre à d’autres conditions, levez-la ou supprimez-la d’abord.",
   ],
   "error.not-suspended": [
     "There is no suspension to end. Reload the page to see the current status.",

@@ -3,9 +3,10 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
 import { useText } from "../text";
 import { common } from "../text/common";
-import { ErrorNote } from "./feedback";
+import { ErrorNote, Note } from "./feedback";
 import { Button } from "./fields";
 import { Actions } from "./layout";
+import type { Draft } from "./state";
 import css from "./ui.module.css";
 
 /** A modal dialog, open while it is rendered. Without `onClose` the user cannot dismiss it. */
@@ -53,12 +54,23 @@ interface FormProps {
   /** If this fails, the form shows the error and keeps its input. */
   onSubmit: () => Promise<unknown>;
   onCancel?: () => void;
+  /** The stored input of the form, which Cancel discards. */
+  draft?: Pick<Draft<object>, "clear" | "isRestored">;
   /** Label of the second button; by default, "Cancel". */
   cancel?: string;
   children?: ReactNode;
 }
 
-export function Form({ submit, danger, secondary, onSubmit, onCancel, cancel, children }: FormProps): ReactElement {
+export function Form({
+  submit,
+  danger,
+  secondary,
+  onSubmit,
+  onCancel,
+  cancel,
+  draft,
+  children,
+}: FormProps): ReactElement {
   const c = useText(common);
   const { mutate, isPending, error } = useMutation({ mutationFn: onSubmit });
   return (
@@ -70,6 +82,7 @@ export function Form({ submit, danger, secondary, onSubmit, onCancel, cancel, ch
         if (!isPending) mutate();
       }}
     >
+      {draft?.isRestored && <Note>{c("restored")}</Note>}
       {children}
       {error && (
         <div ref={reveal}>
@@ -80,11 +93,17 @@ export function Form({ submit, danger, secondary, onSubmit, onCancel, cancel, ch
         <Button type="submit" kind={danger ? "danger" : secondary ? undefined : "primary"} aria-disabled={isPending}>
           {isPending ? c("working") : submit}
         </Button>
-        {onCancel && <Button onClick={onCancel}>{cancel ?? c("cancel")}</Button>}
+        {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
       </Actions>
     </form>
   );
 }
+
+/** Returns a handler that discards the draft, and then leaves the form. */
+export const discarding = (draft: FormProps["draft"], leave: () => void) => (): void => {
+  draft?.clear();
+  leave();
+};
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
@@ -96,7 +115,7 @@ export function FormDialog({
   ...form
 }: Omit<FormProps, "onCancel"> & { title: string; onClose: () => void }): ReactElement {
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} onClose={discarding(form.draft, onClose)}>
       <Form {...form} onCancel={onClose} onSubmit={() => onSubmit().then(onClose)} />
     </Dialog>
   );

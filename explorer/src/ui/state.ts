@@ -8,30 +8,38 @@ export interface Draft<T> {
   set: (changes: Partial<T>) => void;
   /** The `value` and `onChange` of one field. */
   bind: <K extends keyof T>(name: K) => { value: T[K]; onChange: (value: T[K]) => void };
-  /** Forgets the draft, after it was submitted. */
+  /** Forgets the draft, after it was submitted or cancelled. */
   clear: () => void;
+  /** Whether the input comes from an earlier visit to the form. */
+  isRestored: boolean;
 }
 
-/** A form's input. It survives navigation, a reload and an expired session, until the user logs out. Not for secrets. */
-export function useDraft<T extends object>(name: string, initial: T): Draft<T> {
+/**
+ * A form's input. It survives navigation, a reload and an expired session, until the user logs out. Not for secrets.
+ * The field `pinned` keeps the value that it had at the first change.
+ */
+export function useDraft<T extends object>(name: string, initial: T, pinned?: keyof T): Draft<T> {
   const { account, genesis } = useSession();
   const key = `draft:${genesis}:${account.name}:${name}`;
   // Only changed fields are stored, so the others follow `initial`.
   const [changed, setChanged] = useState(() => JSON.parse(sessionStorage.getItem(key) ?? "{}") as Partial<T>);
+  const [isRestored, setRestored] = useState(Object.keys(changed).length > 0);
   const value = { ...initial, ...changed };
   const set = (changes: Partial<T>): void =>
     setChanged((before) => {
-      const after = { ...before, ...changes };
+      const after = { ...(pinned ? { [pinned]: initial[pinned] } : {}), ...before, ...changes };
       sessionStorage.setItem(key, JSON.stringify(after));
       return after;
     });
   return {
     value,
     set,
+    isRestored,
     bind: (field) => ({ value: value[field], onChange: (it) => set({ [field]: it } as unknown as Partial<T>) }),
     clear() {
       sessionStorage.removeItem(key);
       setChanged({});
+      setRestored(false);
     },
   };
 }

@@ -19,7 +19,9 @@ function periods(history: Schemas["HistoryEntry"][]): { from: number; standing: 
     .filter((it) => it.action !== "amend")
     .map((it) => ({ from: Math.max(start, it.effective_ms), standing: it.authorization.status }));
   // A change replaces those that were recorded earlier but take effect later.
-  const counting = changes.filter((it, at) => changes.slice(at + 1).every((later) => later.from > it.from));
+  const counting = changes
+    .filter((it, at) => changes.slice(at + 1).every((later) => later.from > it.from))
+    .filter((it, at, all) => it.standing !== all[at - 1]?.standing);
   const expiry = latest.valid_until ? Date.parse(latest.valid_until) + DAY_MS : Infinity;
   const ended = counting.find((it) => toneOf(it.standing) === "ended");
   if (expiry === Infinity || (ended && ended.from <= expiry)) return counting;

@@ -1,15 +1,14 @@
 /** The issuer's changes of an authorization's status. */
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
-import { refresh } from "../../api/live";
+import { api, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
-import { useDraft } from "../../ui/state";
 import { messages } from "./messages";
+import { Schedule, scheduledOf, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
 
 type Change = "suspend" | "reinstate" | "revoke" | "withdraw" | "annul";
@@ -24,9 +23,11 @@ const OFFERED: Record<string, (Change | "amend")[]> = {
 
 export function Changes({
   authorization,
+  versions,
   name,
 }: {
   authorization: Schemas["StandingAnswer"];
+  versions: Version[];
   name: string;
 }): ReactElement | null {
   const [t, { can }] = [useText(messages), useSession()];
@@ -44,9 +45,9 @@ export function Changes({
           {t(`do.${change}`)}
         </Button>
       ))}
-      {open === "amend" && <Amend authorization={authorization} name={name} onClose={close} />}
+      {open === "amend" && <Amend versions={versions} authorization={authorization} name={name} onClose={close} />}
       {open && open !== "amend" && (
-        <ChangeStatus change={open} number={authorization.number} name={name} onClose={close} />
+        <ChangeStatus versions={versions} change={open} number={authorization.number} name={name} onClose={close} />
       )}
     </Actions>
   );
@@ -55,46 +56,51 @@ export function Changes({
 function ChangeStatus({
   change,
   number,
+  versions,
   name,
   onClose,
 }: {
   change: Change;
   number: string;
+  versions: Version[];
   name: string;
   onClose: () => void;
 }): ReactElement {
   const t = useText(messages);
-  const draft = useDraft(`${change}:${number}`, {
-    class: change === "withdraw" ? "holder-request" : "",
-    reference: "",
-    effective: "",
-  });
+  const initial = { class: change === "withdraw" ? "holder-request" : "", reference: "", effective: "" };
+  const { draft, notice, send } = useChangeDraft(`${change}:${number}`, initial, versions);
+  const replaces =
+    change === "suspend" && scheduledOf(versions).some((it) => ["suspend", "reinstate"].includes(it.action));
   async function submit(): Promise<void> {
     const body = {
-      ...draft.value,
       number,
+      class: draft.value.class,
       reference: draft.value.reference.trim(),
       effective: draft.value.effective || undefined,
     };
-    committed(await ok(api.POST(`/v1/aeo/authorizations/${change}`, { params: WAIT, body })));
-    draft.clear();
+    await send((follows) =>
+      ok(api.POST(`/v1/aeo/authorizations/${change}`, { params: WAIT, body: { ...body, follows } })),
+    );
     announce(t(change === "revoke" || change === "annul" ? "proposed" : "done"));
-    await refresh("aeo");
   }
   return (
     <FormDialog
       title={`${t(`action.${change}`)}: ${name}`}
       submit={t(`do.${change}`)}
       danger={change === "withdraw"}
+      draft={draft}
       onSubmit={submit}
       onClose={onClose}
     >
       <p>{t(`effect.${change}`)}</p>
+      <Schedule versions={versions} />
+      {replaces && <p>{t("replaces.suspend")}</p>}
       <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
       <Input label={t("reference")} hint={t("referenceHint")} optional maxLength={64} {...draft.bind("reference")} />
       {change !== "annul" && (
         <Input type="date" label={t("effective")} hint={t("effectiveHint")} optional {...draft.bind("effective")} />
       )}
+      {notice}
     </FormDialog>
   );
 }

@@ -19,6 +19,7 @@ import { Changes } from "./Changes";
 import { messages } from "./messages";
 import css from "./operators.module.css";
 import { identifierText, toneOf } from "./parts";
+import { Schedule, useVersionText } from "./Schedule";
 
 type Id = { member: string; number: string };
 
@@ -33,6 +34,9 @@ async function load(path: Id, day: string | undefined) {
       params: { path, query: { date: String(asOf.effective_ms), known } },
     }),
   );
+  const { versions } = await ok(
+    api.GET("/v1/aeo/numbers/{member}/{number}/versions", { params: { path, query: { known } } }),
+  );
   const history: Schemas["HistoryEntry"][] = [];
   for (;;) {
     const { entries } = await ok(
@@ -40,7 +44,7 @@ async function load(path: Id, day: string | undefined) {
         params: { path, query: { from: history.length, known } },
       }),
     );
-    if (entries.length === 0) return { authorization, asOf, arrangements, history, day };
+    if (entries.length === 0) return { authorization, asOf, arrangements, history, versions, day };
     history.push(...entries);
   }
 }
@@ -48,7 +52,7 @@ async function load(path: Id, day: string | undefined) {
 type State = Awaited<ReturnType<typeof load>>;
 
 export function Operator(path: Id): ReactElement {
-  const [t, format, { member }] = [useText(messages), useFormat(), useSession()];
+  const [t, format, { member, can }] = [useText(messages), useFormat(), useSession()];
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -87,6 +91,12 @@ export function Operator(path: Id): ReactElement {
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
                 <Answer state={state} />
+                {!state.day && (
+                  <Schedule
+                    versions={state.versions}
+                    own={path.member === member && can("officer") ? path.number : undefined}
+                  />
+                )}
                 <div className={css.timeline}>
                   <Band
                     history={state.history}
@@ -99,11 +109,13 @@ export function Operator(path: Id): ReactElement {
                     onChange={(on) => filters.set({ on: on === isoDay() ? "" : on })}
                   />
                 </div>
-                {path.member === member && !state.day && <Changes authorization={state.authorization} name={title} />}
+                {path.member === member && !state.day && (
+                  <Changes versions={state.versions} authorization={state.authorization} name={title} />
+                )}
               </Stack>
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
               <Terms of={state.authorization} />
-              <History entries={state.history} />
+              <History state={state} />
             </Columns>
           )}
         </Loaded>
@@ -171,8 +183,10 @@ function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
   );
 }
 
-function History({ entries }: { entries: Schemas["HistoryEntry"][] }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+function History({ state: { history, versions } }: { state: State }): ReactElement {
+  const [t, c, text] = [useText(messages), useText(common), useVersionText()];
+  const entries = history.flatMap((it, at) => (versions[at] ? [{ ...it, ...versions[at] }] : []));
+  const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
   return (
     <Section title={t("history")}>
       <Table
@@ -180,8 +194,11 @@ function History({ entries }: { entries: Schemas["HistoryEntry"][] }): ReactElem
         rows={entries.toReversed()}
         empty=""
         columns={[
-          { title: t("change"), text: (it) => t.code("action", it.action) },
-          { title: t("effective"), cell: (it) => <Day at={it.effective_ms} /> },
+          {
+            title: t("change"),
+            text: (it) => text(it) + (isMarked(it.phase) ? ` (${t.code("phase", it.phase)})` : ""),
+          },
+          { title: t("effective"), cell: (it) => it.phase !== "cancellation" && <Day at={it.effective_ms} /> },
           {
             title: t("reason"),
             text: (it) => [it.class && t.code("class", it.class), it.reference].filter(Boolean).join(", "),
@@ -255,7 +272,8 @@ function Provenance({ state }: { state: State }): ReactElement {
             t("lastChange"),
             last && (
               <>
-                {t.code("action", last.action)}, <Time at={last.recorded_ms} />
+                {state.versions.at(-1)?.phase === "cancellation" ? t("cancellation") : t.code("action", last.action)},{" "}
+                <Time at={last.recorded_ms} />
               </>
             ),
           ],

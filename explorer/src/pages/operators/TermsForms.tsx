@@ -2,7 +2,6 @@
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
-import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { isoDay, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
@@ -12,6 +11,7 @@ import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { messages } from "./messages";
 import { operatorPath, SCHEMES } from "./parts";
+import { Schedule, useChangeDraft, useChangeText, type Version } from "./Schedule";
 
 interface Terms {
   types: string[];
@@ -94,7 +94,7 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
     navigate(operatorPath(authorization));
   }
   return (
-    <FormDialog title={t("do.certify")} submit={t("do.certify")} onSubmit={submit} onClose={onClose}>
+    <FormDialog title={t("do.certify")} submit={t("do.certify")} draft={draft} onSubmit={submit} onClose={onClose}>
       {granted && <Note tone="suspended">{t("onlyDetailsLeft")}</Note>}
       <Input label={t("legalName")} hint={t("privateHint")} required {...draft.bind("name")} />
       <Row>
@@ -134,40 +134,75 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
   );
 }
 
+/** Returns the terms at the effective time of an amendment: now, or the start of a day. */
+function termsOn(day: string, versions: Version[], present: Version["terms"]): Version["terms"] {
+  const time = Math.max(day ? Date.parse(day) : 0, versions[0]?.effective_ms ?? 0);
+  if (!day && time <= Date.now()) return present;
+  const decides = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
+  return versions.findLast(decides)?.terms ?? present;
+}
+
 export function Amend(props: {
   authorization: Schemas["StandingAnswer"];
+  versions: Version[];
   name: string;
   onClose: () => void;
 }): ReactElement {
-  const t = useText(messages);
-  const { number, types, roles, consent, valid_until, record } = props.authorization;
-  const draft = useDraft(`amend:${number}`, { types, roles, consent, valid_until: valid_until ?? "", effective: "" });
+  const [t, changeText, { number }] = [useText(messages), useChangeText(), props.authorization];
+  // The draft has only what the user changed, box by box, so that it applies to a colleague's newer terms too.
+  const initial = { ticks: {} as Record<string, boolean>, until: null as string | null, effective: "" };
+  const { draft, notice, send } = useChangeDraft(`amendment:${number}`, initial, props.versions);
+  const { ticks, until, effective } = draft.value;
+  const before = termsOn(effective, props.versions, props.authorization);
+  const codes = (prefix: string): string[] => t.options(prefix).map(([code]) => code);
+  const ticked = (prefix: string, had: string[]): string[] =>
+    [...new Set([...had, ...codes(prefix)])].filter((it) => ticks[it] ?? had.includes(it));
+  const terms = {
+    types: ticked("type", before.types),
+    roles: ticked("role", before.roles),
+    valid_until: (until ?? before.valid_until) || undefined,
+    consent: ticks.consent ?? before.consent,
+  };
+  function tick(changes: Partial<Terms>): void {
+    const boxes = (of: Terms): string[] => [...of.types, ...of.roles, ...(of.consent ? ["consent"] : [])];
+    const [old, next] = [boxes(terms), boxes({ ...terms, ...changes })];
+    const toggled = [...old, ...next].filter((it) => old.includes(it) !== next.includes(it));
+    draft.set({ ticks: { ...ticks, ...Object.fromEntries(toggled.map((it) => [it, next.includes(it)])) } });
+  }
+  const changes = (["types", "roles", "valid_until", "consent"] as const)
+    .map((term) => ({ term, from: [before[term]].flat().join("+"), to: [terms[term]].flat().join("+") }))
+    .filter(({ from, to }) => from !== to);
   async function submit(): Promise<void> {
-    const { valid_until, effective } = draft.value;
-    const body = {
-      ...draft.value,
-      number,
-      record,
-      valid_until: valid_until || undefined,
-      effective: effective || undefined,
-    };
-    committed(await ok(api.POST("/v1/aeo/authorizations/amend", { params: WAIT, body })));
-    draft.clear();
+    const body = { ...terms, number, record: before.record, effective: effective || undefined };
+    await send((follows) => ok(api.POST("/v1/aeo/authorizations/amend", { params: WAIT, body: { ...body, follows } })));
     announce(t("done"));
-    await refresh("aeo");
   }
   return (
     <FormDialog
       title={`${t("action.amend")}: ${props.name}`}
       submit={t("do.amend")}
+      draft={draft}
       onSubmit={submit}
       onClose={props.onClose}
     >
-      <TermsFields value={draft.value} set={draft.set} />
+      <Schedule versions={props.versions} />
+      <TermsFields value={terms} set={tick} />
       <Row>
-        <Input type="date" label={t("validUntil")} optional {...draft.bind("valid_until")} />
+        <Input
+          type="date"
+          label={t("validUntil")}
+          optional
+          value={terms.valid_until ?? ""}
+          onChange={(until) => draft.set({ until })}
+        />
         <Input type="date" label={t("effective")} hint={t("effectiveHint")} optional {...draft.bind("effective")} />
       </Row>
+      {changes.length > 0 && (
+        <p>
+          <strong>{t("yourChanges")}</strong> {changeText(changes)}
+        </p>
+      )}
+      {notice}
     </FormDialog>
   );
 }

@@ -1,8 +1,10 @@
 import type { Messages } from "../../text";
 import { terms } from "./terms";
+import { versions } from "./versions";
 
 export const messages = {
   ...terms,
+  ...versions,
   title: [
     "Authorized Economic Operators",
     "Operadores Económicos Autorizados",

@@ -1,0 +1,134 @@
+/** The scheduled changes of an authorization, and the changes that a colleague makes while a form is open. */
+import { type ReactElement, type ReactNode, useState } from "react";
+import { api, ApiError, committed, ok, type Schemas, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { announce, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { type Draft, useDraft } from "../../ui/state";
+import { messages } from "./messages";
+
+export type Version = Schemas["AuthorizationVersion"];
+
+export const scheduledOf = (versions: Version[]): Version[] =>
+  versions.filter((it) => it.phase === "scheduled").sort((one, other) => one.effective_ms - other.effective_ms);
+
+/** Returns a function that describes changed terms, with their values before and after. */
+export function useChangeText(): (changes: Version["changes"]) => string {
+  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const list = (prefix: string) => (value: string) =>
+    value
+      .split("+")
+      .map((it) => t.code(prefix, it))
+      .join(", ");
+  const flag = (value: string): string => c(value === "true" ? "yes" : "no");
+  const terms: Record<string, [string, (value: string) => string]> = {
+    types: [t("types"), list("type")],
+    roles: [t("roles"), list("role")],
+    valid_until: [t("validUntil"), (value) => (value ? format.day(value) : t("noEnd"))],
+    consent: [t("consent"), flag],
+    publish: [t("published"), flag],
+    record: [t("privateRecord"), (value) => value.slice(0, 12) || "–"],
+  };
+  return (changes) =>
+    changes
+      .map(({ term, from, to }) => {
+        const [label, show] = terms[term] ?? [term, String];
+        return `${label}: ${show(from)} → ${show(to)}`;
+      })
+      .join("; ");
+}
+
+/** Returns a function that says what a version did. */
+export function useVersionText(): (version: Version) => string {
+  const [t, changeText] = [useText(messages), useChangeText()];
+  return ({ action, phase, changes }) =>
+    phase === "cancellation"
+      ? t("cancellation")
+      : [t.code("action", action), changeText(changes)].filter(Boolean).join(". ");
+}
+
+/** Announces the scheduled changes. With `own`, the number of the user's own authorization, they can be cancelled. */
+export function Schedule({ versions, own }: { versions: Version[]; own?: string }): ReactElement {
+  const [t, format, text] = [useText(messages), useFormat(), useVersionText()];
+  const [chosen, setChosen] = useState<Version>();
+  const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
+  async function cancel(number: string, { version }: Version): Promise<void> {
+    const body = { number, version, follows: versions.length };
+    committed(
+      await ok(api.POST("/v1/aeo/authorizations/cancel", { params: WAIT, body })).finally(() => refresh("aeo")),
+    );
+    announce(t("done"));
+  }
+  return (
+    <>
+      {scheduledOf(versions).map((it) => (
+        <Note key={it.version} tone="suspended">
+          <p>{line(it)}</p>
+          {own && ["amend", "suspend", "reinstate"].includes(it.action) && (
+            <Button kind="link" onClick={() => setChosen(it)}>
+              {t("do.cancel")}
+            </Button>
+          )}
+        </Note>
+      ))}
+      {own && chosen && (
+        <FormDialog
+          title={t("cancellation")}
+          submit={t("do.cancel")}
+          cancel={t("keep")}
+          onSubmit={() => cancel(own, chosen)}
+          onClose={() => setChosen(undefined)}
+        >
+          <p>{line(chosen)}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+interface ChangeDraft<T> {
+  draft: Draft<T & { began: number }>;
+  /** The changes that were recorded since the user began. */
+  notice: ReactNode;
+  /** Sends a change that follows the version which the user has seen. After a conflict, that is the last of the notice. */
+  send: (write: (follows: number) => Promise<Schemas["TransactionAnswer"]>) => Promise<void>;
+}
+
+/** The input of a change, stored with the version at which the user began. */
+export function useChangeDraft<T extends object>(name: string, initial: T, versions: Version[]): ChangeDraft<T> {
+  const [t, format, text] = [useText(messages), useFormat(), useVersionText()];
+  const [opened] = useState(versions.length);
+  const draft = useDraft(name, { ...initial, began: opened }, "began");
+  const [wasRefused, setRefused] = useState(false);
+  const [isSent, setSent] = useState(false);
+  const meanwhile = isSent ? [] : versions.slice(draft.value.began);
+  return {
+    draft,
+    notice: meanwhile.length > 0 && (
+      <Note tone="suspended">
+        <p>{t("changedMeanwhile")}</p>
+        {meanwhile.map((it) => (
+          <p key={it.version}>
+            <strong>{text(it)}</strong>{" "}
+            {it.phase !== "cancellation" && `(${t("from", { day: format.day(it.effective_ms) })})`}
+          </p>
+        ))}
+      </Note>
+    ),
+    async send(write) {
+      try {
+        committed(await write(wasRefused ? versions.length : draft.value.began));
+      } catch (error) {
+        await refresh("aeo");
+        if (error instanceof ApiError && error.code === "not-newest") setRefused(true);
+        throw error;
+      }
+      setSent(true);
+      draft.clear();
+      await refresh("aeo");
+    },
+  };
+}
