@@ -131,7 +131,7 @@ def due_since(as_of, member, partner):
         return "mra-not-accepted", None
     pair = sorted([member, partner])
     own = [day for *two, day in pairs if two == pair]
-    since = max((own[0] if own else first) * DAY_MS, accepted[member], accepted[partner])
+    since = (own[0] if own else first) * DAY_MS
     if effective_ms < since:
         return "mra-not-yet-in-force", None
     ends = [at for who, at, when in MRA[4] if who in pair and when <= recorded_ms] + [(last + 1) * DAY_MS]

@@ -1,10 +1,13 @@
 //! Is a benefit due? The answer of mutual recognition, with its reason.
 
-use alloc::string::String;
+use alloc::{
+    format,
+    string::{String, ToString},
+};
 
 use minicbor::{Decode, Encode};
 
-use super::{AeoType, AsOf, Mra, Standing, StandingAuthorization, SupplyChainRole};
+use super::{AeoType, AsOf, Date, Mra, Standing, StandingAuthorization, SupplyChainRole};
 use crate::{governance::FormerMember, hash::Hash, identity::MemberId, names::named};
 
 /// Query `benefit`: whether `member` owes a benefit to an operator that `partner` authorized. The
@@ -155,17 +158,14 @@ pub fn benefit(
     }
 }
 
-/// Since when the arrangement is applied between the two, or why it is not.
+/// Since when the arrangement is applied between the two, or why it is not. An arrangement is
+/// effective from its agreed day, and known from its acceptance.
 fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, Reasoned> {
     use BenefitReason::{
         MemberNotParty, MraEnded, MraNotAccepted, MraNotYetInForce, PartnerNotParty,
         RoleNotRecognized, TypeNotRecognized, UnknownMra,
     };
-    let accepted = |member: &str| {
-        let mra = mra?;
-        let found = mra.acceptances.iter().find(|it| it.member == member)?;
-        (found.accepted_ms <= as_of.recorded_ms).then_some(found.accepted_ms)
-    };
+    let accepted = |member: &str| mra?.accepted_ms(member, as_of);
     // The proposal was its first acceptance: before it, nothing was known.
     let mra = mra.filter(|mra| accepted(&mra.proposed_by).is_some());
     let mra = mra.ok_or((UnknownMra, None))?;
@@ -177,7 +177,7 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
     }
     let both = accepted(&query.member).zip(accepted(&query.partner));
     let (one_ms, other_ms) = both.ok_or((MraNotAccepted, None))?;
-    let since_ms = applied_ms(query, mra).max(one_ms).max(other_ms);
+    let since_ms = applied_ms(query, mra);
     if as_of.effective_ms < since_ms {
         return Err((MraNotYetInForce, None));
     }
@@ -185,9 +185,14 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
         (it.member == query.member || it.member == query.partner)
             && it.recorded_ms <= as_of.recorded_ms
     });
-    let ends = departed.map(|it| it.effective_ms).chain(terms.valid_until.map(|it| it.end_ms()));
+    let left_ms = departed.map(|it| it.effective_ms).min();
+    let ends = left_ms.into_iter().chain(terms.valid_until.map(|it| it.end_ms()));
     if let Some(ended_ms) = ends.min().filter(|&end| end <= as_of.effective_ms) {
         return Err((MraEnded, Some(ended_ms)));
+    }
+    // Leaving withdraws an offer: a later acceptance does not bind that party for the past.
+    if left_ms.is_some_and(|left_ms| left_ms <= one_ms.max(other_ms)) {
+        return Err((MraNotAccepted, None));
     }
     if !terms.types.contains(&query.aeo_type) {
         return Err((TypeNotRecognized, Some(since_ms)));
@@ -232,5 +237,75 @@ fn judge(
             let since_ms = in_force_ms.max(standing.since_ms).max(standing.terms_ms);
             (BenefitReason::Due, Some(since_ms))
         }
+    }
+}
+
+/// States the result of a benefit query in one sentence.
+pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
+    let BenefitQuery { mra, member, partner, role, aeo_type, .. } = query;
+    let number = answer.authorization.as_ref().map(|it| it.authorization.number.as_str());
+    let number = number.unwrap_or_default();
+    let since = answer.since_ms.map(|since| format!(" since {}", day(since))).unwrap_or_default();
+    let reason = match answer.reason {
+        BenefitReason::Due => {
+            return format!(
+                "Eligible for MRA benefits{since}: {partner}'s authorization {number} is in force \
+                 and {member} recognizes it under {mra}."
+            );
+        }
+        BenefitReason::UnknownMra => format!("arrangement {mra} does not exist"),
+        BenefitReason::MemberNotParty => format!("{member} is not a party to {mra}"),
+        BenefitReason::PartnerNotParty => format!("{partner} is not a party to {mra}"),
+        BenefitReason::MraNotAccepted => {
+            format!("{member} and {partner} have not both accepted {mra}")
+        }
+        BenefitReason::MraNotYetInForce => {
+            format!("{mra} is not yet in force between {member} and {partner}")
+        }
+        BenefitReason::MraEnded => {
+            format!("{mra} is no longer in force between {member} and {partner}{since}")
+        }
+        BenefitReason::TypeNotRecognized => format!("{mra} does not recognize the type {aeo_type}"),
+        BenefitReason::RoleNotRecognized => format!("{mra} grants no benefits to the role {role}"),
+        BenefitReason::UnknownOperator => {
+            format!("{partner} has not authorized an operator with this identifier")
+        }
+        BenefitReason::Annulled => {
+            format!(
+                "authorization {number} of {partner} was annulled: it is void from the beginning"
+            )
+        }
+        BenefitReason::Revoked => format!("authorization {number} of {partner} is revoked{since}"),
+        BenefitReason::Withdrawn => {
+            format!(
+                "authorization {number} of {partner} is withdrawn at its holder's request{since}"
+            )
+        }
+        BenefitReason::Expired => format!("authorization {number} of {partner} is expired{since}"),
+        BenefitReason::NotYetValid => {
+            format!("authorization {number} of {partner} is not yet valid")
+        }
+        BenefitReason::TypeNotHeld => {
+            format!("authorization {number} of {partner} is not of the type {aeo_type}")
+        }
+        BenefitReason::RoleNotHeld => {
+            format!("authorization {number} of {partner} does not cover the role {role}")
+        }
+        BenefitReason::NoConsent => {
+            format!("the holder of authorization {number} of {partner} did not consent")
+        }
+        BenefitReason::Suspended => {
+            format!("authorization {number} of {partner} is suspended{since}")
+        }
+    };
+    format!("Not eligible for MRA benefits: {reason}.")
+}
+
+/// A time for people, in UTC.
+fn day(time_ms: u64) -> String {
+    let minutes = time_ms / 60_000 % (24 * 60);
+    match minutes {
+        0 => Date::of_ms(time_ms).to_string(),
+        _ => format!("{} {:02}:{:02} UTC", Date::of_ms(time_ms), minutes / 60, minutes % 60),
     }
 }

@@ -24,10 +24,12 @@
 pub mod authorization;
 pub mod benefit;
 pub mod date;
+pub mod eligibility;
 pub mod equivalence;
 pub mod identifier;
 pub mod mra;
 pub mod pending;
+pub mod proven;
 pub mod query;
 pub mod schedule;
 pub(crate) mod spelling;

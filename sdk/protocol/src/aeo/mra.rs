@@ -4,7 +4,7 @@ use alloc::{string::String, vec::Vec};
 
 use minicbor::{Decode, Encode};
 
-use super::{AeoType, Authorization, Date, SupplyChainRole};
+use super::{AeoType, AsOf, Authorization, Date, SupplyChainRole};
 use crate::{hash::Hash, identity::MemberId};
 
 /// An arrangement's id `[a-z0-9-]`, at most this many bytes.
@@ -97,6 +97,14 @@ pub struct Mra {
     /// In order of time.
     #[n(4)]
     pub departures: Vec<Departure>,
+}
+
+impl Mra {
+    /// Returns when `member` accepted, if that was recorded by `as_of`.
+    pub(super) fn accepted_ms(&self, member: &str, as_of: AsOf) -> Option<u64> {
+        let found = self.acceptances.iter().find(|it| it.member == member)?;
+        (found.accepted_ms <= as_of.recorded_ms).then_some(found.accepted_ms)
+    }
 }
 
 impl MraTerms {

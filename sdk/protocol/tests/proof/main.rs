@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![cfg(feature = "signatures")]
 
+mod benefits;
 mod bundles;
 mod evidence;
 mod forgeries;

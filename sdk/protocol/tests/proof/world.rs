@@ -260,6 +260,10 @@ impl World {
     }
 
     pub(crate) fn certify(&mut self, name: &str) {
+        self.certify_with(name, |_| ());
+    }
+
+    pub(crate) fn certify_with(&mut self, name: &str, adjust: impl FnOnce(&mut Authorization)) {
         let valid_from = Date::of_ms(START_MS);
         let terms = Terms {
             types: vec![AeoType::S],
@@ -269,7 +273,7 @@ impl World {
             identifier: None,
             record: None,
         };
-        let authorization = Authorization {
+        let mut authorization = Authorization {
             operator: operator(name),
             member: "uy-dna".into(),
             number: format!("UY-{}", name.to_uppercase()),
@@ -280,10 +284,11 @@ impl World {
             recorded_ms: self.now_ms() + DAY_MS,
             terms_ms: valid_from.start_ms(),
         };
+        adjust(&mut authorization);
         self.record(Action::Certify, authorization);
     }
 
-    fn change(&mut self, name: &str, action: Action, status: AeoStatus) {
+    pub(crate) fn change(&mut self, name: &str, action: Action, status: AeoStatus) {
         let Some(RecordValue::Log(entries)) = self.state.get(&history(name)) else {
             panic!("{name} has no history")
         };

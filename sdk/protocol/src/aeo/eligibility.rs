@@ -1,0 +1,86 @@
+//! Eligibility for MRA benefits when the question leaves the type or the role open.
+
+use alloc::{collections::BTreeSet, vec::Vec};
+
+use super::{
+    AeoType, AsOf, BenefitAnswer, BenefitQuery, Mra, StandingAuthorization, SupplyChainRole,
+    benefit::benefit,
+};
+use crate::{governance::FormerMember, hash::Hash, identity::MemberId};
+
+/// A question about the benefits of one identifier. An absent field stands for any value.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Question {
+    /// Lookup tag of the identifier.
+    pub tag: Hash,
+    /// The effective and recorded times.
+    pub as_of: AsOf,
+    /// The member that would grant the benefit.
+    pub party: Option<MemberId>,
+    /// The member that authorized the operator.
+    pub issuer: Option<MemberId>,
+    /// The type that the benefit requires.
+    pub aeo_type: Option<AeoType>,
+    /// The operator's role in the consignment.
+    pub role: Option<SupplyChainRole>,
+}
+
+/// The eligibility of one authorization at one party.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Eligibility {
+    /// The query whose type and role come closest to eligibility.
+    pub query: BenefitQuery,
+    /// The result of that query.
+    pub answer: BenefitAnswer,
+    /// The evaluated authorization; absent if the identifier leads to none of this issuer.
+    pub authorization: Option<StandingAuthorization>,
+    /// The eligible types. Each is eligible in each of `roles`.
+    pub types: BTreeSet<AeoType>,
+    /// The eligible roles.
+    pub roles: BTreeSet<SupplyChainRole>,
+}
+
+impl Question {
+    /// Creates the question about all parties, issuers, types and roles.
+    pub fn new(tag: Hash, as_of: AsOf) -> Question {
+        Question { tag, as_of, party: None, issuer: None, aeo_type: None, role: None }
+    }
+
+    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`. Returns `None` if the
+    /// arrangement was not yet proposed at the recorded time.
+    pub fn evaluate(
+        &self,
+        mra: &Mra,
+        (party, issuer): (&str, &str),
+        authorization: Option<StandingAuthorization>,
+        former: &[FormerMember],
+    ) -> Option<Eligibility> {
+        mra.accepted_ms(&mra.proposed_by, self.as_of)?;
+        let (types, roles) = match &authorization {
+            Some(it) => (&it.authorization.terms.types, &it.authorization.terms.roles),
+            None => (&mra.terms.types, &mra.terms.roles),
+        };
+        let mut answers = Vec::new();
+        for &aeo_type in self.aeo_type.as_ref().map_or(&types[..], core::slice::from_ref) {
+            for &role in self.role.as_ref().map_or(&roles[..], core::slice::from_ref) {
+                let query = BenefitQuery {
+                    mra: mra.id.clone(),
+                    member: party.into(),
+                    partner: issuer.into(),
+                    tag: self.tag,
+                    role,
+                    aeo_type,
+                    as_of: Some(self.as_of),
+                };
+                let answer = benefit(&query, self.as_of, Some(mra), authorization.as_slice());
+                answers.push((answer.after_removals(&query, former), query));
+            }
+        }
+        let due = answers.iter().filter(|(answer, _)| answer.is_due());
+        let (types, roles) = due.map(|(_, query)| (query.aeo_type, query.role)).unzip();
+        let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.reason)?;
+        Some(Eligibility { query, answer, authorization, types, roles })
+    }
+}

@@ -1,0 +1,152 @@
+//! Eligibility for MRA benefits, decided from the listings of a verified proof (docs/FORMATS.md).
+
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
+
+use super::{
+    ALIAS, Alias, AsOf, BenefitReason, HISTORY, Mra, StandingAuthorization,
+    eligibility::{Eligibility, Question},
+    standing,
+    standing::Recorded,
+};
+use crate::{
+    cbor,
+    hash::Hash,
+    proof::{Claim, Listing, ProofBundle, RecordValue},
+    state::RecordLogEntry,
+};
+
+/// The histories and alias declarations of the identifiers that a proof lists completely.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ProvenOperators {
+    histories: BTreeMap<Hash, Vec<Vec<Recorded>>>,
+    aliases: BTreeMap<Hash, Vec<Alias>>,
+}
+
+/// The result of a [`Question`] under one arrangement.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Decision {
+    /// The reason that comes closest to eligibility.
+    pub reason: BenefitReason,
+    /// Whether the proof has all inputs. If not, an omitted authorization may be eligible.
+    pub complete: bool,
+    /// The results by party, issuer and authorization.
+    pub results: Vec<Eligibility>,
+}
+
+impl ProvenOperators {
+    /// Reads the listings of a verified bundle, in which the `aeo` contract has the id `contract`.
+    /// A listing that cannot be decoded counts as omitted.
+    pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
+        let mut proven = ProvenOperators::default();
+        for claim in &bundle.claims {
+            if let Claim::Listing(listing) = claim
+                && listing.prefix.contract() == contract
+            {
+                proven.add(listing);
+            }
+        }
+        proven
+    }
+
+    fn add(&mut self, listing: &Listing) -> Option<()> {
+        let components: Vec<_> = listing.prefix.components().collect();
+        let [kind, tag] = &components[..] else { return None };
+        let tag = Hash(tag[..].try_into().ok()?);
+        let values = listing.records().iter().map(|record| &record.value);
+        if kind == HISTORY {
+            self.histories.insert(tag, values.map(read_history).collect::<Option<_>>()?);
+        } else if kind == ALIAS {
+            let aliases = values.map(|value| match value {
+                RecordValue::Plain(value) => cbor::decode::<Alias>(value).ok(),
+                RecordValue::Log(_) => None,
+            });
+            self.aliases.insert(tag, aliases.collect::<Option<_>>()?);
+        }
+        Some(())
+    }
+
+    /// Returns the identifiers that the proof is about: those whose aliases it lists, or, if it lists
+    /// none, those whose histories it lists.
+    pub fn identifiers(&self) -> Vec<Hash> {
+        match self.aliases.is_empty() {
+            true => self.histories.keys().copied().collect(),
+            false => self.aliases.keys().copied().collect(),
+        }
+    }
+
+    /// Returns the authorizations to which an identifier leads `viewer`, or any member if `viewer` is
+    /// absent, sorted by operator, issuer and number.
+    pub fn authorizations(
+        &self,
+        tag: Hash,
+        viewer: Option<&str>,
+        as_of: AsOf,
+    ) -> Vec<StandingAuthorization> {
+        let aliases = self.aliases.get(&tag).map_or(&[][..], Vec::as_slice);
+        let is_reached = |found: &StandingAuthorization| {
+            let (operator, issuer) = (found.authorization.operator, &found.authorization.member);
+            let leads = |alias: &Alias| {
+                let viewer = viewer.unwrap_or(&alias.member);
+                let mode = alias.mode_at(as_of.recorded_ms).filter(|_| alias.operator == operator);
+                mode.is_some_and(|mode| alias.leads(mode, Some(viewer), issuer))
+            };
+            operator == tag || aliases.iter().any(leads)
+        };
+        let operators: BTreeSet<Hash> = aliases.iter().map(|it| it.operator).chain([tag]).collect();
+        let histories = operators.iter().filter_map(|it| self.histories.get(it)).flatten();
+        histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
+    }
+
+    /// Decides a question under an arrangement; `None` is an arrangement that is proven absent.
+    /// A proof does not show whether a party was removed from the network.
+    pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
+        let Question { tag, as_of, .. } = *question;
+        let mut results = Vec::new();
+        let Some(mra) = mra.filter(|it| it.accepted_ms(&it.proposed_by, as_of).is_some()) else {
+            return Decision { reason: BenefitReason::UnknownMra, complete: true, results };
+        };
+        let parties = &mra.terms.parties;
+        let all = self.authorizations(tag, None, as_of);
+        let is_exact = question.party.is_some() && question.issuer.is_some();
+        let issuers: BTreeSet<_> = match &question.issuer {
+            Some(issuer) => [issuer].into(),
+            None if all.is_empty() => parties.iter().collect(),
+            None => all.iter().map(|it| &it.authorization.member).collect(),
+        };
+        for party in question.party.as_ref().map_or(&parties[..], core::slice::from_ref) {
+            let reached = self.authorizations(tag, Some(party), as_of);
+            for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
+                let issued = reached.iter().filter(|it| it.authorization.member == *issuer);
+                let mut issued: Vec<_> = issued.cloned().map(Some).collect();
+                if issued.is_empty() {
+                    issued.push(None);
+                }
+                let evaluate = |it| question.evaluate(mra, (party, issuer), it, &[]);
+                results.extend(issued.into_iter().filter_map(evaluate));
+            }
+        }
+        let complete = self.aliases.get(&tag).is_some_and(|aliases| {
+            let targets = aliases.iter().filter(|it| parties.contains(&it.member));
+            targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
+        });
+        let reason = results.iter().map(|it| it.answer.reason).max();
+        Decision { reason: reason.unwrap_or(BenefitReason::UnknownOperator), complete, results }
+    }
+}
+
+/// Decodes the record log of an authorization.
+pub fn read_history(value: &RecordValue) -> Option<Vec<Recorded>> {
+    let RecordValue::Log(entries) = value else { return None };
+    let recorded = |entry: &RecordLogEntry| {
+        Some(Recorded {
+            recorded_ms: entry.time_ms,
+            transition: cbor::decode(&entry.payload).ok()?,
+        })
+    };
+    entries.iter().map(recorded).collect()
+}
