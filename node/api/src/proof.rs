@@ -19,7 +19,7 @@ use utoipa::ToSchema;
 use crate::{
     codes,
     error::ApiError,
-    port::{NodePort, ProofOf},
+    port::{NodeError, NodePort, ProofOf},
 };
 
 /// Media type of a `.precinto` file (docs/FORMATS.md).
@@ -30,6 +30,12 @@ pub trait ProofPort {
     /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None` if
     /// there is none or it cannot be read; the caller then runs the contract's query, which reports why.
     fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue>;
+
+    /// Returns the plain values under a prefix of `contract` in the node's newest state, 4,096 at most.
+    ///
+    /// # Errors
+    /// The contract is not active, or the state cannot be read.
+    fn state_values(&self, contract: &str, prefix: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError>;
 }
 
 /// A value of a contract's state.
@@ -126,6 +132,26 @@ pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) ->
         what.extend(others.iter().map(of_operator));
     }
     what
+}
+
+/// All inputs of a benefit decision, for any time and any two `parties`: the arrangement, the aliases of
+/// the identifier, and the histories of every operator that a party ever declared it to mean.
+pub(crate) fn of_benefit(
+    node: &dyn NodePort,
+    tag: Hash,
+    mra: &str,
+    parties: &[String],
+) -> Result<Vec<ProofOf>, ApiError> {
+    let aliases: [&[u8]; 2] = [aeo::ALIAS, tag.as_bytes()];
+    let mut operators = BTreeSet::from([tag]);
+    for value in node.state_values(aeo::CONTRACT, &aliases)? {
+        let alias: aeo::Alias =
+            cbor::decode(&value).map_err(|error| ApiError::undecodable("an alias", error))?;
+        if parties.contains(&alias.member) {
+            operators.insert(alias.operator);
+        }
+    }
+    Ok(operators.iter().map(of_operator).chain([of_aeo(aliases), of_mra(mra)]).collect())
 }
 
 /// The history of one authorization.

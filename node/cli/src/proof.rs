@@ -7,8 +7,12 @@ use std::{
 
 use anyhow::Context;
 use clap::Args;
-use precinto_client::{Client, ProofOf};
+use precinto_client::{
+    Client, ProofOf,
+    types::{BenefitAnswer, BenefitQuestion},
+};
 use precinto_protocol::proof::ProofBundle;
+use precinto_server::node_config::MAIN_CHANNEL;
 use tokio::time::sleep;
 
 use super::{output, qr};
@@ -33,16 +37,65 @@ pub struct ProofArgs {
 impl ProofArgs {
     /// Writes it, if that was asked for, after the answer that it is to prove.
     pub async fn write(&self, client: &Client, of: ProofOf<'_>) -> anyhow::Result<()> {
+        self.write_with(client, of, "").await
+    }
+
+    /// Writes the proof of a benefit, if requested, and prints the command that repeats the question offline.
+    pub async fn write_benefit(
+        &self,
+        client: &Client,
+        channel: &str,
+        mut question: BenefitQuestion,
+        answer: &BenefitAnswer,
+    ) -> anyhow::Result<()> {
+        if self.proof.is_none() {
+            return Ok(());
+        }
+        let (date, known) = (question.date.take(), question.known.take());
+        let BenefitQuestion { scheme, identifier, mra, partner, role, aeo_type, .. } = &question;
+        let party = match &question.member {
+            Some(member) => member.clone(),
+            None => client.status().await?.member,
+        };
+        let mut options = format!(
+            " --check --operator {scheme} {} --mra {mra} --party {party} --issuer {partner} --role {role} --type {aeo_type}",
+            quoted(identifier)
+        );
+        for (name, value) in [
+            ("effective", date.as_deref().or(known.as_deref())),
+            // A verifier refuses a recorded time after the proof, such as the end of today.
+            (
+                "known",
+                known.as_deref().filter(|_| answer.as_of.known_ms < answer.as_of.state.time_ms),
+            ),
+            ("channel", Some(channel).filter(|it| *it != MAIN_CHANNEL)),
+        ] {
+            options.extend(value.map(|value| format!(" --{name} {}", quoted(value))));
+        }
+        self.write_with(client, ProofOf::Benefit(&question), &options).await
+    }
+
+    async fn write_with(
+        &self,
+        client: &Client,
+        of: ProofOf<'_>,
+        options: &str,
+    ) -> anyhow::Result<()> {
         let Some(file) = &self.proof else { return Ok(()) };
         let bundle = fetch(client, of).await?;
         let name = file.display();
         std::fs::write(file, &bundle).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!(
-            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}",
+            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{options}",
             bundle.len()
         ));
         self.qr.as_ref().map_or(Ok(()), |image| qr::write(&bundle, image))
     }
+}
+
+/// Quotes a valid identifier or time for a shell, if necessary.
+fn quoted(word: &str) -> String {
+    if word.contains([' ', '&']) { format!("'{word}'") } else { word.to_owned() }
 }
 
 /// Returns a proof of the node's present state, or with a notice an older one if members do not sign in time.

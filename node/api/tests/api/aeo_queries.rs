@@ -6,7 +6,10 @@ use precinto_protocol::{
     aeo::{
         Action, AeoStatus, AeoType, Alias, AliasMode, AsOf, Authorization, BenefitAnswer,
         BenefitQuery, BenefitReason, Date, Mra, MraTerms, PendingAction, Period, Person,
-        ReasonClass, Scheme, StandingAuthorization, SupplyChainRole, Terms, Transition, lookup_tag,
+        ReasonClass, Scheme, StandingAuthorization, SupplyChainRole, Terms, Transition,
+        benefit::explain,
+        lookup_tag,
+        mra::Acceptance,
         query::{
             AliasesQuery, FindAnswer, FindQuery, FoundOperator, HistoryQuery, MraPage, NumberQuery,
             PendingPage, PendingQuery, Via,
@@ -302,36 +305,56 @@ async fn arrangements_are_listed_and_shown() {
 const BENEFIT: &str = "/v1/aeo/benefit?mra=uy-br&partner=uy-dna&scheme=uy-rut\
                        &identifier=214033020011&role=importer&type=AEOC";
 
-async fn benefit(api: &Api, reason: BenefitReason, parameters: &str) -> Value {
-    let authorization =
-        (reason >= BenefitReason::Annulled).then(|| authorization("UY-1", "2028-12-31"));
-    let since_ms = (reason >= BenefitReason::Suspended).then_some(TIME_MS + 60_000);
-    api.node.answer("benefit", &BenefitAnswer { reason, since_ms, authorization, as_of: now() });
-    api.get(&format!("{BENEFIT}{parameters}")).await.json()
+#[test]
+fn each_reason_of_a_benefit_has_its_own_sentence() {
+    let query = BenefitQuery {
+        mra: "uy-br".into(),
+        member: "br-rfb".into(),
+        partner: "uy-dna".into(),
+        tag: tag(),
+        role: SupplyChainRole::Importer,
+        aeo_type: AeoType::C,
+        as_of: None,
+    };
+    let mut sentences = std::collections::BTreeSet::new();
+    for &reason in BenefitReason::ALL {
+        let authorization =
+            (reason >= BenefitReason::Annulled).then(|| authorization("UY-1", "2028-12-31"));
+        let since_ms = (reason >= BenefitReason::Suspended).then_some(TIME_MS + 60_000);
+        let answer = BenefitAnswer { reason, since_ms, authorization, as_of: now() };
+        let text = explain(&query, &answer);
+        assert!(text.ends_with('.') && !text.contains("  "), "{text}");
+        assert_eq!(text.contains("since 2026-11-22 00:01 UTC"), since_ms.is_some(), "{text}");
+        assert!(sentences.insert(text), "{reason}: as another reason");
+    }
 }
 
 #[tokio::test]
-async fn a_benefit_is_answered_with_a_reason_in_a_sentence() {
+async fn the_node_decides_a_benefit_from_the_agreed_day_of_the_arrangement() {
     let api = api();
-    let due = benefit(&api, BenefitReason::Due, "&date=2026-11-22&member=br-rfb").await;
+    let mut mra = mra("uy-br");
+    mra.terms.types = vec![AeoType::C];
+    let accept = |member: &String| Acceptance { member: member.clone(), accepted_ms: TIME_MS };
+    mra.acceptances = mra.terms.parties.iter().map(accept).collect();
+    api.node.answer("mra", &Some(mra));
+    let authorizations = vec![authorization("UY-1", "2028-12-31")];
+    let operator = FoundOperator { operator: tag(), via: vec![], authorizations };
+    api.node.answer("find", &found(AsOf { effective_ms: TIME_MS - 1, ..now() }, vec![operator]));
+    let due = api.get(&format!("{BENEFIT}&date=2026-11-21&member=br-rfb")).await.json();
     assert_eq!((&due["due"], &due["reason"]), (&json!(true), &json!("due")));
-    let text = "Eligible for MRA benefits since 2026-11-22 00:01 UTC: uy-dna's authorization UY-1 \
+    let text = "Eligible for MRA benefits since 2026-01-01: uy-dna's authorization UY-1 \
                 is in force and br-rfb recognizes it under uy-br.";
     assert_eq!(due["explanation"], text);
-    let query = last::<BenefitQuery>(&api, "benefit").0;
-    assert_eq!((query.tag, query.member.as_str()), (tag(), "br-rfb"));
-    assert_eq!(query.as_of.unwrap().effective_ms, TIME_MS + 86_400_000 - 1);
-    let mut sentences = std::collections::BTreeSet::new();
-    for reason in BenefitReason::ALL {
-        let answer = benefit(&api, *reason, "&member=br-rfb").await;
-        let text = answer["explanation"].as_str().unwrap().to_owned();
-        assert_eq!(answer["due"], *reason == BenefitReason::Due);
-        assert!(text.ends_with('.') && !text.contains("  "), "{text}");
-        assert!(sentences.insert(text), "{reason}: as another reason");
-    }
-    benefit(&api, BenefitReason::Due, "").await;
-    let query = last::<BenefitQuery>(&api, "benefit").0;
-    assert_eq!((query.member.as_str(), query.as_of), ("uy-dna", None));
+    let lookup = || {
+        api.node.seen().queries.pop();
+        last::<FindQuery>(&api, "find").0
+    };
+    let query = lookup();
+    assert_eq!((query.tag, query.viewer.as_deref()), (tag(), Some("br-rfb")));
+    assert_eq!(query.as_of.unwrap().effective_ms, TIME_MS - 1);
+    api.get(BENEFIT).await.json();
+    assert_eq!(lookup(), FindQuery { tag: tag(), viewer: Some("uy-dna".into()), as_of: None });
+    api.get(&BENEFIT.replace("uy-dna", "UY")).await.problem(422, "bad-arguments");
     let bad = api.get(&BENEFIT.replace("importer", "importr")).await;
     assert!(bad.problem(400, "invalid-parameter").contains("did you mean importer"));
 }

@@ -13,7 +13,7 @@ use precinto_client::{
 };
 use precinto_protocol::{
     aeo::{
-        AsOf, BenefitAnswer, BenefitReason,
+        AsOf,
         query::{FindAnswer, FoundOperator, ListPage, MraPage, PendingPage},
     },
     keys::SigningKey,
@@ -253,9 +253,6 @@ async fn every_question_about_operators_is_understood() {
     assert_eq!((mras.mras[0].proposal.id.as_str(), mras.next), ("a", None));
     api.node.answer("mra", &Some(mra("a")));
     assert_eq!(client.aeo_mra("a").await.unwrap().mra, mras.mras[0]);
-    let reason = BenefitReason::UnknownOperator;
-    api.node
-        .answer("benefit", &BenefitAnswer { reason, since_ms: None, authorization: None, as_of });
     let question = BenefitQuestion {
         mra: "a".into(),
         partner: "br-rfb".into(),
@@ -266,7 +263,7 @@ async fn every_question_about_operators_is_understood() {
         ..BenefitQuestion::default()
     };
     let benefit = client.aeo_benefit(&question).await.unwrap();
-    assert_eq!((benefit.due, benefit.reason.as_str()), (false, "unknown-operator"));
+    assert_eq!((benefit.due, benefit.reason.as_str()), (false, "unknown-mra"));
     server.stop().await;
 }
 

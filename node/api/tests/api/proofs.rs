@@ -1,7 +1,7 @@
 //! Proof bundles in the place of answers.
 
 use axum::http::header;
-use precinto_api::{ProofOf, ProofPort, StateValue};
+use precinto_api::{NodeError, ProofOf, ProofPort, StateValue};
 use precinto_protocol::{
     aeo::{
         self, AsOf,
@@ -28,6 +28,10 @@ impl ProofPort for FakeNode {
         let key: [&[u8]; 3] = [aeo::NUMBER, b"uy-dna", b"UY-7"];
         (contract == aeo::CONTRACT && components == key)
             .then(|| StateValue { value: cbor::encode(&INDEXED), height: HEIGHT })
+    }
+
+    fn state_values(&self, _: &str, _: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError> {
+        Ok(Vec::new())
     }
 }
 

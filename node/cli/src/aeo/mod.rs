@@ -80,7 +80,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Find(find) => find.run(&client, json).await,
         AeoCommand::Eligibility(check) => check.run(&client, json).await,
         AeoCommand::History(history) => history.run(&client, json).await,
-        AeoCommand::Benefit(benefit) => benefit.run(&client, json).await,
+        AeoCommand::Benefit(benefit) => benefit.run(&client, target.channel(), json).await,
         AeoCommand::List(list) => list.run(&client, json).await,
         AeoCommand::Certify(certify) => certify.run(&client, json).await,
         AeoCommand::Amend(amend) => amend.run(&client, json).await,

@@ -59,7 +59,7 @@ pub struct Propose {
     /// Require the holder's consent for benefits
     #[arg(long)]
     needs_consent: bool,
-    /// First day (UTC) in force, YYYY-MM-DD
+    /// First day (UTC) in force, YYYY-MM-DD; once accepted, the arrangement applies from this day, even if the day is past
     #[arg(long, value_name = "DATE")]
     from: String,
     /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
@@ -135,7 +135,8 @@ impl Propose {
     }
 }
 
-fn print_mra(mra: &Mra) {
+/// Prints the terms of an arrangement, and the acceptance and departure of each party.
+pub(crate) fn print_mra(mra: &Mra) {
     let terms = &mra.proposal;
     let mut table = Table::new(["ARRANGEMENT", &terms.id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);

@@ -387,7 +387,7 @@ pub struct Benefit {
 
 impl Benefit {
     /// Asks whether it is due.
-    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+    pub async fn run(self, client: &Client, channel: &str, json: bool) -> anyhow::Result<()> {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
             known_member(client, member).await?;
         }
@@ -416,8 +416,7 @@ impl Benefit {
             }
             print_as_known(&answer.as_of);
         }
-        let question = BenefitQuestion { date: None, known: None, ..question };
-        self.proof.write(client, ProofOf::Benefit(&question)).await?;
+        self.proof.write_benefit(client, channel, question, &answer).await?;
         if self.check && !answer.due { Err(Negative.into()) } else { Ok(()) }
     }
 }

@@ -2,9 +2,11 @@
 //! any single node.
 
 mod aliases;
+mod benefit;
 mod convicted;
 mod documents;
 mod exported;
+mod lookup;
 mod receipts;
 mod record;
 mod shown;
@@ -20,15 +22,16 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use clap::Args;
 use precinto_protocol::{
-    aeo::{self, AsOf, Scheme},
+    aeo::{self, AsOf, Scheme, Standing, proven::ProvenOperators},
     evidence::Evidence,
+    hash::Hash,
     proof::{ProofBundle, ProofError, Proven, trace::Trace},
     receipt::TransparentStatement,
     registry::FIRST_ROOT_SIGNER,
 };
 use serde::Serialize;
 
-use self::{shown::Shown, subject::Subject, trust::TrustFile};
+use self::{benefit::BenefitArgs, shown::Shown, subject::Subject, trust::TrustFile};
 use super::{
     document::file::digest,
     exit::{Failure, Negative},
@@ -57,7 +60,8 @@ pub struct Verify {
     /// Operator that the proof must be about; needs the channel's lookup key
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
-    /// File with the channel's lookup key; default: the lookup key in the network directory
+    /// File with the channel's lookup key; default: the key of the proof's channel, beside the genesis or in the
+    /// network directory
     #[arg(long, value_name = "FILE", requires = "operator")]
     lookup_key: Option<PathBuf>,
     /// Document that the proof must be about: the document's file or its SHA-256
@@ -70,13 +74,16 @@ pub struct Verify {
     /// Use only data recorded up to this time: a date (end of that day) or a time; default: all data in the proof
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
+    #[command(flatten)]
+    benefit: BenefitArgs,
     /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
     /// Exit with code 5 unless an authorization, or the document, is in force. If you name an operator, only that
     /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
     /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
-    /// unless the record is the newest version and is not withdrawn
+    /// unless the record is the newest version and is not withdrawn. For a proof with an arrangement, exit with code 5
+    /// unless the operator is eligible at some party; aliases count as in `aeo benefit`
     #[arg(long)]
     check: bool,
 }
@@ -110,13 +117,12 @@ struct SignedBy<'a> {
 impl Verify {
     /// Verifies the file and says what it proves.
     pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
-        let (genesis, keys) = target.genesis_and_keys();
-        let genesis = self.genesis.clone().unwrap_or(genesis);
+        let genesis = self.genesis.clone().unwrap_or_else(|| target.genesis_and_keys().0);
         let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
         if let Some((exported, bundle)) = exported::read(&file)? {
-            return self.bundle(&bundle, Some(&exported), (&trusted, &keys), json);
+            return self.bundle(&bundle, Some(&exported), (&trusted, target), json);
         }
         if let Ok(receipts) = TransparentStatement::decode(&file) {
             let about_more = self.operator.is_some() || self.document.is_some() || self.check;
@@ -133,6 +139,7 @@ impl Verify {
                 )
                 .into());
             }
+            self.benefit.refuse()?;
             return Ok(receipts::verify(&receipts, &trust::parse(&trusted)?, json)?);
         }
         match Trace::decode(&file) {
@@ -150,10 +157,13 @@ impl Verify {
                 )
                 .into());
             }
-            evidence => return convicted::show(evidence, &genesis, json),
+            evidence => {
+                self.benefit.refuse()?;
+                return convicted::show(evidence, &genesis, json);
+            }
         }
         let bundle = ProofBundle::decode(&file).map_err(|error| refused(&error))?;
-        self.bundle(&bundle, None, (&trusted, &keys), json)
+        self.bundle(&bundle, None, (&trusted, target), json)
     }
 
     /// Verifies a proof bundle, and the exported record that it belongs to.
@@ -161,11 +171,11 @@ impl Verify {
         &self,
         bundle: &ProofBundle,
         exported: Option<&ExportedRecord>,
-        (trusted, keys): (&TrustFile, &Path),
+        (trusted, target): (&TrustFile, &TargetArgs),
         json: bool,
     ) -> anyhow::Result<()> {
         let proven = bundle.verify(&trust::parse(trusted)?).map_err(|error| refused(&error))?;
-        let subject = self.subject(keys)?;
+        let subject = self.subject(target, proven.checkpoint.genesis)?;
         let subject = subject.as_ref();
         let as_of = self.as_of(bundle.head.block.time_ms)?;
         let mut shown = Shown::all(bundle, &trusted.contracts, as_of);
@@ -177,8 +187,6 @@ impl Verify {
             None => (Ok(()), true),
         };
         shown.extend(record.map(Shown::Record));
-        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
-        let in_force = is_current && shown.iter().any(|shown| counts(shown) && shown.in_force());
         let about = subject.map_or(Ok(()), |subject| subject.check(&shown));
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
             // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
@@ -191,6 +199,10 @@ impl Verify {
             ));
         }
         about?;
+        let operators =
+            trusted.contracts.get(aeo::CONTRACT).map(|id| ProvenOperators::read(bundle, *id));
+        let in_force =
+            self.answer(&mut shown, &operators.unwrap_or_default(), subject, as_of)? && is_current;
         if json {
             output::json(&report(bundle, &proven, as_of, subject, &shown));
         } else {
@@ -209,6 +221,34 @@ impl Verify {
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
     }
 
+    /// Adds the eligibility under each arrangement to `shown`, and returns the result of `--check`.
+    fn answer(
+        &self,
+        shown: &mut [Shown],
+        operators: &ProvenOperators,
+        subject: Option<&Subject>,
+        as_of: AsOf,
+    ) -> anyhow::Result<bool> {
+        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
+        let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
+        let tags = match subject {
+            Some(Subject::Document { .. }) => return Ok(in_force),
+            Some(Subject::Operator { tag, .. }) => vec![tag.parse()?],
+            None => operators.identifiers(),
+        };
+        if let Some(due) = self.benefit.decide(shown, operators, &tags, as_of) {
+            return Ok(due);
+        }
+        self.benefit.refuse()?;
+        if subject.is_none() && shown.iter().any(|it| matches!(it, Shown::Aliases(_))) {
+            // The proof lists all authorizations of an alias's operator, also those that the alias does not lead to.
+            let mut reached =
+                tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
+            return Ok(reached.any(|it| it.standing == Standing::Valid));
+        }
+        Ok(in_force)
+    }
+
     /// Verifies the proof of `precinto model trace`.
     fn trace(&self, trace: &Trace, trusted: TrustFile, json: bool) -> anyhow::Result<()> {
         let about_more = self.operator.is_some() || self.document.is_some();
@@ -217,6 +257,7 @@ impl Verify {
             let hint = "leave out --operator, --document, --effective and --known";
             return Err(Failure::failed("no-proof", message, hint).into());
         }
+        self.benefit.refuse()?;
         let (traced, proven) = trace::verify(trace, &trusted)?;
         let as_of = self.as_of(trace.model.head.block.time_ms)?;
         if json {
@@ -232,7 +273,7 @@ impl Verify {
     }
 
     /// What the proof must be about, if that is said.
-    fn subject(&self, keys: &Path) -> anyhow::Result<Option<Subject>> {
+    fn subject(&self, target: &TargetArgs, channel: Hash) -> anyhow::Result<Option<Subject>> {
         if let Some(file) = &self.document {
             let (digest, file) = (digest(file)?.to_hex(), file.display().to_string());
             return Ok(Some(Subject::Document { digest, file }));
@@ -248,14 +289,16 @@ impl Verify {
         let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
         let identifier =
             scheme.normalize_lenient(identifier).map_err(|error| bad(error.to_string()))?;
-        let key = match &self.lookup_key {
-            Some(file) => keyfile::read(file)?,
-            None => keyfile::read(&keys.join("lookup.key")).context(
-                "cannot read the channel's lookup key; specify its file with --lookup-key",
-            )?,
-        };
+        let beside = self.genesis.as_deref().and_then(Path::parent);
+        let own =
+            beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir));
+        let file = self.lookup_key.clone().or_else(|| own.clone());
+        let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
+        let key = keyfile::read(&file)
+            .context("cannot read the channel's lookup key; specify its file with --lookup-key")?;
+        let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
         let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
-        Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}") }))
+        Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}"), unconfirmed_key }))
     }
 
     /// The times that are asked about; the proof's own where none is named.

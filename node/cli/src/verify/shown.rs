@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, Mra, StandingAuthorization, Transition, standing::Recorded},
+    aeo::{self, AsOf, StandingAuthorization, proven::read_history},
     cbor, documents,
     outcome::Outcome,
     proof::{Claim, Listing, ProofBundle, RecordValue, TransactionClaim},
-    state::RecordLogEntry,
     statement::Statement,
     tables,
 };
@@ -15,6 +14,7 @@ use serde::Serialize;
 
 use super::{
     aliases::{self, ShownAliases},
+    benefit::{self, ShownArrangement},
     documents::ShownDocument,
     exported::ShownRecord,
     record::{self, ShownFields, ShownVersion},
@@ -31,9 +31,9 @@ pub(super) enum Shown {
     /// All authorizations of an operator, or one of them.
     Authorizations(ShownAuthorizations),
     /// An arrangement.
-    Arrangement { id: String, parties: Vec<String>, accepted: Vec<String> },
+    Arrangement(Box<ShownArrangement>),
     /// No arrangement of this id.
-    NoArrangement { id: String },
+    NoArrangement(Box<ShownArrangement>),
     /// Declarations that an identifier means other operators.
     Aliases(ShownAliases),
     /// Versions of notarized records.
@@ -88,6 +88,7 @@ struct ShownAuthorization {
     number: String,
     types: Vec<String>,
     roles: Vec<String>,
+    consent: bool,
     standing: String,
     since_ms: u64,
     changes: Vec<ShownChange>,
@@ -171,8 +172,9 @@ fn records(listing: &Listing) -> Shown {
 fn of_aeo(listing: &Listing, as_of: AsOf) -> Option<Shown> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let text = |at: usize| parts.get(at).map(|part| String::from_utf8_lossy(part).into_owned());
-    let of = |kind: &[u8]| parts.len() > 1 && parts[0] == kind;
-    if of(aeo::HISTORY) {
+    // A longer prefix lists nothing, or only a part, so it proves no absence.
+    let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
+    if of(aeo::HISTORY, 4) {
         let histories = listing.records().iter().map(|record| history(&record.value, as_of));
         return Some(Shown::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
@@ -182,18 +184,16 @@ fn of_aeo(listing: &Listing, as_of: AsOf) -> Option<Shown> {
             authorizations: histories.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect(),
         }));
     }
-    if of(aeo::ALIAS) {
+    if of(aeo::ALIAS, 2) {
         let shown = aliases::shown(hex::encode(&parts[1]), listing.records(), as_of);
         return shown.map(Shown::Aliases);
     }
-    if of(aeo::MRA) {
-        let id = text(1)?;
-        let Some(record) = listing.records().first() else {
-            return Some(Shown::NoArrangement { id });
+    if of(aeo::MRA, 2) {
+        let mra = match listing.records().first() {
+            Some(record) => Some(plain(&record.value)?),
+            None => None,
         };
-        let mra: Mra = plain(&record.value)?;
-        let accepted = mra.acceptances.into_iter().map(|it| it.member).collect();
-        return Some(Shown::Arrangement { id, parties: mra.terms.parties, accepted });
+        return Some(benefit::shown(text(1)?, mra, as_of));
     }
     None
 }
@@ -212,11 +212,7 @@ where
 /// was recorded by then.
 fn history(value: &RecordValue, as_of: AsOf) -> Option<Option<ShownAuthorization>> {
     let RecordValue::Log(entries) = value else { return None };
-    let recorded = |entry: &RecordLogEntry| {
-        let transition = cbor::decode::<Transition>(&entry.payload).ok()?;
-        Some(Recorded { recorded_ms: entry.time_ms, transition })
-    };
-    let all: Vec<Recorded> = entries.iter().map(recorded).collect::<Option<_>>()?;
+    let all = read_history(value)?;
     let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
     let StandingAuthorization { authorization, standing, since_ms, .. } = stood;
     let changes = entries.iter().zip(all).map(|(entry, recorded)| ShownChange {
@@ -231,6 +227,7 @@ fn history(value: &RecordValue, as_of: AsOf) -> Option<Option<ShownAuthorization
         number: authorization.number,
         types: authorization.terms.types.iter().map(ToString::to_string).collect(),
         roles: authorization.terms.roles.iter().map(ToString::to_string).collect(),
+        consent: authorization.terms.consent,
         standing: standing.to_string(),
         since_ms,
     }))
@@ -258,15 +255,7 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
         Shown::Authorizations(all) => print_authorizations(all, name),
         Shown::Document(document) => super::documents::print(document),
         Shown::Table(table) => super::tables::print(table),
-        Shown::Arrangement { id, parties, accepted } => {
-            let (parties, accepted) = (parties.join(", "), accepted.join(", "));
-            output::line(format_args!(
-                "Arrangement {id} between {parties}; accepted by {accepted}"
-            ));
-        }
-        Shown::NoArrangement { id } => {
-            output::line(format_args!("Arrangement {id} does not exist"))
-        }
+        Shown::Arrangement(it) | Shown::NoArrangement(it) => it.print(name),
         Shown::Aliases(it) => aliases::print(it, name),
         Shown::Versions { versions } => record::print_versions(versions),
         Shown::Record(record) => record.print(),

@@ -1,5 +1,7 @@
 //! Whom or what a proof must be about.
 
+use std::path::PathBuf;
+
 use super::shown::Shown;
 use crate::exit::Failure;
 
@@ -14,6 +16,8 @@ pub(super) enum Subject {
         tag: String,
         /// Its identifier, with the scheme.
         name: String,
+        /// The file of the lookup key, if the key is not known to belong to the proof's channel.
+        unconfirmed_key: Option<PathBuf>,
     },
     /// A document.
     Document {
@@ -44,13 +48,15 @@ impl Subject {
 
     /// What people call the operator, where this is shown under its own identifier.
     pub(super) fn name(&self, shown: &Shown) -> Option<&str> {
-        let tag = match shown {
+        let tag: &str = match shown {
             Shown::Authorizations(it) => &it.operator,
             Shown::Aliases(it) => &it.tag,
+            // Eligibility is decided for the subject alone.
+            Shown::Arrangement(_) | Shown::NoArrangement(_) => self.key(),
             _ => return None,
         };
         match self {
-            Subject::Operator { tag: own, name } if own == tag => Some(name),
+            Subject::Operator { tag: own, name, .. } if own == tag => Some(name),
             _ => None,
         }
     }
@@ -61,6 +67,14 @@ impl Subject {
             return Ok(());
         }
         let (code, name, hint) = match self {
+            Subject::Operator { name, unconfirmed_key: Some(key), .. } => (
+                "another-operator",
+                format!(
+                    "{name}, unless the lookup key {} belongs to another channel",
+                    key.display()
+                ),
+                "specify the lookup key of the proof's channel with --lookup-key, or request a proof about this operator",
+            ),
             Subject::Operator { name, .. } => (
                 "another-operator",
                 name.clone(),

@@ -1,16 +1,23 @@
 //! `precinto verify` on the shared vectors.
 
-use std::path::{Path, PathBuf};
-
 use base64ct::{Base64, Encoding};
+use clap::Parser;
 use precinto_protocol::{cbor, genesis::Genesis, proof::ProofBundle};
 use serde_json::Value;
 
 use super::{Verify, refused, trust, trust::TrustFile};
-use crate::exit::Negative;
+use crate::{exit::Negative, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../schemas/vectors/governance.json");
 const PROOFS: &str = include_str!("../../../../schemas/vectors/proof.json");
+
+#[derive(Parser)]
+struct Command {
+    #[command(flatten)]
+    verify: Verify,
+    #[command(flatten)]
+    target: TargetArgs,
+}
 
 fn bytes(base64: &Value) -> Vec<u8> {
     Base64::decode_vec(base64.as_str().unwrap()).unwrap()
@@ -37,22 +44,9 @@ fn a_check_that_depends_on_an_unlisted_contract_is_an_error_not_a_no() {
     let revoked = &vectors["accepted"][0];
     let bundle = ProofBundle::decode(&bytes(&revoked["bundle"])).unwrap();
     let mut trusted: TrustFile = serde_json::from_value(revoked["trust"].clone()).unwrap();
-    let verify = Verify {
-        file: PathBuf::new(),
-        genesis: None,
-        trust: None,
-        members: None,
-        operator: None,
-        lookup_key: None,
-        document: None,
-        effective: None,
-        known: None,
-        remember: None,
-        check: true,
-    };
-    let answer = |trusted: &TrustFile| {
-        verify.bundle(&bundle, None, (trusted, Path::new("")), true).unwrap_err()
-    };
+    let Command { verify, target } = Command::parse_from(["verify", "-", "--check"]);
+    let answer =
+        |trusted: &TrustFile| verify.bundle(&bundle, None, (trusted, &target), true).unwrap_err();
     assert!(answer(&trusted).is::<Negative>());
     trusted.contracts.remove("aeo");
     assert!(answer(&trusted).to_string().contains("does not list the contract with id 2"));

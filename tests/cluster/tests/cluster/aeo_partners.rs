@@ -112,6 +112,10 @@ async fn a_benefit_follows_arrangement_alias_and_suspension() {
     let before = (refused.since_ms.unwrap() - 1).to_string();
     let then = benefit(&brazil, Some(&before)).await;
     assert!(then.due, "{then:?}");
+    // The arrangement applies from its agreed day, long before its acceptance.
+    assert!(benefit(&brazil, Some("2026-01-01")).await.due);
+    assert_eq!(benefit(&brazil, Some("2025-12-31")).await.reason, "mra-not-yet-in-force");
+    crate::aeo_property::node_and_verifier_agree(&network).await;
     audit::assert_agreement(&network, &NODES).await;
 }
 

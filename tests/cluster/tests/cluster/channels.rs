@@ -169,6 +169,16 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     let proven = json(&network, &in_channel(&["verify", proof, "--operator", "uy-rut", RUT]));
     assert_eq!(proven["channel"], genesis.to_hex());
     assert_eq!(proven["signed_by"].as_array().unwrap().len(), 2);
+    // The lookup key follows the proof's channel, however that channel is named.
+    let place = network.node(2).directory();
+    let [beside, trust, main_key] =
+        [&format!("channels/{NAME}/genesis.cbor"), "trust.json", "keys/lookup.key"]
+            .map(|it| place.join(it).to_str().unwrap().to_owned());
+    let check = ["verify", proof, "--operator", "uy-rut", RUT, "--check"];
+    succeeds(&network, &[&check[..], &["--genesis", &beside, "--remember", &trust]].concat());
+    succeeds(&network, &[&check[..], &["--trust", &trust]].concat());
+    let wrong_key = [&check[..], &["--trust", &trust, "--lookup-key", &main_key]].concat();
+    assert_fails(&network, &wrong_key, 1, &["belongs to another channel"]);
     assert_fails(&network, &["verify", proof], 1, &["PROVES NOTHING"]);
     let elsewhere = json(&network, &["aeo", "show", "uy-rut", RUT, "--linearizable"]);
     assert!(!elsewhere.to_string().contains(NUMBER), "main knows nothing of it: {elsewhere}");

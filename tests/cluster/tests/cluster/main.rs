@@ -4,6 +4,7 @@
 mod absence;
 mod aeo_life;
 mod aeo_partners;
+mod aeo_property;
 mod agreements;
 mod auditing;
 mod bad_nodes;

@@ -209,4 +209,11 @@ async fn an_alias_does_not_lend_an_operator_the_authorizations_of_another() {
     assert_eq!(own["authorizations"], serde_json::json!([]));
     let aliases = all.iter().find(|it| it["kind"] == "aliases").unwrap();
     assert_eq!(aliases["declarations"][0]["member"], "br-rfb");
+
+    // Without --operator, the alias counts from its declaration.
+    verified(&network, &proof, &["--check"]);
+    let before = (aliases["declarations"][0]["from_ms"].as_u64().unwrap() - 1).to_string();
+    let early = run(&network, "uy-dna", &["verify", &path, "--check", "--known", &before]);
+    assert_eq!(early.status.code(), Some(5));
+    refused(&network, &proof, &["--check", "--party", "br-rfb"], "another-arrangement");
 }

@@ -7,7 +7,13 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use precinto_protocol::aeo::{self, BenefitQuery, BenefitReason, Date};
+use precinto_protocol::{
+    aeo::{
+        self, BenefitQuery, Mra,
+        query::{FindAnswer, FindQuery, MraQuery},
+    },
+    genesis::is_member_id,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -118,96 +124,37 @@ pub(crate) async fn benefit(
         aeo_type: fields::named("type", &params.aeo_type).map_err(Wrong::parameter)?,
         as_of: times::as_of(params.date.as_deref(), params.known.as_deref())?,
     };
-    let (answer, at): (aeo::BenefitAnswer, _) =
-        ask(&*node, "benefit", &query, params.consistency).await?;
+    for (field, id) in [("member", &query.member), ("partner", &query.partner)] {
+        if !is_member_id(id) {
+            let rule = "must be a member id: 1 to 16 lower-case letters, digits and hyphens";
+            return Err(ApiError::new("bad-arguments", format!("{field}: {rule}")));
+        }
+    }
+    // The node decides, so that it agrees with the verifiers whichever module the network runs.
+    let find = FindQuery { tag: query.tag, viewer: Some(query.member.clone()), as_of: query.as_of };
+    let (found, at): (FindAnswer, _) = ask(&*node, "find", &find, params.consistency).await?;
+    // This read may see a later state; the decision ignores what was recorded after `found.as_of`.
+    let id = MraQuery { id: query.mra.clone() };
+    let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
+    let reached: Vec<_> = found.operators.into_iter().flat_map(|it| it.authorizations).collect();
+    let answer = aeo::benefit::benefit(&query, found.as_of, mra.as_ref(), &reached);
     let answer = answer.after_removals(&query, &node.former_members().await?);
     let asked = json!({
         "operator": query.tag.to_hex(), "mra": query.mra, "partner": query.partner,
     });
     reading.record(asked, at.height, usize::from(answer.authorization.is_some()))?;
     if let Some(ProofParam::Bundle) = params.proof {
-        let operators = answer.authorization.iter().map(|it| it.authorization.operator);
-        let mut what = proof::of_identifier(query.tag, operators);
-        what.push(proof::of_mra(&query.mra));
+        let parties = mra.map(|it| it.terms.parties).unwrap_or_default();
+        let what = proof::of_benefit(&*node, query.tag, &query.mra, &parties)?;
         return proof::bundle(&*node, &format!("benefit-{}", query.mra), what).await;
     }
     let answer = BenefitAnswer {
         due: answer.is_due(),
         reason: answer.reason.to_string(),
-        explanation: explain(&query, &answer),
+        explanation: aeo::benefit::explain(&query, &answer),
         since_ms: answer.since_ms,
         as_of: AsKnown::new(at, answer.as_of),
         authorization: answer.authorization.map(StandingAnswer::from),
     };
     Ok(Json(answer).into_response())
-}
-
-/// The answer in one sentence.
-fn explain(query: &BenefitQuery, answer: &aeo::BenefitAnswer) -> String {
-    let BenefitQuery { mra, member, partner, role, aeo_type, .. } = query;
-    let number = answer.authorization.as_ref().map(|it| it.authorization.number.as_str());
-    let number = number.unwrap_or_default();
-    let since = answer.since_ms.map(|since| format!(" since {}", day(since))).unwrap_or_default();
-    let reason = match answer.reason {
-        BenefitReason::Due => {
-            return format!(
-                "Eligible for MRA benefits{since}: {partner}'s authorization {number} is in force \
-                 and {member} recognizes it under {mra}."
-            );
-        }
-        BenefitReason::UnknownMra => format!("arrangement {mra} does not exist"),
-        BenefitReason::MemberNotParty => format!("{member} is not a party to {mra}"),
-        BenefitReason::PartnerNotParty => format!("{partner} is not a party to {mra}"),
-        BenefitReason::MraNotAccepted => {
-            format!("{member} and {partner} have not both accepted {mra}")
-        }
-        BenefitReason::MraNotYetInForce => {
-            format!("{mra} is not yet in force between {member} and {partner}")
-        }
-        BenefitReason::MraEnded => {
-            format!("{mra} is no longer in force between {member} and {partner}{since}")
-        }
-        BenefitReason::TypeNotRecognized => format!("{mra} does not recognize the type {aeo_type}"),
-        BenefitReason::RoleNotRecognized => format!("{mra} grants no benefits to the role {role}"),
-        BenefitReason::UnknownOperator => {
-            format!("{partner} has not authorized an operator with this identifier")
-        }
-        BenefitReason::Annulled => {
-            format!(
-                "authorization {number} of {partner} was annulled: it is void from the beginning"
-            )
-        }
-        BenefitReason::Revoked => format!("authorization {number} of {partner} is revoked{since}"),
-        BenefitReason::Withdrawn => {
-            format!(
-                "authorization {number} of {partner} is withdrawn at its holder's request{since}"
-            )
-        }
-        BenefitReason::Expired => format!("authorization {number} of {partner} is expired{since}"),
-        BenefitReason::NotYetValid => {
-            format!("authorization {number} of {partner} is not yet valid")
-        }
-        BenefitReason::TypeNotHeld => {
-            format!("authorization {number} of {partner} is not of the type {aeo_type}")
-        }
-        BenefitReason::RoleNotHeld => {
-            format!("authorization {number} of {partner} does not cover the role {role}")
-        }
-        BenefitReason::NoConsent => {
-            format!("the holder of authorization {number} of {partner} did not consent")
-        }
-        BenefitReason::Suspended => {
-            format!("authorization {number} of {partner} is suspended{since}")
-        }
-    };
-    format!("Not eligible for MRA benefits: {reason}.")
-}
-
-/// A time for people, in UTC.
-fn day(time_ms: u64) -> String {
-    let minutes = time_ms / 60_000 % (24 * 60);
-    match minutes {
-        0 => Date::of_ms(time_ms).to_string(),
-        _ => format!("{} {:02}:{:02} UTC", Date::of_ms(time_ms), minutes / 60, minutes % 60),
-    }
 }

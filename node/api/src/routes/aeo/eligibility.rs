@@ -1,10 +1,11 @@
 //! Eligibility of one authorization under every arrangement with its issuer.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{
-    self, BenefitQuery, BenefitReason, Mra, StandingAuthorization,
+    self, Mra,
+    eligibility::{Eligibility, Question},
     query::{MraPage, MrasQuery, NumberQuery},
 };
 use serde::{Deserialize, Serialize};
@@ -101,10 +102,11 @@ pub(crate) async fn eligibility(
     // All further queries use the same two times, whatever the ledger records meanwhile.
     let as_of = as_of.unwrap_or_else(|| aeo_now(at));
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
-    let mut arrangements = Vec::new();
-    for mra in arrangements_with(&*node, &standing.authorization.member).await? {
-        arrangements.extend(evaluate(&*node, &mra, &standing, as_of).await?);
-    }
+    let (party, issuer) = (node.member(), &standing.authorization.member);
+    let question = Question::new(standing.authorization.operator, as_of);
+    let (shared, former) = (arrangements_with(&*node, issuer).await?, node.former_members().await?);
+    let evaluate = |mra| question.evaluate(mra, (&party, issuer), Some(standing.clone()), &former);
+    let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();
     reading.record(asked, at.height, 1)?;
     Ok(Json(EligibilityAnswer { arrangements, as_of: AsKnown::new(at, as_of) }))
 }
@@ -131,51 +133,15 @@ async fn arrangements_with(node: &dyn NodePort, partner: &String) -> Result<Vec<
     Err(ApiError::new(codes::TOO_MANY_ITEMS, detail))
 }
 
-/// Evaluates every pair of type and role. Returns `None` if the arrangement was not yet proposed.
-async fn evaluate(
-    node: &dyn NodePort,
-    mra: &Mra,
-    standing: &StandingAuthorization,
-    as_of: aeo::AsOf,
-) -> Result<Option<ArrangementEligibility>, ApiError> {
-    let authorization = &standing.authorization;
-    let (mut types, mut roles) = (BTreeSet::new(), BTreeSet::new());
-    let former = node.former_members().await?;
-    let mut best = (BenefitReason::UnknownMra, None);
-    for &aeo_type in &authorization.terms.types {
-        for &role in &authorization.terms.roles {
-            let query = BenefitQuery {
-                mra: mra.id.clone(),
-                member: node.member(),
-                partner: authorization.member.clone(),
-                tag: authorization.operator,
-                role,
-                aeo_type,
-                as_of: Some(as_of),
-            };
-            let (mut answer, _): (aeo::BenefitAnswer, _) =
-                ask(node, "benefit", &query, ConsistencyParam::Local).await?;
-            // The contract decides by the operator's best authorization, which may be another one.
-            let decisive = answer.authorization.as_ref().map(|it| &it.authorization.number);
-            if decisive.is_some_and(|number| *number != authorization.number) {
-                answer =
-                    aeo::benefit::benefit(&query, as_of, Some(mra), std::slice::from_ref(standing));
-            }
-            let answer = answer.after_removals(&query, &former);
-            if answer.is_due() {
-                types.insert(aeo_type);
-                roles.insert(role);
-            }
-            best = best.max((answer.reason, answer.since_ms));
+impl From<Eligibility> for ArrangementEligibility {
+    fn from(Eligibility { query, answer, types, roles, .. }: Eligibility) -> Self {
+        ArrangementEligibility {
+            mra: query.mra,
+            due: answer.is_due(),
+            reason: answer.reason.to_string(),
+            since_ms: answer.since_ms,
+            types: types.iter().map(ToString::to_string).collect(),
+            roles: roles.iter().map(ToString::to_string).collect(),
         }
     }
-    let (reason, since_ms) = best;
-    Ok((reason != BenefitReason::UnknownMra).then(|| ArrangementEligibility {
-        mra: mra.id.clone(),
-        due: reason == BenefitReason::Due,
-        reason: reason.to_string(),
-        since_ms,
-        types: types.iter().map(ToString::to_string).collect(),
-        roles: roles.iter().map(ToString::to_string).collect(),
-    }))
 }

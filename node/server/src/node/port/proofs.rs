@@ -8,6 +8,7 @@ use precinto_core::{
     retained::Retained,
 };
 use precinto_protocol::{outcome::code, state::StateKey};
+use precinto_storage::MAX_READ_ITEMS;
 use tokio::time::timeout;
 
 use super::{Port, SharedPort, internal};
@@ -49,6 +50,13 @@ impl ProofPort for SharedPort {
         let key = state_key(&newest, contract, components).ok()?;
         let value = newest.view.state(key.as_bytes()).ok()??;
         Some(StateValue { value, height: newest.block.height })
+    }
+
+    fn state_values(&self, contract: &str, prefix: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError> {
+        let newest = self.0.provable.newest().ok_or_else(not_attested)?;
+        let prefix = state_key(&newest, contract, prefix)?;
+        let found = newest.view.state_scan(prefix.as_bytes(), None, MAX_READ_ITEMS);
+        Ok(found.map_err(|error| internal(&error.into()))?.into_iter().map(|it| it.1).collect())
     }
 }
 
