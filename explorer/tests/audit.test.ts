@@ -65,6 +65,27 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     await see(page, "larger than 20 MB");
   });
 
+  await step("a proof of a benefit states the eligibility, and only that is green", async () => {
+    const { trust, proofs } = JSON.parse(readFileSync("../schemas/vectors/benefit.json", "utf8"));
+    const vector = (name: string): Buffer =>
+      Buffer.from(proofs.find((it: { name: string }) => it.name.startsWith(name)).bundle, "base64");
+    await choose("vectors.json", JSON.stringify(trust), 1);
+    await verify(
+      vector("h/alias"),
+      "Not eligible for MRA benefits.",
+      "has not consented",
+      "Arrangement south",
+      "Leaves from",
+      "Alias of",
+    );
+    assert.equal(await page.locator("main [data-tone=valid]").count(), 0);
+    await inspect(page, "audit-benefit");
+    await verify(vector("h/valid"), "Eligible at: Brazil and Chile.", "AEOS: Exporter", "The arrangement has ended.");
+    await press(page, "Use the stored trust file");
+    const question = `mra=absent&partner=pe-sunat&scheme=duns&identifier=${duns}&role=importer&type=AEOS`;
+    await verify(await bundle(`/v1/aeo/benefit?${question}&proof=bundle`), "Not eligible", "does not exist");
+  });
+
   await step("scanned text and a dropped file are verified too", async () => {
     await page.getByText("Paste the text of a QR code").click();
     await page.getByLabel("Scanned text").fill(toQrText(proof));

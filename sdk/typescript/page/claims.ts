@@ -194,6 +194,7 @@ function authorization(it: Authorization, { effectiveMs, knownMs }: Times): HTML
       ["Operator", terms.identifier?.join(" ") ?? element("code", it.operator)],
       ["Validity", `from ${day(it.validFrom)}${until}`],
       ["Scope", `${list(terms.types.map((type) => TYPES[type]))}, as ${list(terms.roles)}`],
+      ["Consent to benefits abroad", terms.consent ? "yes" : "no"],
     ),
     element("h4", "History"),
     facts(...known.map((change): [string, string] => [ACTIONS[change.action], transition(change)])),

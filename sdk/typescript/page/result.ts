@@ -1,5 +1,6 @@
 /** The answer: what is proven, by whom, as of when, and what is not; or why the file is refused. */
-import { type Proven, type Refused, toHex } from "../src/index.js";
+import { benefits, type Proven, type Refused, toHex } from "../src/index.js";
+import { aliases, arrangement, benefit } from "./benefit.js";
 import { disclosed, listing, type Times, transaction } from "./claims.js";
 import { element, facts } from "./dom.js";
 import { list, REFUSALS, time } from "./words.js";
@@ -32,7 +33,7 @@ export function answer(proven: Proven): HTMLElement {
   return element(
     "section",
     element(
-      "div.verdict.genuine",
+      hasArrangement(proven) ? "div.verdict" : "div.verdict.genuine",
       element("h2", "Genuine"),
       element(
         "p.lead",
@@ -54,12 +55,26 @@ function recovered(epoch: bigint): HTMLElement {
   );
 }
 
-function say({ claims, disclosed: fields, timeMs }: Proven, times: Times): HTMLElement[] {
+function hasArrangement({ claims }: Proven): boolean {
+  return claims.some((it) => it.kind === "listing" && it.arrangement);
+}
+
+function say(proven: Proven, times: Times): HTMLElement[] {
+  const { claims, disclosed: fields, timeMs } = proven;
   if (claims.length === 0) return [element("p", "This file proves only that this ledger exists.")];
-  const said = claims.map((it) =>
-    it.kind === "transaction" ? transaction(it) : listing(it, times, timeMs),
+  const said = claims.map((it) => {
+    if (it.kind === "transaction") return transaction(it);
+    if (it.arrangement) return arrangement(it.arrangement, times.knownMs);
+    return it.aliases ? aliases(it.aliases, times.knownMs) : listing(it, times, timeMs);
+  });
+  if (fields !== null) said.push(disclosed(fields));
+  const decisions = benefits(proven, times).map(benefit);
+  if (decisions.length === 0) return said;
+  const note = element(
+    "p",
+    "The result follows from these records. A valid authorization alone gives no benefit.",
   );
-  return fields === null ? said : [...said, disclosed(fields)];
+  return [...decisions, element("section.inputs", note, ...said)];
 }
 
 /** Asks how things stood at another time than that of the proof, `latest`. */
@@ -85,7 +100,8 @@ function question(latest: number, ask: (times: Times) => void): HTMLElement {
   );
 }
 
-function limits({ claims, height, root, timeMs }: Proven): HTMLElement {
+function limits(proven: Proven): HTMLElement {
+  const { claims, height, root, timeMs } = proven;
   const tags = element(
     "li",
     "Which company a tag identifies. The administrations can determine this from the company’s identifier.",
@@ -98,6 +114,7 @@ function limits({ claims, height, root, timeMs }: Proven): HTMLElement {
       element("li", `Anything recorded after ${time(timeMs)}. For current data, request a new proof.`),
       element("li", "That a record is true. It proves only that the named administration recorded it."),
       ...(claims.some(({ kind }) => kind === "listing") ? [tags] : []),
+      ...(hasArrangement(proven) ? [element("li", "That no party was removed from the network.")] : []),
     ),
     facts(["Block", `${height}`], ["Log root hash", element("code", toHex(root))]),
   );

@@ -4,11 +4,11 @@ import { decode, type Reader } from "./cbor.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
-const DAY_MS = 86_400_000n;
+export const DAY_MS = 86_400_000n;
 /** The first component of keys of histories. */
 const HISTORY = "h";
-const TYPES = ["AEOC", "AEOS"] as const;
-const SUPPLY_CHAIN_ROLES = [
+export const TYPES = ["AEOC", "AEOS"] as const;
+export const SUPPLY_CHAIN_ROLES = [
   "manufacturer",
   "importer",
   "exporter",
@@ -50,6 +50,8 @@ export interface Terms {
   roles: (typeof SUPPLY_CHAIN_ROLES)[number][];
   /** The last day, in days since 1970-01-01; null: until it is ended. */
   validUntil: number | null;
+  /** Whether the holder consents to benefits abroad. */
+  consent: boolean;
   /** The operator's identifier where the member publishes it, as scheme and identifier. */
   identifier: [scheme: string, identifier: string] | null;
 }
@@ -75,6 +77,8 @@ export interface Standing {
   standing: Status | "not-yet-valid" | "expired";
   sinceMs: bigint;
   terms: Terms;
+  /** When these terms took effect. */
+  termsMs: bigint;
 }
 
 export class Authorization {
@@ -100,16 +104,18 @@ export class Authorization {
     if (grant === undefined) return null;
     const counting = known.filter((it) => it === grant || it.effectiveMs <= effectiveMs).reverse();
     const given = counting.find(({ action }) => action !== "amend") ?? grant;
-    const { terms } = counting.find(({ action }) => action === "certify" || action === "amend") ?? grant;
+    const { terms, effectiveMs: termsMs } =
+      counting.find(({ action }) => action === "certify" || action === "amend") ?? grant;
     const end = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
     const { status, effectiveMs: sinceMs } = given;
 
     const ended = status !== "valid" && status !== "suspended";
-    if (!ended && end !== null && effectiveMs >= end) return { standing: "expired", sinceMs: end, terms };
+    if (!ended && end !== null && effectiveMs >= end)
+      return { standing: "expired", sinceMs: end, terms, termsMs };
     if (status === "valid" && effectiveMs < BigInt(this.validFrom) * DAY_MS) {
-      return { standing: "not-yet-valid", sinceMs: grant.recordedMs, terms };
+      return { standing: "not-yet-valid", sinceMs: grant.recordedMs, terms, termsMs };
     }
-    return { standing: status, sinceMs, terms };
+    return { standing: status, sinceMs, terms, termsMs };
   }
 }
 
@@ -130,7 +136,7 @@ export function authorizations(
   records: StateRecord[],
 ): Authorizations | null {
   const key = parseKey(prefix);
-  if (key?.contract !== aeo) return null;
+  if (key?.contract !== aeo || key.components.length > 4) return null;
   const [kind, operator, member, number] = key.components;
   if (kind && text(kind) !== HISTORY) return null;
   return {
@@ -200,11 +206,11 @@ function readTerms(reader: Reader): Terms {
   const types = reader.list(() => reader.oneOf(TYPES));
   const roles = reader.list(() => reader.oneOf(SUPPLY_CHAIN_ROLES));
   const validUntil = reader.nullable(() => reader.number());
-  reader.bool(); // consent
+  const consent = reader.bool();
   const identifier = reader.optional(4, fields, (): [string, string] => {
     reader.array(2);
     return [reader.text(), reader.text()];
   });
   reader.optional(5, fields, () => reader.bytes(32)); // record
-  return { types, roles, validUntil, identifier };
+  return { types, roles, validUntil, consent, identifier };
 }

@@ -5,6 +5,14 @@
  * bad input and nothing else. 64-bit numbers are `bigint`, times milliseconds since 1970 in UTC.
  */
 export type { Action, Authorization, Authorizations, Standing, Status, Terms, Transition } from "./aeo.js";
+export type { Alias, Aliases, Arrangement, ListedArrangement } from "./arrangement.js";
+export {
+  type Benefit,
+  type BenefitQuestion,
+  type BenefitReason,
+  benefits,
+  type Eligibility,
+} from "./benefit.js";
 export { type Disclosed, type Proven, verify } from "./bundle.js";
 export { toHex } from "./bytes.js";
 export type { Scalar } from "./cbor.js";

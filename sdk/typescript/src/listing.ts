@@ -1,5 +1,6 @@
 /** Claims of all that the state has under a prefix. */
 import { type Authorizations, authorizations } from "./aeo.js";
+import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
 import type { Reader } from "./cbor.js";
 import { type Documents, documents } from "./issued.js";
@@ -31,6 +32,10 @@ export interface ProvenListing {
   records: StateRecord[];
   /** The records as authorizations; null if the listing is of something else. */
   authorizations: Authorizations | null;
+  /** One arrangement, or its absence; null if the listing is of something else. */
+  arrangement: ListedArrangement | null;
+  /** The aliases of one identifier; null if the listing is of something else. */
+  aliases: Aliases | null;
   /** The versions of notarized records; null if the listing is of something else. */
   versions: RecordVersion[] | null;
   /** The issued documents; null if the listing is of something else, or in an unknown format. */
@@ -132,6 +137,8 @@ export function checkListing(
     prefix,
     records,
     authorizations: aeo === undefined ? null : authorizations(aeo, prefix, records),
+    arrangement: arrangement(aeo, prefix, records),
+    aliases: aliases(aeo, prefix, records),
     versions: versions(contracts, prefix, records),
     documents: unlessRefused(() => documents(contracts.get("documents"), prefix, records)),
     movements: unlessRefused(() => movements(contracts.get("documents"), prefix, records)),

@@ -41,7 +41,7 @@ test("standing at any time, as known at any time", () => {
 
 test("suspended before its first day", () => {
   const day = 86_400_000n;
-  const terms = { types: [], roles: [], validUntil: null, identifier: null };
+  const terms = { types: [], roles: [], validUntil: null, consent: true, identifier: null };
   const change = { recordedMs: 0n, reason: null, reference: "", transaction: "", terms };
   const authorization = new Authorization("", "uy-dna", "UY-1", 10, [
     { ...change, action: "certify", status: "valid", effectiveMs: 0n },
@@ -54,6 +54,7 @@ test("suspended before its first day", () => {
 test("a listing of something else is not taken for authorizations", () => {
   assert.equal(authorizations(AEO, stateKey(AEO, "a", hex(operator)), []), null);
   assert.equal(authorizations(AEO, stateKey(7, "h", hex(operator)), []), null);
+  assert.equal(authorizations(AEO, stateKey(AEO, "h", hex(operator), "uy-dna", "UY-1", "x"), []), null);
   assert.deepEqual(authorizations(AEO, stateKey(AEO), []), {
     operator: null,
     member: null,

@@ -90,6 +90,17 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     await page.getByText("Disclosed fields, version 2").waitFor();
     assert.match(await answer(page, "Genuine"), /\/finding discrepancy \/found 8528520000/);
 
+    const silent = bundle("h/silent i/silent m/south");
+    await drop(page, silent, silent.bytes);
+    await page.locator(".ended", { hasText: "Not eligible: the holder has not consented" }).waitFor();
+    assert.match(await answer(page, "Genuine"), /abroad no .* consent required .* leaves from 26 January/);
+    const colour = (text: string) => page.getByText(text).evaluate((it) => getComputedStyle(it).color);
+    assert.equal(await colour("Valid since"), await colour("The result follows"));
+    const eligible = bundle("h/valid i/valid m/south");
+    await drop(page, eligible, eligible.bytes);
+    await page.getByText("Eligible at br-rfb and cl-sna,").waitFor();
+    assert.match(await answer(page, "Genuine"), /At pe-sunat Not eligible: the arrangement has ended/);
+
     const recovered = governed(governance.accepted.find((it: Json) => it.proves.epoch === 1));
     await drop(page, recovered, recovered.bytes);
     await page.getByText(/Epoch 1: .* just before a recovery may be missing/).waitFor();

@@ -33,6 +33,11 @@ const proof = vectors("proof");
 export const accepted: Bundle[] = proof.accepted.map(toBundle);
 export const refused: Bundle[] = proof.refused.map(toBundle);
 
+const benefit = vectors("benefit");
+export const benefitProofs: Bundle[] = benefit.proofs.map((it: Json) =>
+  toBundle({ ...it, trust: benefit.trust, proves: it }),
+);
+
 export const governance = vectors("governance");
 
 /** A bundle of governance.json, with the channel's trust file and the case's pin. */
@@ -42,7 +47,7 @@ export function governed(vector: Json): Bundle {
 
 /** The accepted bundle of this name. */
 export function bundle(name: string): Bundle {
-  const found = accepted.find((it) => it.name === name);
+  const found = [...accepted, ...benefitProofs].find((it) => it.name === name);
   if (found === undefined) throw new Error(`no vector is named ${name}`);
   return found;
 }

@@ -22,16 +22,25 @@ import { messages as operatorMessages } from "../operators/messages";
 import { identifierText, Standing } from "../operators/parts";
 import { messages as tableMessages } from "../tables/messages";
 import css from "./audit.module.css";
+import { Arrangement, Declarations } from "./Benefits";
 import { messages } from "./messages";
 
-export function Claim(props: { claim: Proven["claims"][number]; timeMs: bigint; trust: Trust }): ReactNode {
+export function Claim(props: {
+  claim: Proven["claims"][number];
+  timeMs: bigint;
+  trust: Trust;
+  /** Whether the proof is about a benefit, so that a valid authorization is not the result. */
+  ofBenefit: boolean;
+}): ReactNode {
   const { claim, timeMs, trust } = props;
   const [t, l] = [useText(messages), useText(ledgerMessages)];
   if (claim.kind === "transaction") return <Transaction of={claim} />;
+  if (claim.arrangement) return <Arrangement of={claim.arrangement} />;
+  if (claim.aliases) return <Declarations of={claim.aliases} />;
   if (claim.authorizations) {
     const { found } = claim.authorizations;
     if (found.length === 0) return <NoAuthorization of={claim.authorizations} />;
-    return found.map((it, at) => <Granted key={at} of={it} timeMs={timeMs} />);
+    return found.map((it, at) => <Granted key={at} of={it} timeMs={timeMs} plain={props.ofBenefit} />);
   }
   const { versions, documents, table } = claim;
   if (versions?.length) return <Versions of={versions} />;
@@ -88,22 +97,23 @@ function NoAuthorization({ of: { operator, member, number } }: { of: Authorizati
   );
 }
 
-function Granted({ of, timeMs }: { of: Authorization; timeMs: bigint }): ReactNode {
+function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; plain: boolean }): ReactNode {
   const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
   const present = of.standing(timeMs, timeMs);
   if (!present) return null;
-  const { identifier, types, roles, validUntil } = present.terms;
+  const { identifier, types, roles, validUntil, consent } = present.terms;
   return (
     <Section title={`${o("terms")} ${of.number}`}>
       <Facts
         items={[
-          [c("status"), <Standing standing={present.standing} />],
+          [c("status"), plain ? o.code("standing", present.standing) : <Standing standing={present.standing} />],
           [o("issuer"), <Member id={of.member} />],
           identifier
             ? [o("identifier"), identifierText({ scheme: identifier[0], value: identifier[1] })]
             : [t("tag"), <Hash value={of.operator} />],
           [o("types"), types.map((it) => o.code("type", it)).join(", ")],
           [o("roles"), roles.map((it) => o.code("role", it)).join(", ")],
+          [o("consent"), c(consent ? "yes" : "no")],
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
           [o("validUntil"), validUntil === null ? o("noEnd") : <Day at={validUntil * DAY_MS} />],
         ]}

@@ -1,5 +1,6 @@
 /** What a file proves, by whom, as of when, and what it does not; or why it is refused. */
 import {
+  benefits,
   type Exported,
   listedVersions,
   type Proven,
@@ -19,6 +20,7 @@ import { Facts, Section, Stack } from "../../ui/layout";
 import { Hash, Member, Time, useMembers, Verdict } from "../../ui/marks";
 import { terms } from "../ledger/terms";
 import css from "./audit.module.css";
+import { Decision } from "./Benefits";
 import { type Checked, MAX_MEGABYTES } from "./check";
 import { Claim } from "./Claims";
 import { Differences, Fields } from "./Fields";
@@ -75,6 +77,9 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
   const signers = proven.signedBy.map((it) => it.member);
   const all = [...new Set([...trust.signers.signers.map((it) => it.member), ...signers])];
   const time = format.time(Number(proven.timeMs));
+  const ofBenefit = claims.some((it) => it.kind === "listing" && it.arrangement);
+  // In a proof of a benefit, only eligibility is green.
+  const tone = ofBenefit ? "neutral" : "valid";
   const content =
     exported ??
     (disclosed && {
@@ -84,27 +89,31 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
     });
   return (
     <>
-      <div className={css.signed} data-tone="valid">
+      <div className={css.signed} data-tone={tone}>
         <Ring arcs={all.map((it) => signers.includes(it))} size={56} />
         <div>
           {props.file}
-          <Verdict tone="valid">{t("genuine")}</Verdict>
+          <Verdict tone={tone}>{t("genuine")}</Verdict>
           <p>{t("signedBy", { members: format.list(signers.map(members.name)), time })}</p>
         </div>
       </div>
       {proven.epoch > 0n && <Note>{p("recovered", { epoch: Number(proven.epoch) })}</Note>}
+      {benefits(proven).map((it) => (
+        <Decision key={it.mra + it.tag} of={it} />
+      ))}
       {content && (
         <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
       )}
       {claims.length === 0 && <p>{t("onlyLedger")}</p>}
       {claims.map((claim, at) => (
-        <Claim key={at} claim={claim} timeMs={proven.timeMs} trust={trust} />
+        <Claim key={at} claim={claim} timeMs={proven.timeMs} trust={trust} ofBenefit={ofBenefit} />
       ))}
       <Section title={t("limits")}>
         <ul>
           <li>{t("limit.later", { time })}</li>
           <li>{t("limit.true")}</li>
           {claims.some((it) => it.kind === "listing" && it.authorizations) && <li>{t("limit.tag")}</li>}
+          {ofBenefit && <li>{t("limit.removed")}</li>}
         </ul>
       </Section>
     </>

@@ -4,7 +4,7 @@ import { type ReactElement, useState } from "react";
 import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
-import { isoDay, useFormat, useText } from "../../text";
+import { isoDay, type Messages, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Check, Checks, Input } from "../../ui/fields";
@@ -17,6 +17,19 @@ import { messages } from "./messages";
 
 type Mra = Schemas["MraAnswer"];
 type Step = "accept" | "leave";
+
+const rules = {
+  start: [
+    "Once two parties have accepted an arrangement, it applies between them from the agreed first day, even if that day is past.",
+    "Cuando dos partes han aceptado un acuerdo, este se aplica entre ellas desde el primer día acordado, aunque ese día ya haya pasado.",
+    "Quando duas partes aceitam um acordo, ele se aplica entre elas desde o primeiro dia acordado, mesmo que esse dia já tenha passado.",
+    "Dès que deux parties ont accepté un arrangement, il s’applique entre elles à partir du premier jour convenu, même si ce jour est passé.",
+  ],
+} satisfies Messages;
+
+function StartRule(): ReactElement {
+  return <p>{useText(rules)("start")}</p>;
+}
 
 /** The step that a member can take next; undefined if it is not a party or has left. */
 export function nextStep(mra: Mra, member: string): Step | undefined {
@@ -35,10 +48,17 @@ export const ARRANGEMENTS = {
 
 function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
   const [t, format, roles] = [useText(messages), useFormat(), useText(messages).options("role")];
+  const members = useMembers();
   return {
     covers: (it) =>
       `${it.types.join(", ")}: ${it.roles.length === roles.length ? t("allRoles") : it.roles.map((role) => t.code("role", role)).join(", ")}${it.needs_consent ? `. ${t("needsConsent")}` : ""}`,
-    period: (it) => `${format.day(it.valid_from)} – ${it.valid_until ? format.day(it.valid_until) : t("noEnd")}`,
+    period: (it) =>
+      [
+        `${format.day(it.valid_from)} – ${it.valid_until ? format.day(it.valid_until) : t("noEnd")}`,
+        ...it.activations.map(
+          ({ a, b, from }) => `${format.list([a, b].map(members.name))}: ${t("validFrom")} ${format.day(from)}`,
+        ),
+      ].join(". "),
   };
 }
 
@@ -52,6 +72,7 @@ export function Arrangements(): ReactElement {
   };
   return (
     <>
+      <StartRule />
       <Loaded query={query}>
         {(rows) => (
           <Table
@@ -121,6 +142,7 @@ function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () =>
         ]}
       />
       <p>{t(`confirm.${step}`)}</p>
+      {step === "accept" && <StartRule />}
     </FormDialog>
   );
 }
@@ -168,6 +190,7 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
           {...draft.bind("valid_until")}
         />
       </Row>
+      <StartRule />
       <Check
         label={t("needsConsent")}
         checked={draft.value.needs_consent}

@@ -11,6 +11,7 @@ of them finds the mistakes of the other. `python -m precinto.verify --help` is t
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import MAX_BYTES, Proof, verify
 from precinto.verify.commitments import Disclosure, RecordType, commitment_of, verify_disclosure
+from precinto.verify.eligibility import BenefitQuestion, Eligibility, ProvenBenefit, benefits
 from precinto.verify.fields import RecordError
 from precinto.verify.head import SignedBy
 from precinto.verify.listings import Listing
@@ -22,14 +23,17 @@ from precinto.verify.trust import Pin, Signatory, Trust
 
 __all__ = [
     "MAX_BYTES",
+    "BenefitQuestion",
     "Disclosed",
     "Disclosure",
+    "Eligibility",
     "Listing",
     "LogEntry",
     "Pin",
     "Proof",
     "ProofError",
     "ProvenAuthorization",
+    "ProvenBenefit",
     "ProvenTransaction",
     "Record",
     "RecordError",
@@ -38,6 +42,7 @@ __all__ = [
     "Signatory",
     "SignedBy",
     "Trust",
+    "benefits",
     "commitment_of",
     "verify",
     "verify_disclosure",

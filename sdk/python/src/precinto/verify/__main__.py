@@ -1,6 +1,7 @@
 """Says what a proof bundle proves.
 
-Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong.
+Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong, 5 if --check finds the
+operator not eligible.
 """
 
 from __future__ import annotations
@@ -12,7 +13,8 @@ from dataclasses import replace
 from datetime import UTC, date, datetime, time
 from pathlib import Path
 
-from precinto.verify import MAX_BYTES, ProofError, Trust, verify
+from precinto.aeo_types import AeoType, Role
+from precinto.verify import MAX_BYTES, BenefitQuestion, ProofError, Trust, verify
 from precinto.verify.report import Report
 
 
@@ -27,7 +29,7 @@ def main(arguments: list[str]) -> int:
     except (OSError, ProofError) as error:
         parser.error(str(error))
     try:
-        report = Report.of(verify(bundle, trust), asked.effective, asked.known)
+        report = Report.of(verify(bundle, trust), asked.effective, asked.known, _question(asked))
         answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
     except ProofError as error:
         refusal = (
@@ -36,7 +38,19 @@ def main(arguments: list[str]) -> int:
         print(refusal)
         return 1
     print(answer, end="")
-    return 0
+    return 5 if asked.check and not any(it.due for it in report.benefits) else 0
+
+
+def _question(asked: argparse.Namespace) -> BenefitQuestion | None:
+    question = BenefitQuestion(
+        mra=asked.mra,
+        tag=asked.tag,
+        party=asked.party,
+        issuer=asked.issuer,
+        type=asked.type,
+        role=asked.role,
+    )
+    return question if asked.check or question != BenefitQuestion() else None
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -49,14 +63,28 @@ def _parser() -> argparse.ArgumentParser:
     trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
     trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
     parser.add_argument("--members", type=_count, metavar="N", help="required number of signing members")
-    when = "a date (end of that day) or a time such as 2026-11-22T10:00:00Z (default: the bundle's time)"
+    when = "a date (end of that day) or a time such as 2026-11-22T10:00:00Z"
     parser.add_argument(
-        "--effective", type=_time, metavar="TIME", help=f"show authorization status at this time: {when}"
+        "--effective",
+        type=_time,
+        metavar="TIME",
+        help=f"show authorization status at this time: {when} (default: --known)",
     )
     parser.add_argument(
-        "--known", type=_time, metavar="TIME", help=f"use only data recorded by this time: {when}"
+        "--known",
+        type=_time,
+        metavar="TIME",
+        help=f"use only data recorded by this time: {when} (default: the bundle's time)",
     )
     parser.add_argument("--json", action="store_true", help="print the full result as JSON")
+    benefit = parser.add_argument_group("proofs of a benefit", "An omitted option stands for any value.")
+    benefit.add_argument("--check", action="store_true", help="exit with 5 unless the operator is eligible")
+    benefit.add_argument("--mra", metavar="ID", help="arrangement that the proof must be about")
+    benefit.add_argument("--tag", type=str.lower, help="lookup tag of the operator in the proof's channel")
+    benefit.add_argument("--party", metavar="MEMBER", help="member that would grant the benefit")
+    benefit.add_argument("--issuer", metavar="MEMBER", help="member that authorized the operator")
+    benefit.add_argument("--type", type=AeoType, help="type that the benefit requires: AEOC or AEOS")
+    benefit.add_argument("--role", type=Role, help="role of the operator, such as exporter")
     return parser
 
 

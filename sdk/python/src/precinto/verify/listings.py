@@ -43,7 +43,7 @@ class Listing:
             ProofError: what the contract wrote is unknown to this version.
 
         """
-        if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)):
+        if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
         return tuple(read_history(it.value) for it in self.records if it.key[:1] == (_HISTORIES,))
 

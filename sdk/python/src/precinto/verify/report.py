@@ -8,13 +8,23 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from precinto.aeo_types import HistoryEntry
+from precinto.aeo_types import HistoryEntry, Mra
 from precinto.decode import write
 from precinto.types import Status
+from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import Proof
+from precinto.verify.eligibility import (
+    REASONS,
+    BenefitQuestion,
+    ProvenBenefit,
+    arrangements,
+    benefits,
+    subject,
+)
 from precinto.verify.listings import Listing
 from precinto.verify.notarized import Disclosed, RecordVersion
+from precinto.verify.reader import ProofError
 from precinto.verify.transactions import ProvenTransaction
 from precinto.verify.trust import signer_name
 
@@ -38,11 +48,25 @@ class Report:
     proof: Proof
     effective: datetime
     known: datetime
+    benefits: tuple[ProvenBenefit, ...] = ()
 
     @classmethod
-    def of(cls, proof: Proof, effective: datetime | None, known: datetime | None) -> Report:
+    def of(
+        cls,
+        proof: Proof,
+        effective: datetime | None,
+        known: datetime | None,
+        question: BenefitQuestion | None = None,
+    ) -> Report:
         """As of the proof's own time, unless asked otherwise; no proof knows what came after it."""
-        return cls(proof, effective or proof.time, min(known or proof.time, proof.time))
+        effective, known = effective or known or proof.time, min(known or proof.time, proof.time)
+        decided = benefits(proof, question, effective, known)
+        if question and not decided:
+            raise ProofError(
+                "the proof is valid, but is not about this arrangement and operator"
+                " (a lookup tag matches only in its own channel)"
+            )
+        return cls(proof, effective, known, decided)
 
     def json(self) -> dict[str, Any]:
         """Everything, in the names and units of a node's answers."""
@@ -51,7 +75,8 @@ class Report:
             for it in self.proof.listings
         ]
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
-        return {"verified": True, **write(self.proof), **times, "listings": listings}
+        decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
+        return {"verified": True, **write(self.proof), **times, "listings": listings, **decided}
 
     def text(self) -> str:
         """What is proven, by whom, as of when, and what is not."""
@@ -78,12 +103,22 @@ class Report:
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
         for listing in proof.listings:
-            yield from self._listing_lines(listing)
+            if subject(listing, b"i"):
+                yield from self._alias_lines(listing)
+            elif subject(listing, b"m") is None:
+                yield from self._listing_lines(listing)
+        for name, mra in arrangements(proof, self.known).items():
+            yield from _arrangement_lines(mra) if mra else [f"  arrangement {name} does not exist"]
         if proof.disclosed:
             yield from _disclosed_lines(proof.disclosed)
         if not proof.transactions and not proof.listings:
             yield "  that the log had this size and content at that time; the bundle claims nothing else"
+        yield from (line for it in self.benefits for line in _benefit_lines(it))
         yield ""
+        yield from self._limit_lines()
+
+    def _limit_lines(self) -> Iterator[str]:
+        proof = self.proof
         yield "Not proven:"
         yield f"  what happened after {_time(proof.time)}; request a newer bundle for later changes"
         yield "  that the recorded data is true (only that members recorded it)"
@@ -91,6 +126,17 @@ class Report:
             yield "  that the record is valid under its schema, and what its other fields contain"
         if any(it.authorizations is not None for it in proof.listings):
             yield "  which company an operator tag identifies, and whether that company has other tags"
+        if self.benefits:
+            yield "  that no party was removed from the network"
+        if not all(it.complete for it in self.benefits):
+            yield "  that no alias leads to another authorization, which may be eligible"
+
+    def _alias_lines(self, listing: Listing) -> Iterator[str]:
+        yield f"  all aliases of {listing.components[1].hex()}: {len(listing.records) or 'none'}"
+        for alias in map(read_alias, listing.records):
+            for it in (it for it in alias.periods if it.start <= self.known):
+                until = f" to {_time(it.end)}" if it.end and it.end <= self.known else ""
+                yield f"    {alias.member} ({it.mode}): {alias.operator} from {_time(it.start)}{until}"
 
     def _listing_lines(self, listing: Listing) -> Iterator[str]:
         authorizations, versions = listing.authorizations, listing.versions
@@ -115,6 +161,30 @@ class Report:
         standing = f"{stood.standing} since {_time(stood.since)}" if stood else "not recorded yet"
         yield f"    {it.member} {it.number}: {standing}"
         yield from (f"      {_history_line(entry)}" for entry in it.history)
+
+
+def _arrangement_lines(mra: Mra) -> Iterator[str]:
+    yield f"  arrangement {mra.id}, from {mra.valid_from} until {mra.valid_until or 'further notice'}"
+    consent = "required" if mra.needs_consent else "not required"
+    yield f"    {'+'.join(mra.types)} as {'+'.join(mra.roles)}; the holder's consent is {consent}"
+    yield from (f"    starts between {it.a} and {it.b} on {it.start}" for it in mra.activations)
+    for party in mra.parties:
+        steps = [f"accepted at {_time(it.accepted)}" for it in mra.acceptances if it.member == party]
+        steps += [f"leaves from {_time(it.effective)}" for it in mra.departures if it.member == party]
+        yield f"    {party} {', '.join(steps) or 'has not accepted'}"
+
+
+def _benefit_lines(benefit: ProvenBenefit) -> Iterator[str]:
+    verdict = "ELIGIBLE" if benefit.due else "NOT ELIGIBLE"
+    yield ""
+    yield f"{verdict} under {benefit.mra}: operator {benefit.tag} [{benefit.reason}]"
+    for it in benefit.results:
+        result = (
+            f"eligible for {'+'.join(it.types)} as {'+'.join(it.roles)}" if it.types else "not eligible"
+        )
+        yield f"  at {it.party}: {result}: {REASONS[it.reason]} [{it.reason}]"
+        consent = "consents" if it.consent else "does not consent"
+        yield f"    issuer {it.issuer}" + (f", {it.number}: the holder {consent}" if it.number else "")
 
 
 def _transaction_lines(it: ProvenTransaction) -> Iterator[str]:

@@ -1,0 +1,131 @@
+/** The eligibility that follows from a proof, and its inputs other than authorizations. */
+import type { Aliases, Benefit, Eligibility, ListedArrangement } from "precinto";
+import type { ReactElement, ReactNode } from "react";
+import { DAY_MS, useFormat, useText } from "../../text";
+import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
+import { Facts, Section } from "../../ui/layout";
+import { Day, Hash, Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { messages as operatorMessages } from "../operators/messages";
+import { messages } from "./messages";
+
+export function Decision({ of }: { of: Benefit }): ReactElement {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [format, members] = [useFormat(), useMembers()];
+  const isDue = (it: Benefit | Eligibility): boolean => it.reason === "due";
+  const parties = [...new Set(of.results.filter(isDue).map((it) => members.name(it.party)))];
+  const scope = (it: Eligibility): string =>
+    `${it.types.join(", ")}: ${it.roles.map((role) => o.code("role", role)).join(", ")}`;
+  return (
+    <Section title={t("benefits", { id: of.mra })}>
+      {isDue(of) ? (
+        <Verdict tone="valid" then={t("onlyScope")}>
+          {t("eligibleAt", { members: format.list(parties) })}
+        </Verdict>
+      ) : (
+        <Verdict tone="ended" then={o.code("reason", of.reason)}>
+          {o("notEligibleVerdict")}
+        </Verdict>
+      )}
+      <Facts items={[[t("tag"), <Hash value={of.tag} />]]} />
+      {of.results.length > 0 && (
+        <Table
+          label={t("byParty")}
+          rows={of.results}
+          empty=""
+          columns={[
+            { title: t("benefitAt"), cell: (it) => <Member id={it.party} /> },
+            {
+              title: c("status"),
+              cell: (it) => (
+                <Status tone={isDue(it) ? "valid" : "ended"}>{o(isDue(it) ? "eligible" : "notEligible")}</Status>
+              ),
+            },
+            { title: o("explanation"), text: (it) => (isDue(it) ? scope(it) : o.code("reason", it.reason)) },
+            {
+              title: o("issuer"),
+              cell: (it) => (
+                <>
+                  <Member id={it.issuer} /> {it.number}
+                </>
+              ),
+            },
+          ]}
+        />
+      )}
+      {!of.complete && <Note>{t("incomplete")}</Note>}
+    </Section>
+  );
+}
+
+export function Arrangement({ of: { id, found } }: { of: ListedArrangement }): ReactElement {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [format, members] = [useFormat(), useMembers()];
+  const title = `${o("arrangement")} ${id}`;
+  if (!found) return <Section title={title}>{o.code("reason", "unknown-mra")}</Section>;
+  const later = found.activations.map(
+    ({ a, b, from }) => `${format.list([a, b].map(members.name))}: ${format.day(from * DAY_MS)}`,
+  );
+  const parties = found.parties.map((member) => ({
+    member,
+    accepted: found.acceptances.find((it) => it.member === member),
+    left: found.departures.find((it) => it.member === member),
+  }));
+  return (
+    <Section title={title}>
+      <Facts
+        items={[
+          [o("types"), found.types.map((it) => o.code("type", it)).join(", ")],
+          [o("roles"), found.roles.map((it) => o.code("role", it)).join(", ")],
+          [o("needsConsent"), c(found.needsConsent ? "yes" : "no")],
+          [o("validFrom"), <Day at={found.validFrom * DAY_MS} />],
+          [t("startsLater"), later.join("; ")],
+          [o("validUntil"), found.validUntil === null ? o("noEnd") : <Day at={found.validUntil * DAY_MS} />],
+          [t("digest"), found.text && <Hash value={found.text} />],
+        ]}
+      />
+      <Table
+        label={o("parties")}
+        rows={parties}
+        empty=""
+        columns={[
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          {
+            title: o("party.accepted"),
+            cell: (it) => (it.accepted ? <Time at={Number(it.accepted.acceptedMs)} /> : o("party.awaited")),
+          },
+          found.departures.length > 0 && {
+            title: t("departure"),
+            cell: (it) => it.left && <Time at={Number(it.left.effectiveMs)} />,
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+export function Declarations({ of }: { of: Aliases }): ReactNode {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const rows = of.found.flatMap((alias) => alias.periods.map((period) => ({ ...alias, ...period })));
+  if (rows.length === 0) return null;
+  return (
+    <Section title={t("aliases")}>
+      <Facts items={[[t("tag"), <Hash value={of.tag} />]]} />
+      <Table
+        label={t("aliasOf")}
+        rows={rows}
+        empty=""
+        columns={[
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          { title: t("aliasOf"), cell: (it) => <Hash value={it.operator} /> },
+          { title: o("validFrom"), cell: (it) => <Time at={Number(it.fromMs)} /> },
+          {
+            title: o("validUntil"),
+            cell: (it) => (it.untilMs === null ? o("noEnd") : <Time at={Number(it.untilMs)} />),
+          },
+        ]}
+      />
+    </Section>
+  );
+}

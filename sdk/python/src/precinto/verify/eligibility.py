@@ -1,0 +1,244 @@
+"""Eligibility for the benefits of an arrangement, decided from a verified proof."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, time, timedelta
+from itertools import product
+
+from precinto.aeo_types import AeoType, Alias, AliasMode, Mra, Role, Standing, StandingAuthorization
+from precinto.verify.arrangements import read_alias, read_arrangement
+from precinto.verify.authorizations import ProvenAuthorization
+from precinto.verify.bundle import Proof
+from precinto.verify.listings import Listing
+
+REASONS = {
+    "unknown-mra": "the arrangement does not exist",
+    "member-not-party": "this administration is not a party",
+    "partner-not-party": "the issuer is not a party",
+    "mra-not-accepted": "a party has not accepted the arrangement",
+    "mra-not-yet-in-force": "the arrangement is not yet in force",
+    "mra-ended": "the arrangement has ended",
+    "type-not-recognized": "the arrangement does not recognize the type",
+    "role-not-recognized": "the arrangement does not cover the role",
+    "unknown-operator": "the identifier leads to no authorization",
+    "annulled": "the authorization is annulled",
+    "revoked": "the authorization is revoked",
+    "withdrawn": "the holder gave up the authorization",
+    "expired": "the authorization has expired",
+    "not-yet-valid": "the authorization is not yet valid",
+    "type-not-held": "the authorization is not of the type",
+    "role-not-held": "the authorization does not cover the role",
+    "no-consent": "the holder has not consented to benefits abroad",
+    "suspended": "the authorization is suspended",
+    "due": "the authorization is in force and recognized",
+}
+"""The reason codes with their meanings, from the farthest from eligibility to the closest."""
+
+_rank = list(REASONS).index
+_Reasoned = tuple[str, datetime | None]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BenefitQuestion:
+    """The question, which a proof does not contain. `None` stands for any value."""
+
+    mra: str | None = None
+    """Id of the arrangement."""
+    tag: str | None = None
+    """Lookup tag of the operator's identifier."""
+    party: str | None = None
+    """The member that would grant the benefit."""
+    issuer: str | None = None
+    """The member that authorized the operator."""
+    type: AeoType | None = None
+    role: Role | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Eligibility:
+    """The eligibility of one authorization at one party."""
+
+    party: str
+    issuer: str
+    number: str | None
+    """`None` if the identifier leads to no authorization of this issuer."""
+    consent: bool | None
+    reason: str
+    """`due` if eligible, otherwise the reason code."""
+    since: datetime | None
+    types: tuple[AeoType, ...]
+    """The eligible types. Each is eligible in each of `roles`."""
+    roles: tuple[Role, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProvenBenefit:
+    """The decision about one identifier under one arrangement."""
+
+    mra: str
+    tag: str
+    due: bool
+    """Whether any result is eligible."""
+    reason: str
+    """The reason of the result that comes closest to eligibility."""
+    complete: bool
+    """Whether the proof has all inputs. If not, an omitted authorization may be eligible."""
+    results: tuple[Eligibility, ...]
+
+
+def subject(listing: Listing, kind: bytes) -> bytes | None:
+    """Returns the tag or id whose records of this kind the listing has completely."""
+    return (
+        listing.components[1] if listing.contract == "aeo" and listing.components[:-1] == (kind,) else None
+    )
+
+
+def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
+    """Returns the proof's arrangements by id, as known at a time; `None` for one that did not exist."""
+    found: dict[str, Mra | None] = {}
+    for listing in proof.listings:
+        if (name := subject(listing, b"m")) is not None:
+            found[name.decode(errors="replace")] = None
+            for mra in map(read_arrangement, listing.records):
+                if acceptances := tuple(it for it in mra.acceptances if it.accepted <= known):
+                    departures = tuple(it for it in mra.departures if it.recorded <= known)
+                    found[mra.id] = replace(mra, acceptances=acceptances, departures=departures)
+    return found
+
+
+def benefits(
+    proof: Proof,
+    question: BenefitQuestion | None = None,
+    effective: datetime | None = None,
+    known: datetime | None = None,
+) -> tuple[ProvenBenefit, ...]:
+    """Decides the question for each matching arrangement and identifier; empty if the proof has none.
+
+    `effective` defaults to `known`, and `known` to the time of the proof. A proof does not show whether
+    a party was removed from the network.
+    """
+    asked, known = question or BenefitQuestion(), known or proof.time
+    histories, aliases = {}, {}
+    for listing in proof.listings:
+        if tag := subject(listing, b"h"):
+            histories[tag.hex()] = listing.authorizations or ()
+        elif tag := subject(listing, b"i"):
+            aliases[tag.hex()] = tuple(map(read_alias, listing.records))
+    tags = list(aliases or histories) if asked.tag is None else [it for it in histories if it == asked.tag]
+    inputs = _Inputs(histories, aliases, asked, effective or known, known)
+    matching = [it for it in arrangements(proof, known).items() if asked.mra in (None, it[0])]
+    return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
+
+
+@dataclass(frozen=True, slots=True)
+class _Inputs:
+    histories: Mapping[str, tuple[ProvenAuthorization, ...]]
+    aliases: Mapping[str, tuple[Alias, ...]]
+    asked: BenefitQuestion
+    effective: datetime
+    known: datetime
+
+    def decide(self, name: str, mra: Mra | None, tag: str) -> ProvenBenefit:
+        if mra is None:
+            return ProvenBenefit(
+                mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
+            )
+        results = tuple(self._results(mra, tag))
+        reason = max((it.reason for it in results), key=_rank, default="unknown-operator")
+        needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
+        complete = tag in self.aliases and needed <= self.histories.keys()
+        return ProvenBenefit(
+            mra=name, tag=tag, due=reason == "due", reason=reason, complete=complete, results=results
+        )
+
+    def _results(self, mra: Mra, tag: str) -> Iterator[Eligibility]:
+        asked = self.asked
+        issuers = sorted({it.member for it in self._reached(tag, None)} or mra.parties)
+        for party in mra.parties if asked.party is None else [asked.party]:
+            reached = list(self._reached(tag, party))
+            for issuer in issuers if asked.issuer is None else [asked.issuer]:
+                if party != issuer or None not in (asked.party, asked.issuer):
+                    issued = [it for it in reached if it.member == issuer]
+                    yield from (self._evaluate(mra, party, issuer, it) for it in issued or (None,))
+
+    def _reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
+        """Yields the authorizations to which the identifier leads `party`, or any member."""
+        aliases = self.aliases.get(tag, ())
+        for operator in sorted({tag, *(it.operator for it in aliases)}):
+            for history in self.histories.get(operator, ()):
+                is_reached = operator == tag or any(self._leads(it, party, history) for it in aliases)
+                if is_reached and (stood := history.standing(self.effective, self.known)):
+                    yield stood
+
+    def _leads(self, alias: Alias, party: str | None, to: ProvenAuthorization) -> bool:
+        return alias.operator == to.operator and any(
+            party in (None, alias.member) if it.mode is AliasMode.RECEIVER else alias.member == to.member
+            for it in alias.periods
+            if it.start <= self.known and (it.end is None or self.known < it.end)
+        )
+
+    def _evaluate(
+        self, mra: Mra, party: str, issuer: str, stood: StandingAuthorization | None
+    ) -> Eligibility:
+        asked, terms, pair = self.asked, stood or mra, {party, issuer}
+        day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
+        start = datetime.combine(day, time(), UTC)
+        refusal = self._refusal(mra, party, issuer, start)
+        kinds = product(
+            [asked.type] if asked.type else terms.types, [asked.role] if asked.role else terms.roles
+        )
+        answers = {it: refusal or _judge(mra, start, stood, *it) for it in kinds}
+        reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
+        due = [kind for kind, answer in answers.items() if answer[0] == "due"]
+        return Eligibility(
+            party=party,
+            issuer=issuer,
+            number=stood.number if stood else None,
+            consent=stood.consent if stood else None,
+            reason=reason,
+            since=since,
+            types=tuple(dict.fromkeys(it for it, _ in due)),
+            roles=tuple(dict.fromkeys(it for _, it in due)),
+        )
+
+    def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _Reasoned | None:
+        """Returns why the arrangement does not apply between two members, if it does not."""
+        pair = {party, issuer}
+        accepted = [it.accepted for it in mra.acceptances if it.member in pair]
+        left = [it.effective for it in mra.departures if it.member in pair]
+        ends = [it for it in left if it <= self.effective]
+        if mra.valid_until and mra.valid_until < self.effective.astimezone(UTC).date():
+            ends.append(datetime.combine(mra.valid_until + timedelta(days=1), time(), UTC))
+        return _first(
+            (party not in mra.parties, "member-not-party", None),
+            (issuer not in mra.parties, "partner-not-party", None),
+            (len(accepted) < len(pair), "mra-not-accepted", None),
+            (self.effective < start, "mra-not-yet-in-force", None),
+            (bool(ends), "mra-ended", min(ends, default=None)),
+            (any(gone <= it for gone in left for it in accepted), "mra-not-accepted", None),
+        )
+
+
+def _first(*rules: tuple[bool, str, datetime | None]) -> _Reasoned | None:
+    return next(((reason, since) for applies, reason, since in rules if applies), None)
+
+
+def _judge(
+    mra: Mra, start: datetime, stood: StandingAuthorization | None, kind: AeoType, role: Role
+) -> _Reasoned:
+    if kind not in mra.types:
+        return "type-not-recognized", start
+    if role not in mra.roles:
+        return "role-not-recognized", start
+    if stood is None:
+        return "unknown-operator", None
+    return _first(
+        (stood.standing is Standing.NOT_YET_VALID, "not-yet-valid", None),
+        (stood.standing not in (Standing.VALID, Standing.SUSPENDED), stood.standing.value, stood.since),
+        (kind not in stood.types, "type-not-held", stood.terms_since),
+        (role not in stood.roles, "role-not-held", stood.terms_since),
+        (mra.needs_consent and not stood.consent, "no-consent", stood.terms_since),
+        (stood.standing is Standing.SUSPENDED, "suspended", stood.since),
+    ) or ("due", max(start, stood.since, stood.terms_since))

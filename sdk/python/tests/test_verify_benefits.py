@@ -1,0 +1,61 @@
+"""Eligibility for benefits, against schemas/vectors/benefit.json."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64decode
+from pathlib import Path
+
+import pytest
+
+from precinto.decode import from_ms
+from precinto.verify.__main__ import main
+
+VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/benefit.json").read_text())
+PROOFS = {it["name"]: it for it in VECTORS["proofs"]}
+
+
+def command(directory: Path, name: str) -> list[str]:
+    (directory / "proof").write_bytes(b64decode(PROOFS[name]["bundle"]))
+    (directory / "trust").write_text(json.dumps(VECTORS["trust"]))
+    return [str(directory / "proof"), "--trust", str(directory / "trust")]
+
+
+@pytest.mark.parametrize("name", PROOFS)
+def test_benefits_are_decided_as_the_vectors_say(name, tmp_path, capsys):
+    proof, verify = PROOFS[name], [*command(tmp_path, name), "--json"]
+    assert main(verify) == 0
+    assert [it["tag"] for it in json.loads(capsys.readouterr().out)["benefits"]] == proof["identifiers"]
+    for asked in proof["questions"]:
+        options = [f"--{it}={asked[it]}" for it in ("party", "issuer", "role", "type") if asked[it]]
+        options += [f"--{it}={from_ms(asked[f'{it}_ms']).isoformat()}" for it in ("effective", "known")]
+        code = main([*verify, "--check", "--tag", proof["tag"], *options])
+        assert code == (0 if asked["reason"] == "due" else 5)
+        [found] = json.loads(capsys.readouterr().out)["benefits"]
+        assert (found["reason"], found["complete"]) == (asked["reason"], asked["complete"])
+        fields = ("party", "issuer", "number", "reason", "since_ms")
+        rows = [
+            [*(str(it[field] or "") for field in fields), "+".join(it["types"]), "+".join(it["roles"])]
+            for it in found["results"]
+        ]
+        assert [",".join(it) for it in rows] == asked["results"]
+
+
+def test_the_text_states_the_reason_and_the_terms(tmp_path, capsys):
+    verify = command(tmp_path, "h/silent i/silent m/south")
+    assert main([*verify, "--check"]) == 5
+    text = capsys.readouterr().out
+    for part in (
+        "NOT ELIGIBLE under south",
+        "[no-consent]",
+        "consent is required",
+        "leaves from 2026-01-26",
+    ):
+        assert part in text
+    assert main([*verify, "--check", "--mra", "other"]) == 1
+    assert main([*verify, "--check", "--tag", "00" * 32]) == 1
+
+
+def test_the_effective_time_defaults_to_the_known_time_as_at_a_node(tmp_path):
+    verify = [*command(tmp_path, "h/brief i/brief m/open"), "--check"]
+    assert (main(verify), main([*verify, "--known", "2026-01-18"])) == (5, 0)

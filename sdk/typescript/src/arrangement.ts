@@ -1,0 +1,126 @@
+/** Contract aeo: mutual recognition arrangements (MRAs), and the aliases of an identifier. */
+import { SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
+import { toHex } from "./bytes.js";
+import { decode, type Reader } from "./cbor.js";
+import type { StateRecord } from "./listing.js";
+import { parseKey } from "./state.js";
+
+const MODES = ["receiver", "sender", "adopted", "common"] as const;
+
+/** An arrangement with all acceptances and departures. Days count from 1970-01-01. */
+export interface Arrangement extends Pick<Terms, "types" | "roles" | "validUntil"> {
+  parties: string[];
+  needsConsent: boolean;
+  validFrom: number;
+  /** Pairs of parties that start later. */
+  activations: { a: string; b: string; from: number }[];
+  /** SHA-256 of the legal text, in hex. */
+  text: string | null;
+  proposedBy: string;
+  acceptances: { member: string; acceptedMs: bigint }[];
+  departures: { member: string; effectiveMs: bigint; recordedMs: bigint }[];
+}
+
+/** The arrangement of an id; `found` is null if none exists. */
+export interface ListedArrangement {
+  id: string;
+  found: Arrangement | null;
+}
+
+/** A member's declaration that an identifier means the operator with the tag `operator`. */
+export interface Alias {
+  operator: string;
+  member: string;
+  /** When the declaration was in force, in recorded time. */
+  periods: { fromMs: bigint; untilMs: bigint | null; mode: (typeof MODES)[number] }[];
+}
+
+/** All declarations about the identifier with this tag. */
+export interface Aliases {
+  tag: string;
+  found: Alias[];
+}
+
+/** Returns the second component of a prefix that has exactly two, the first being `kind`. */
+function subject(aeo: number | undefined, prefix: Uint8Array, kind: string): Uint8Array | undefined {
+  const key = parseKey(prefix);
+  if (!key || key.contract !== aeo || key.components.length !== 2) return undefined;
+  return String.fromCharCode(...(key.components[0] ?? [])) === kind ? key.components[1] : undefined;
+}
+
+function values<T>(records: StateRecord[], what: string, read: (reader: Reader) => T): T[] {
+  return records.map(({ value }) => decode(value ?? new Uint8Array(), what, read));
+}
+
+/** Reads a list of structures that have `fields` fields each. */
+function structures<T>(reader: Reader, fields: number, read: () => T): T[] {
+  return reader.list(() => {
+    reader.array(fields);
+    return read();
+  });
+}
+
+/** Decodes the listing of one arrangement; null if the listing is of something else. */
+export function arrangement(
+  aeo: number | undefined,
+  prefix: Uint8Array,
+  records: StateRecord[],
+): ListedArrangement | null {
+  const id = subject(aeo, prefix, "m");
+  if (!id) return null;
+  return {
+    id: String.fromCharCode(...id),
+    found: values(records, "an arrangement", readArrangement)[0] ?? null,
+  };
+}
+
+/** Decodes the listing of one identifier's aliases; null if the listing is of something else. */
+export function aliases(
+  aeo: number | undefined,
+  prefix: Uint8Array,
+  records: StateRecord[],
+): Aliases | null {
+  const tag = subject(aeo, prefix, "i");
+  return tag?.length === 32 ? { tag: toHex(tag), found: values(records, "an alias", readAlias) } : null;
+}
+
+function readArrangement(reader: Reader): Arrangement {
+  reader.array(5);
+  reader.text(); // id
+  const terms = reader.array(7, 8);
+  return {
+    parties: reader.list(() => reader.text()),
+    types: reader.list(() => reader.oneOf(TYPES)),
+    roles: reader.list(() => reader.oneOf(SUPPLY_CHAIN_ROLES)),
+    needsConsent: reader.bool(),
+    validFrom: reader.number(),
+    validUntil: reader.nullable(() => reader.number()),
+    activations: structures(reader, 3, () => ({
+      a: reader.text(),
+      b: reader.text(),
+      from: reader.number(),
+    })),
+    text: reader.optional(7, terms, () => toHex(reader.bytes(32))),
+    proposedBy: reader.text(),
+    acceptances: structures(reader, 2, () => ({ member: reader.text(), acceptedMs: reader.u64() })),
+    departures: structures(reader, 3, () => ({
+      member: reader.text(),
+      effectiveMs: reader.u64(),
+      recordedMs: reader.u64(),
+    })),
+  };
+}
+
+function readAlias(reader: Reader): Alias {
+  reader.array(6);
+  reader.bytes(32); // alias tag
+  const [operator, member] = [toHex(reader.bytes(32)), reader.text()];
+  reader.oneOf(MODES); // as last declared
+  reader.nullable(() => reader.list(() => reader.text())); // published identifier
+  const periods = structures(reader, 3, () => ({
+    fromMs: reader.u64(),
+    untilMs: reader.nullable(() => reader.u64()),
+    mode: reader.oneOf(MODES),
+  }));
+  return { operator, member, periods };
+}

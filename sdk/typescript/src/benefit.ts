@@ -1,0 +1,217 @@
+/** Eligibility for the benefits of an arrangement, decided from a verified proof. */
+import { type Authorization, DAY_MS, type Standing, type Terms } from "./aeo.js";
+import type { Alias, Arrangement } from "./arrangement.js";
+import type { Proven } from "./bundle.js";
+
+/** From the farthest from eligibility to the closest. */
+const REASONS = [
+  "unknown-mra",
+  "member-not-party",
+  "partner-not-party",
+  "mra-not-accepted",
+  "mra-not-yet-in-force",
+  "mra-ended",
+  "type-not-recognized",
+  "role-not-recognized",
+  "unknown-operator",
+  "annulled",
+  "revoked",
+  "withdrawn",
+  "expired",
+  "not-yet-valid",
+  "type-not-held",
+  "role-not-held",
+  "no-consent",
+  "suspended",
+  "due",
+] as const;
+
+/** "due" means eligible; every other reason says why the operator is not. */
+export type BenefitReason = (typeof REASONS)[number];
+
+/** A proof does not contain its question. An absent field stands for any value. */
+export interface BenefitQuestion {
+  /** Id of the arrangement. */
+  mra?: string;
+  /** Lookup tag of the operator's identifier, in hex. */
+  tag?: string;
+  /** The member that would grant the benefit. */
+  party?: string;
+  /** The member that authorized the operator. */
+  issuer?: string;
+  type?: Terms["types"][number];
+  role?: Terms["roles"][number];
+  /** Default: `knownMs`. */
+  effectiveMs?: bigint;
+  /** Default: the time of the proof. */
+  knownMs?: bigint;
+}
+
+/** The eligibility of one authorization at one party. Each of `types` is eligible in each of `roles`. */
+export interface Eligibility extends Pick<Terms, "types" | "roles"> {
+  party: string;
+  issuer: string;
+  /** Null if the identifier leads to no authorization of this issuer. */
+  number: string | null;
+  reason: BenefitReason;
+  sinceMs: bigint | null;
+}
+
+/** The decision about one identifier under one arrangement. */
+export interface Benefit {
+  mra: string;
+  tag: string;
+  /** The reason of the result that comes closest to eligibility. */
+  reason: BenefitReason;
+  /** Whether the proof has all inputs. If not, an omitted authorization may be eligible. */
+  complete: boolean;
+  results: Eligibility[];
+}
+
+type Asked = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint };
+type Pair = [party: string, issuer: string];
+type Reasoned = [reason: BenefitReason, sinceMs: bigint | null];
+
+const latest = (...times: bigint[]): bigint => times.reduce((a, b) => (a > b ? a : b));
+const earliest = (...times: bigint[]): bigint => times.reduce((a, b) => (a < b ? a : b));
+const unique = <T>(items: T[]): T[] => [...new Set(items)];
+const only = <T>(asked: T | undefined, all: T[]): T[] => (asked === undefined ? all : [asked]);
+const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined =>
+  [...items].sort((a, b) => REASONS.indexOf(b.reason) - REASONS.indexOf(a.reason))[0];
+
+/**
+ * Decides the question for each arrangement and identifier of a proof. The result is empty if the proof is about
+ * none that match. A proof does not show whether a party was removed from the network.
+ */
+export function benefits({ claims, timeMs }: Proven, question: BenefitQuestion = {}): Benefit[] {
+  const knownMs = question.knownMs ?? timeMs;
+  const asked = { ...question, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
+  const listings = claims.filter((it) => it.kind === "listing");
+  const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
+  for (const { authorizations: listed, aliases: declared } of listings) {
+    if (listed?.operator && listed.member === null) histories.set(listed.operator, listed.found);
+    if (declared) aliases.set(declared.tag, declared.found);
+  }
+  if (asked.tag !== undefined && !histories.has(asked.tag)) return [];
+  const tags = only(asked.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
+  return listings.flatMap(({ arrangement }) => {
+    if (!arrangement || (asked.mra ?? arrangement.id) !== arrangement.id) return [];
+    const { id, found: mra } = arrangement;
+    return tags.map((tag): Benefit => {
+      if (!mra || acceptedMs(mra, mra.proposedBy, asked) === undefined) {
+        return { mra: id, tag, reason: "unknown-mra", complete: true, results: [] };
+      }
+      const declared = aliases.get(tag) ?? [];
+      const operators = unique([tag, ...declared.map((it) => it.operator)]).sort();
+      const known = operators
+        .flatMap((it) => histories.get(it) ?? [])
+        .filter((it) => it.standing(asked.effectiveMs, knownMs));
+      const results = decide(mra, asked, (party) =>
+        known.filter(
+          (it) => it.operator === tag || declared.some((alias) => leads(alias, party, it, knownMs)),
+        ),
+      );
+      const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
+      const complete = aliases.has(tag) && [tag, ...needed].every((it) => histories.has(it));
+      return { mra: id, tag, reason: closest(results)?.reason ?? "unknown-operator", complete, results };
+    });
+  });
+}
+
+/** Whether an alias leads `party`, or any member if that is null, to an authorization. */
+function leads(alias: Alias, party: string | null, to: Authorization, knownMs: bigint): boolean {
+  const period = alias.periods.find(
+    (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
+  );
+  if (!period || alias.operator !== to.operator) return false;
+  return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : to.member);
+}
+
+function acceptedMs(mra: Arrangement, member: string, { knownMs }: Asked): bigint | undefined {
+  return mra.acceptances.find((it) => it.member === member && it.acceptedMs <= knownMs)?.acceptedMs;
+}
+
+function decide(
+  mra: Arrangement,
+  asked: Asked,
+  reached: (party: string | null) => Authorization[],
+): Eligibility[] {
+  const found = unique(reached(null).map((it) => it.member)).sort();
+  const issuers = only(asked.issuer, found.length > 0 ? found : mra.parties);
+  const isExact = asked.party !== undefined && asked.issuer !== undefined;
+  return only(asked.party, mra.parties).flatMap((party) =>
+    issuers
+      .filter((issuer) => isExact || issuer !== party)
+      .flatMap((issuer) => {
+        const issued = reached(party).filter((it) => it.member === issuer);
+        return (issued.length > 0 ? issued : [null]).flatMap(
+          (it) => evaluate(mra, [party, issuer], it, asked) ?? [],
+        );
+      }),
+  );
+}
+
+function evaluate(
+  mra: Arrangement,
+  pair: Pair,
+  of: Authorization | null,
+  asked: Asked,
+): Eligibility | undefined {
+  const stood = of?.standing(asked.effectiveMs, asked.knownMs) ?? null;
+  const { types, roles } = stood?.terms ?? mra;
+  const start = inForce(mra, pair, asked);
+  const answers = only(asked.type, types).flatMap((type) =>
+    only(asked.role, roles).map((role) => {
+      const [reason, sinceMs] = typeof start === "bigint" ? judge(mra, start, stood, type, role) : start;
+      return { reason, sinceMs, type, role };
+    }),
+  );
+  const [best, due] = [closest(answers), answers.filter((it) => it.reason === "due")];
+  return (
+    best && {
+      party: pair[0],
+      issuer: pair[1],
+      number: of?.number ?? null,
+      reason: best.reason,
+      sinceMs: best.sinceMs,
+      types: unique(due.map((it) => it.type)),
+      roles: unique(due.map((it) => it.role)),
+    }
+  );
+}
+
+/** Returns since when the arrangement applies between two members, or why it does not. */
+function inForce(mra: Arrangement, pair: Pair, asked: Asked): bigint | Reasoned {
+  if (!mra.parties.includes(pair[0])) return ["member-not-party", null];
+  if (!mra.parties.includes(pair[1])) return ["partner-not-party", null];
+  const accepted = pair.flatMap((it) => acceptedMs(mra, it, asked) ?? []);
+  if (accepted.length < 2) return ["mra-not-accepted", null];
+  const own = mra.activations.find(({ a, b }) => pair.includes(a) && pair.includes(b));
+  const start = BigInt(own?.from ?? mra.validFrom) * DAY_MS;
+  if (asked.effectiveMs < start) return ["mra-not-yet-in-force", null];
+  const left = mra.departures
+    .filter((it) => pair.includes(it.member) && it.recordedMs <= asked.knownMs)
+    .map((it) => it.effectiveMs);
+  const ends = mra.validUntil === null ? left : [...left, BigInt(mra.validUntil + 1) * DAY_MS];
+  if (ends.some((it) => it <= asked.effectiveMs)) return ["mra-ended", earliest(...ends)];
+  return left.some((it) => it <= latest(...accepted)) ? ["mra-not-accepted", null] : start;
+}
+
+function judge(
+  mra: Arrangement,
+  start: bigint,
+  stood: Standing | null,
+  type: Terms["types"][number],
+  role: Terms["roles"][number],
+): Reasoned {
+  if (!mra.types.includes(type)) return ["type-not-recognized", start];
+  if (!mra.roles.includes(role)) return ["role-not-recognized", start];
+  if (stood === null) return ["unknown-operator", null];
+  const { standing, sinceMs, terms, termsMs } = stood;
+  if (standing === "not-yet-valid") return [standing, null];
+  if (standing !== "valid" && standing !== "suspended") return [standing, sinceMs];
+  if (!terms.types.includes(type)) return ["type-not-held", termsMs];
+  if (!terms.roles.includes(role)) return ["role-not-held", termsMs];
+  if (mra.needsConsent && !terms.consent) return ["no-consent", termsMs];
+  return standing === "suspended" ? [standing, sinceMs] : ["due", latest(start, sinceMs, termsMs)];
+}
