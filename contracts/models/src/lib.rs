@@ -117,7 +117,7 @@ fn retire(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
 }
 
 fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let Withdraw { id, .. } = decode_args(args)?;
+    let (Withdraw { id, .. }, _) = notary::decode_withdrawal(args)?;
     if host.read::<RecordId>(&active_key(&host.context())?)? == Some(id) {
         return Err(Rejection::new(WRONG_STATUS, "the model is active; retire it first"));
     }

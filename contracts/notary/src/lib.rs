@@ -45,4 +45,4 @@ mod versions;
 
 pub use kind::Kind;
 pub use queries::query;
-pub use versions::{agree, call, restate};
+pub use versions::{agree, call, decode_withdrawal, restate};

@@ -8,7 +8,7 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     identity::MemberId,
-    records::{HistoryQuery, ListQuery, RecordPage, RecordQuery, TaggedQuery, Version},
+    records::{HistoryQuery, ListQuery, RecordPage, RecordQuery, TaggedQuery, Version, WithdrawNewest},
 };
 
 use crate::{Kind, keys};
@@ -23,6 +23,7 @@ pub fn query<K: Kind>(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<
         "history" => history(host, args),
         "tagged" => tagged::<K>(host, args),
         "list" => list::<K>(host, args),
+        WithdrawNewest::QUERY => encode_result(&()),
         other => Err(Rejection::unknown_method(other)),
     }
 }

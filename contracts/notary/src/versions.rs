@@ -10,7 +10,7 @@ use precinto_protocol::{
     cbor,
     hash::Hash,
     identity::MemberId,
-    records::{Agree, Correct, MAX_TAGS, Notarize, RecordId, Version, Withdraw, WithdrawalReason},
+    records::{Agree, Correct, MAX_TAGS, Notarize, RecordId, Version, Withdraw, WithdrawNewest, WithdrawalReason},
 };
 
 use crate::{Kind, code, keys};
@@ -165,9 +165,9 @@ pub fn restate<K: Kind>(
 /// [`WithdrawalReason::Rights`].
 ///
 /// # Errors
-/// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::SAME_PERSON`].
+/// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`], [`code::SAME_PERSON`].
 fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let Withdraw { id, reason, approved_by } = decode_args(args)?;
+    let (Withdraw { id, reason, approved_by }, follows) = decode_withdrawal(args)?;
     let context = host.context();
     check_approval(&context, approved_by)?;
     let key = keys::record(&author(&context)?.member, &id);
@@ -180,6 +180,10 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         }
         _ => existing::<K>(host, &context, &id)?,
     };
+    if follows.is_some_and(|number| number != present.number) {
+        let message = "the record has changed: review the latest version before you withdraw it";
+        return Err(Rejection::new(code::NOT_NEWEST, message));
+    }
     let withdrawn = Version {
         number: present.number + 1,
         endorsed_by: endorsing(&context),
@@ -189,6 +193,17 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         ..present
     };
     write::<K>(host, Change::Withdrawn, &withdrawn)
+}
+
+/// Decodes the arguments of `withdraw`, with the version that the withdrawal follows if they name one.
+///
+/// # Errors
+/// [`Rejection::BAD_ARGUMENTS`].
+pub fn decode_withdrawal(args: &[u8]) -> Result<(Withdraw, Option<u32>)> {
+    match cbor::decode::<WithdrawNewest>(args) {
+        Ok(args) => Ok((args.withdrawal, Some(args.follows))),
+        Err(_) => Ok((decode_args(args)?, None)),
+    }
 }
 
 /// The newest version of a record of the author's member, if there is one; it must stand.

@@ -38,7 +38,9 @@ pub use month::Month;
 pub use query::{HistoryQuery, ListQuery, RecordPage, RecordQuery, TaggedQuery};
 pub use reference::{Annotation, Licence, Modality, Nature, ReferenceFacts};
 pub use table::TableFacts;
-pub use version::{Agree, AnyFacts, Correct, Notarize, Version, Withdraw, WithdrawalReason};
+pub use version::{
+    Agree, AnyFacts, Correct, Notarize, Version, Withdraw, WithdrawNewest, WithdrawalReason,
+};
 
 use crate::names::named;
 

@@ -167,3 +167,25 @@ pub struct Withdraw {
     #[cbor(n(2), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
+
+/// Method `withdraw`, on condition that the record has not changed.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub struct WithdrawNewest {
+    /// Number of the version that must be the newest.
+    #[n(0)]
+    pub follows: u32,
+    /// The withdrawal.
+    #[n(1)]
+    pub withdrawal: Withdraw,
+}
+
+impl WithdrawNewest {
+    /// Name of a query that succeeds if the contract's module accepts these arguments.
+    pub const QUERY: &str = "withdraws-newest";
+
+    /// Creates the arguments.
+    pub fn new(follows: u32, withdrawal: Withdraw) -> WithdrawNewest {
+        WithdrawNewest { follows, withdrawal }
+    }
+}

@@ -7,7 +7,7 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     identity::Role,
-    records::{ControlFacts, HistoryQuery, Notarize, Version, Withdraw, WithdrawalReason},
+    records::{ControlFacts, HistoryQuery, Notarize, Version, Withdraw, WithdrawNewest, WithdrawalReason},
     state::RecordLogEntry,
 };
 
@@ -23,6 +23,7 @@ super::native_and_wasm!(
     whoever_approves_is_another_person,
     the_same_version_is_notarized_once,
     only_the_newest_version_is_corrected,
+    a_withdrawal_can_name_the_version_that_it_follows,
     nothing_follows_a_withdrawal,
     a_member_reaches_its_own_records_only,
     a_call_needs_an_author_and_a_method,
@@ -129,6 +130,19 @@ fn only_the_newest_version_is_corrected(mut ledger: MockLedger) {
     correct(&mut ledger, UY, 1, version(id(1), 2)).unwrap();
     let unseen = correct(&mut ledger, UY, 1, version(id(1), 3));
     assert_eq!(code_of(unseen), code::NOT_NEWEST);
+}
+
+fn a_withdrawal_can_name_the_version_that_it_follows(mut ledger: MockLedger) {
+    ledger.query(WithdrawNewest::QUERY, &()).unwrap();
+    notarize(&mut ledger, UY, &version(id(1), 1)).unwrap();
+    correct(&mut ledger, UY, 1, version(id(1), 2)).unwrap();
+    let mut withdraw = |follows| {
+        let plain = Withdraw { id: id(1), reason: WithdrawalReason::Mistake, approved_by: None };
+        let args = WithdrawNewest::new(follows, plain);
+        ledger.call(&[signer(UY, &[Role::Supervisor])], "withdraw", &args)
+    };
+    assert_eq!(code_of(withdraw(1)), code::NOT_NEWEST);
+    withdraw(2).unwrap();
 }
 
 fn nothing_follows_a_withdrawal(mut ledger: MockLedger) {
