@@ -8,7 +8,9 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     identity::MemberId,
-    records::{HistoryQuery, ListQuery, RecordPage, RecordQuery, TaggedQuery, Version, WithdrawNewest},
+    records::{
+        HistoryQuery, ListQuery, RecordPage, RecordQuery, TaggedQuery, Version, WithdrawNewest,
+    },
 };
 
 use crate::{Kind, keys};

@@ -10,7 +10,10 @@ use precinto_protocol::{
     cbor,
     hash::Hash,
     identity::MemberId,
-    records::{Agree, Correct, MAX_TAGS, Notarize, RecordId, Version, Withdraw, WithdrawNewest, WithdrawalReason},
+    records::{
+        Agree, Correct, MAX_TAGS, Notarize, RecordId, Version, Withdraw, WithdrawNewest,
+        WithdrawalReason,
+    },
 };
 
 use crate::{Kind, code, keys};

@@ -55,6 +55,7 @@ mod serve;
 mod shedding;
 mod sso;
 mod state;
+mod submission;
 mod tlog;
 mod tls;
 pub mod trust;
@@ -101,6 +102,7 @@ pub use search::{
 pub use serve::{serve, serve_with};
 pub use sso::{Sso, SsoError, SsoSettings};
 pub use state::ApiConfig;
+pub use submission::{Comparison, RecordVerdict, Submission};
 pub use tlog::{Tile, TileKind, TlogPort};
 pub use tls::{Tls, TlsError, TlsFiles};
 pub use webhooks::{Webhooks, WebhooksError};

@@ -120,6 +120,18 @@ impl OptionalFromRequestParts<AppState> for Reading {
     }
 }
 
+/// A [`Reading`] for a route that writes, and shows stored content only in some responses.
+pub(crate) struct OccasionalReading(pub(crate) Reading);
+
+impl FromRequestParts<AppState> for OccasionalReading {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
+        parts.extensions.insert(Receipt::default());
+        <Reading as FromRequestParts<AppState>>::from_request_parts(parts, state).await.map(Self)
+    }
+}
+
 /// An act of `caller`; what was asked is the handler's to fill in.
 pub(crate) fn act(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
     Act {

@@ -16,46 +16,48 @@ use serde::Serialize;
 use tokio::sync::watch;
 use utoipa::ToSchema;
 
-use crate::port::{BoxFuture, Cursor, EventView, NodeError, PortFuture};
+use crate::{
+    port::{BoxFuture, Cursor, EventView, NodeError, PortFuture},
+    submission::{Comparison, Submission},
+};
 
 /// The records of a node's own member, as the HTTP interface sees them. Only of types that have a
 /// [`contract`](precinto_records::contract) of notarized records.
 pub trait RecordsPort: Send + Sync + 'static {
-    /// What is wrong with each document; nothing is filed.
-    fn check(&self, record_type: RecordType, documents: Vec<String>)
-    -> BoxFuture<'_, Vec<Checked>>;
+    /// Validates documents and compares each with its record; nothing is filed.
+    fn check(
+        &self,
+        record_type: RecordType,
+        documents: Vec<Submission>,
+    ) -> PortFuture<'_, Vec<Checked>>;
 
     /// Keeps documents and puts them on the ledger, on behalf of an officer: one answer per document, in
     /// order. One whose reference is known becomes a new version, unless it says the same. `strict`: none,
     /// if anything is wrong with one of them.
+    ///
+    /// A document with [`Submission::follows`] fails with `not-newest` if that version is not the newest, and
+    /// with `pending-exists` if another person's change awaits approval. Any other document fails with
+    /// `earlier-version` if it repeats a replaced version.
     fn file(
         &self,
         officer: OnBehalf,
         record_type: RecordType,
-        documents: Vec<String>,
+        documents: Vec<Submission>,
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>>;
-
-    /// Files a document as the version that follows `supersedes`. Fails with `not-newest` if the record
-    /// has a newer version, and with `pending-exists` if another person's change awaits approval.
-    fn correct(
-        &self,
-        officer: OnBehalf,
-        record_type: RecordType,
-        document: String,
-        supersedes: u32,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
     /// Returns the published tables of labels whose files this node has, the newest version first.
     fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>>;
 
-    /// Declares on behalf of an officer that a record no longer counts.
+    /// Declares on behalf of an officer that a record no longer counts. Fails with `not-newest` if `follows`
+    /// is not the newest version.
     fn withdraw(
         &self,
         officer: OnBehalf,
         record_type: RecordType,
         id: RecordId,
         reason: WithdrawalReason,
+        follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
     /// A page of what waits until a second person approves it, after a record.
@@ -307,8 +309,8 @@ pub struct Told {
     pub reads: Vec<Reads>,
 }
 
-/// What is wrong with a document, if anything.
-pub type Checked = Result<(), Vec<Problem>>;
+/// The comparison of a document with its record, or the reason why the document is refused.
+pub type Checked = Result<Comparison, Unfiled>;
 
 /// A change that was taken.
 #[derive(Clone, PartialEq, Eq, Debug)]

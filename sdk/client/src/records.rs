@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use reqwest::Method;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::{
     client::{Client, accepted, answer_with_retries, wait_params},
     error::ClientError,
     types::{
-        BatchMode, Coverage, ExchangeAnswer, FiledAnswer, Filing, HoldersAnswer, KeptRecord,
-        PendingRecords, RecordFilter, RecordOpening, RecordScope, RecordsAnswer, ToldReading,
-        TransactionAnswer, VersionsAnswer,
+        BatchMode, ComparedFiling, Coverage, ExchangeAnswer, FiledAnswer, Filing, FilingOptions,
+        HoldersAnswer, KeptRecord, PendingRecords, RecordFilter, RecordOpening, RecordScope,
+        RecordsAnswer, ToldReading, TransactionAnswer, VersionsAnswer,
     },
 };
 
@@ -26,7 +26,8 @@ struct FilingForm<'a> {
 impl Client {
     /// Files 1 to 1000 documents: keeps them at the node and puts their commitments on the ledger. One whose
     /// reference is known becomes a new version of that record; one that says the same as the newest
-    /// version changes nothing, so that this can be repeated.
+    /// version changes nothing, so that this can be repeated. A document that repeats a replaced version is
+    /// refused with `earlier-version`.
     ///
     /// # Errors
     /// Only if the request as a whole is refused: what is wrong with a document is in the answer.
@@ -54,6 +55,39 @@ impl Client {
         let request = self.request(Method::POST, &["v1", "records", "control-result"]);
         let request = request.query(&wait_params(wait)).query(&[("complete", true)]);
         answer_with_retries(request.json(&FilingForm { records, mode })).await
+    }
+
+    /// Like [`Client::file_records`], where each document can name the version that it follows, and is refused with
+    /// `not-newest` if the record has changed. With [`BatchMode::Check`], the results have comparisons.
+    ///
+    /// # Errors
+    /// See [`Client::file_records`].
+    pub async fn file_records_with(
+        &self,
+        record_type: &str,
+        records: &[Box<RawValue>],
+        options: &FilingOptions,
+        wait: Option<Duration>,
+    ) -> Result<Vec<ComparedFiling>, ClientError> {
+        #[derive(Serialize)]
+        struct Body<'a> {
+            records: &'a [Box<RawValue>],
+            mode: BatchMode,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            follows: Option<&'a [Option<u32>]>,
+        }
+        #[derive(Deserialize)]
+        struct Response {
+            results: Vec<ComparedFiling>,
+        }
+        // Nodes of earlier releases refuse options that they do not know, so unused ones are omitted.
+        let follows = Some(&options.follows[..]).filter(|it| it.iter().any(Option::is_some));
+        let request = self
+            .request(Method::POST, &["v1", "records", record_type])
+            .query(&wait_params(wait))
+            .query(&[("complete", options.complete.then_some(true))])
+            .json(&Body { records, mode: options.mode, follows });
+        answer_with_retries(request).await.map(|it: Response| it.results)
     }
 
     /// A page of records, the newest first; `cursor` is `next` of the page before.
@@ -269,6 +303,22 @@ impl Client {
     ) -> Result<Filing, ClientError> {
         let path = ["v1", "records", record_type, id, "withdraw"];
         self.post(&path, wait, &serde_json::json!({ "reason": reason })).await
+    }
+
+    /// Like [`Client::withdraw_record`], on condition that `follows` is the record's newest version.
+    ///
+    /// # Errors
+    /// `not-newest`, `pending-exists`, `unknown-record`, `record-withdrawn`.
+    pub async fn withdraw_record_version(
+        &self,
+        record_type: &str,
+        id: &str,
+        follows: u32,
+        reason: &str,
+        wait: Option<Duration>,
+    ) -> Result<Filing, ClientError> {
+        let path = ["v1", "records", record_type, id, "withdraw"];
+        self.post(&path, wait, &serde_json::json!({ "reason": reason, "follows": follows })).await
     }
 }
 

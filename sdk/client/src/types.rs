@@ -53,10 +53,11 @@ pub use library::{
     ScanCover, ScanObject, ScanOutline, ScanPage, ScanQuery, ScanReview, UnsharedImages,
 };
 pub use records::{
-    Change, Coverage, CoveredRecords, Delay, Deliveries, ExchangeAnswer, Fault, FileAnswer,
-    FiledAnswer, Filing, Holder, HoldersAnswer, KeptRecord, Partner, PendingRecord, PendingRecords,
-    PublicRecord, ReadBy, Reads, RecordFilter, RecordOpening, RecordScope, RecordVersion,
-    RecordsAnswer, Sharing, ToldReading, ToldReads, VersionsAnswer,
+    Change, ComparedFiling, Comparison, Coverage, CoveredRecords, Delay, Deliveries,
+    ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, FilingOptions, Holder, HoldersAnswer,
+    KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads, RecordFilter,
+    RecordOpening, RecordScope, RecordVersion, RecordsAnswer, Sharing, ToldReading, ToldReads,
+    VersionsAnswer,
 };
 pub use search::{
     Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,

@@ -4,11 +4,11 @@
 use std::sync::Mutex;
 
 use precinto_api::{
-    AnalyticsPort, BoxFuture, Checked, ControlSummary, Coverage, Cursor, EventView, ExchangeStatus,
-    FileState, Filed, Holder, KeptRecord, LabelTable, LibraryPort, NameMatches, NodeError,
-    OperatorDetails, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
-    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort, Told,
-    TransactionFilter, TransactionPage, Unfiled,
+    AnalyticsPort, BoxFuture, Checked, Comparison, ControlSummary, Coverage, Cursor, EventView,
+    ExchangeStatus, FileState, Filed, Holder, KeptRecord, LabelTable, LibraryPort, NameMatches,
+    NodeError, OperatorDetails, Partner, Pending, PendingPage, PortFuture, Proposed,
+    RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
+    SearchPort, Submission, Told, TransactionFilter, TransactionPage, Unfiled,
 };
 use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
@@ -107,43 +107,30 @@ impl RecordsPort for FakeKeeper {
     fn check(
         &self,
         record_type: RecordType,
-        documents: Vec<String>,
-    ) -> BoxFuture<'_, Vec<Checked>> {
-        let check = |document: &String| match self.read(record_type, document) {
-            Err(Unfiled::Invalid(problems)) => Err(problems),
-            _ => Ok(()),
-        };
+        documents: Vec<Submission>,
+    ) -> PortFuture<'_, Vec<Checked>> {
+        let check =
+            |it: &Submission| self.read(record_type, &it.document).map(|_| Comparison::default());
         let checked = documents.iter().map(check).collect();
-        Box::pin(async { checked })
+        Box::pin(async { Ok(checked) })
     }
 
     fn file(
         &self,
         _: OnBehalf,
         record_type: RecordType,
-        documents: Vec<String>,
+        documents: Vec<Submission>,
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
-        let read: Vec<_> = documents.iter().map(|it| self.read(record_type, it)).collect();
+        let read: Vec<_> =
+            documents.iter().map(|it| self.read(record_type, &it.document)).collect();
         let stop = strict && read.iter().any(Result::is_err);
-        let filed = read.into_iter().zip(documents).map(|(record, document)| match record? {
+        let filed = read.into_iter().zip(documents).map(|(record, it)| match record? {
             _ if stop => Err(Unfiled::OthersInvalid),
-            record => Ok(self.keep(record, document)),
+            record => Ok(self.keep(record, it.document)),
         });
         let filed = filed.collect();
         Box::pin(async { filed })
-    }
-
-    fn correct(
-        &self,
-        officer: OnBehalf,
-        record_type: RecordType,
-        document: String,
-        _: u32,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
-        Box::pin(
-            async move { self.file(officer, record_type, vec![document], true).await.remove(0) },
-        )
     }
 
     fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
@@ -156,6 +143,7 @@ impl RecordsPort for FakeKeeper {
         _: RecordType,
         id: RecordId,
         reason: WithdrawalReason,
+        _: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
         let withdrawn = self.version(id, None).map(|(_, kept)| {
             let KeptRecord { version, document, .. } = kept;

@@ -89,7 +89,10 @@ async fn everything_wrong_with_a_document_is_told_and_good_ones_wait_for_it() {
     assert!(at("/result").is_some() && at("/controlled").is_some(), "{faults:?}");
 
     let checked = file(&api, OFFICER, &[RICE, bad], "check").await.json();
-    assert_eq!(checked["results"][0], json!({ "outcome": "good" }));
+    let comparison = json!({ "verdict": "new", "newest": 0 });
+    assert_eq!(checked["results"][0], json!({ "outcome": "good", "comparison": comparison }));
+    let miscounted = api.post(PATH, json!({ "records": [{}, {}], "follows": [1] })).await.json();
+    assert_eq!(miscounted["code"], "invalid-field");
     assert_eq!(api.get(PATH).await.json()["records"], json!([]));
     let skipped = file(&api, OFFICER, &[RICE, bad], "skip-bad").await.json();
     assert_eq!((&skipped["good"], &skipped["refused"]), (&json!(1), &json!(1)));

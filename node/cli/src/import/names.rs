@@ -2,11 +2,11 @@
 //!
 //! A name that cannot be filed is reported and does not fail the import: the authorizations do not depend on it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Filing, RecordFilter, Status},
+    types::{BatchMode, ComparedFiling, Filing, FilingOptions, RecordFilter, Status},
 };
 use precinto_import::aeo::{Row, renamed};
 use serde::Serialize;
@@ -44,6 +44,9 @@ pub struct Names {
     pub unfinished: usize,
     /// Names that were not filed, by cause.
     pub not_kept: Vec<NotKept>,
+    /// Whether the node compares documents and accepts `follows`, which earlier releases do not.
+    #[serde(skip)]
+    node_compares: bool,
 }
 
 /// A name that differs from the legal name in the operator's record.
@@ -72,8 +75,8 @@ pub struct NotKept {
     cause: String,
 }
 
-/// A row whose name is to be filed, with the changed record if the operator has one.
-type Wanted<'a> = (&'a Row, Option<Value>);
+/// A row whose name is to be filed, with the version and the changed document of the operator's record, if any.
+type Wanted<'a> = (&'a Row, Option<(u32, Value)>);
 
 impl Names {
     /// Compares the names of `rows` with the member's records, and files the difference unless this is a dry run.
@@ -85,7 +88,7 @@ impl Names {
         talk: bool,
     ) -> Names {
         let mut names = Names::default();
-        let wanted = match names.compare(client, member, rows, options.no_amend).await {
+        let wanted = match names.compare(client, member, rows, options).await {
             Ok(wanted) => wanted,
             Err(error) => {
                 let mut names = Names::default();
@@ -113,7 +116,7 @@ impl Names {
         client: &Client,
         member: &str,
         rows: &[&'a Row],
-        no_amend: bool,
+        options: &Options,
     ) -> Result<Vec<Wanted<'a>>, ClientError> {
         let mut open: HashMap<&str, &'a Row> =
             rows.iter().map(|&row| (row.number.as_str(), row)).collect();
@@ -135,8 +138,8 @@ impl Names {
                 let from = record["names"][0]["name"].as_str().unwrap_or_default().to_owned();
                 let number = row.number.clone();
                 self.to_amend.push(Renaming { line: row.line, number, from, to });
-                if !no_amend {
-                    wanted.push((row, Some(changed)));
+                if !options.no_amend {
+                    wanted.push((row, Some((kept.version, changed))));
                 }
             }
             cursor = page.next;
@@ -161,7 +164,34 @@ impl Names {
         }
         self.to_amend.sort_unstable_by_key(|it| it.line);
         wanted.sort_unstable_by_key(|(row, _)| row.line);
+        self.skip_earlier(client, &mut wanted).await?;
         Ok(wanted)
+    }
+
+    /// Removes the rows whose name, as the node finds, a later version of the record has replaced.
+    async fn skip_earlier(
+        &mut self,
+        client: &Client,
+        wanted: &mut Vec<Wanted<'_>>,
+    ) -> Result<(), ClientError> {
+        let (check, mut skipped) =
+            (FilingOptions::new(BatchMode::Check, Vec::new()), BTreeSet::new());
+        for batch in wanted.chunks(BATCH) {
+            let documents: Vec<_> = batch.iter().map(document).collect();
+            let results = client.file_records_with(AEO, &documents, &check, None).await?;
+            for ((row, _), ComparedFiling { comparison, .. }) in batch.iter().zip(results) {
+                self.node_compares |= comparison.is_some();
+                if comparison.is_some_and(|it| it.verdict == "earlier") {
+                    let reason = "the name may undo a later change of the operator's record";
+                    let hint = "update the list, or restore the name with `precinto record file aeo --restore`";
+                    self.skip(row, reason, reason, hint);
+                    skipped.insert(row.line);
+                }
+            }
+        }
+        wanted.retain(|(row, _)| !skipped.contains(&row.line));
+        self.to_amend.retain(|it| !skipped.contains(&it.line));
+        Ok(())
     }
 
     /// Removes the rows whose record has a proposal that awaits approval, which filing would replace.
@@ -196,9 +226,12 @@ impl Names {
         let mut open: Vec<&Wanted<'_>> = batch.iter().collect();
         for _ in 0..=MAX_STALLED {
             let documents: Vec<Box<RawValue>> = open.iter().map(|it| document(it)).collect();
-            match client.file_records(AEO, &documents, BatchMode::SkipBad, Some(WAIT)).await {
-                Ok(answer) => {
-                    let mut results = answer.results.into_iter();
+            let versions = open.iter().map(|(_, changed)| changed.as_ref().map_or(0, |it| it.0));
+            let follows = versions.map(|it| self.node_compares.then_some(it)).collect();
+            let options = FilingOptions::new(BatchMode::SkipBad, follows);
+            match client.file_records_with(AEO, &documents, &options, Some(WAIT)).await {
+                Ok(results) => {
+                    let mut results = results.into_iter().map(|it| it.filing);
                     open.retain(|(row, _)| !results.next().is_some_and(|it| self.settle(row, &it)));
                 }
                 Err(error) if error.retryable() => {}
@@ -280,7 +313,7 @@ fn take<'a>(
 }
 
 fn document((row, changed): &Wanted<'_>) -> Box<RawValue> {
-    let record = changed.clone().or_else(|| row.details());
+    let record = changed.as_ref().map(|it| it.1.clone()).or_else(|| row.details());
     to_raw_value(&record.expect("wanted rows have a name and an identifier"))
         .expect("JSON serializes")
 }

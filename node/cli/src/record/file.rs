@@ -1,7 +1,7 @@
 //! `record check` and `record file`.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     time::Instant,
 };
@@ -10,7 +10,7 @@ use clap::Args;
 use futures::{StreamExt, stream};
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Fault, FiledAnswer, Filing},
+    types::{BatchMode, ComparedFiling, Fault, Filing, FilingOptions},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
@@ -51,6 +51,12 @@ pub struct File {
     /// File the valid documents even if others are invalid
     #[arg(long)]
     skip_bad: bool,
+    /// File the document only if this version is still the newest; 0: only if the records are new
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
+    /// Also file documents that repeat an earlier version, which undoes the later corrections
+    #[arg(long, conflicts_with = "follows")]
+    restore: bool,
 }
 
 /// What became of a file.
@@ -127,7 +133,7 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
 impl File {
     /// Of all documents of `file`, which are good.
     pub fn of(record_type: RecordType, file: PathBuf) -> File {
-        File { record_type, file, skip_bad: false }
+        File { record_type, file, skip_bad: false, follows: None, restore: false }
     }
 
     /// Files the documents, once the node has checked all of them: it knows codes and schemas that this program may
@@ -135,11 +141,30 @@ impl File {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (began, mut documents) = (Instant::now(), documents::read(&self.file)?);
         let count = documents.len();
+        if count > 1 && self.follows > Some(0) {
+            let message = format!(
+                "--follows names a version of one record, but the file has {count} documents"
+            );
+            return Err(
+                Failure::failed("bad-records", message, "file each correction separately").into()
+            );
+        }
         // What fits into no request.
         let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
         let mut refused = faults(self.record_type, &unfit);
-        self.send(client, BatchMode::Check, &documents, !json, |line, filing| {
-            refused.extend(Refused::of(line, filing));
+        let (mut follows, mut warned) = (BTreeMap::new(), BTreeSet::new());
+        self.send(client, BatchMode::Check, &documents, &BTreeMap::new(), !json, |line, result| {
+            let restored =
+                result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
+            follows.extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (line, it)));
+            for Fault { pointer, hint, .. } in
+                result.comparison.into_iter().flat_map(|it| it.warnings)
+            {
+                if warned.insert(hint.clone()) {
+                    output::notice(format_args!("line {line}: warning: {pointer}: {hint}"));
+                }
+            }
+            refused.extend(Refused::of(line, result.filing));
         })
         .await?;
         refused.sort_by_key(|it| it.line);
@@ -162,35 +187,37 @@ impl File {
         let bad: BTreeSet<usize> = refused.iter().map(|it| it.line).collect();
         documents.retain(|it| !bad.contains(&it.line));
         let mut report = Report { refused, ..Report::default() };
-        self.send(client, BatchMode::SkipBad, &documents, !json, |line, filing| {
-            report.add(line, filing, count == 1);
+        self.send(client, BatchMode::SkipBad, &documents, &follows, !json, |line, result| {
+            report.add(line, result.filing, count == 1);
         })
         .await?;
         report.seconds = began.elapsed().as_secs_f64();
         report.conclude(json)
     }
 
-    /// Sends documents in batches, and hands what became of each to `told`, with its line.
+    /// Sends documents in batches, and hands what became of each to `told`, with its line. `follows` is keyed by line.
     async fn send(
         &self,
         client: &Client,
         mode: BatchMode,
         documents: &[documents::Document],
+        follows: &BTreeMap<usize, u32>,
         shown: bool,
-        mut told: impl FnMut(usize, Filing),
+        mut told: impl FnMut(usize, ComparedFiling),
     ) -> Result<(), ClientError> {
         let what = if mode == BatchMode::Check { "Checking" } else { "Filing" };
         let mut progress = Progress::new(what, Some(documents.len()), shown);
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
-            send_batch(client, self.record_type, &records, mode).await
+            let follows = batch.iter().map(|it| follows.get(&it.line).copied()).collect();
+            send_batch(client, self.record_type, &records, FilingOptions::new(mode, follows)).await
         };
         let mut answers =
             stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
         let mut lines = documents.iter().map(|it| it.line);
         while let Some(answer) = answers.next().await {
-            for filing in answer?.results {
+            for filing in answer? {
                 progress.add(1);
                 told(lines.next().unwrap_or_default(), filing);
             }
@@ -204,16 +231,13 @@ pub(super) async fn send_batch(
     client: &Client,
     record_type: RecordType,
     documents: &[Box<RawValue>],
-    mode: BatchMode,
-) -> Result<FiledAnswer, ClientError> {
+    mut options: FilingOptions,
+) -> Result<Vec<ComparedFiling>, ClientError> {
     // Older nodes refuse the option, so the request has it only where it is needed.
     let omits_fields = |text: &str| complete(text, "", "") != text;
-    if record_type == RecordType::ControlResult && documents.iter().any(|it| omits_fields(it.get()))
-    {
-        client.complete_and_file_results(documents, mode, Some(WAIT)).await
-    } else {
-        client.file_records(record_type.name(), documents, mode, Some(WAIT)).await
-    }
+    options.complete = record_type == RecordType::ControlResult
+        && documents.iter().any(|it| omits_fields(it.get()));
+    client.file_records_with(record_type.name(), documents, &options, Some(WAIT)).await
 }
 
 /// Whether a text can be a record as far as its bytes tell.

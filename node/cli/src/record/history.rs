@@ -41,7 +41,12 @@ fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersio
     let recorded = output::time(version.recorded_ms);
     let [withdrawn, author] = [withdrawn, author].map(Option::unwrap_or_default);
     output::line(format_args!("version {}, {recorded} UTC{author}{withdrawn}", version.version));
-    for Change { pointer, before, after } in changes.iter().flatten() {
+    print_changes(changes.as_deref().unwrap_or_default(), *more_changes);
+}
+
+/// Prints the differences between two documents, one on each line.
+pub(super) fn print_changes(changes: &[Change], more_changes: Option<usize>) {
+    for Change { pointer, before, after } in changes {
         let [before, after] =
             [before, after].map(|it| it.as_ref().map_or("(absent)".into(), shown));
         output::line(format_args!("  {pointer}: {before} -> {after}"));

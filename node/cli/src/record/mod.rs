@@ -177,6 +177,9 @@ pub enum RecordCommand {
         /// Reason for the withdrawal
         #[arg(long, value_parser = Named(WithdrawalReason::ALL, WithdrawalReason::name))]
         reason: WithdrawalReason,
+        /// Withdraw only if this version is still the newest
+        #[arg(long, value_name = "VERSION")]
+        follows: Option<u32>,
     },
 }
 
@@ -269,10 +272,15 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             }
             Ok(())
         }
-        RecordCommand::Withdraw { record_type, id, reason } => {
+        RecordCommand::Withdraw { record_type, id, reason, follows } => {
             let (client, reason) = (client()?, reason.name());
             let kind = record_type.name();
-            let filing = client.withdraw_record(kind, &id, reason, Some(WAIT)).await?;
+            let filing = match follows {
+                None => client.withdraw_record(kind, &id, reason, Some(WAIT)).await?,
+                Some(version) => {
+                    client.withdraw_record_version(kind, &id, version, reason, Some(WAIT)).await?
+                }
+            };
             if json {
                 output::json(&filing);
             }

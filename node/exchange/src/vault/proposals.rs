@@ -32,6 +32,9 @@ pub struct Proposal {
     /// When another one approved it, by the same clock: from then on it may reach the ledger.
     #[n(4)]
     pub approved_ms: Option<u64>,
+    /// The version on which the change is based, 0 for a new record; `None` if the change applies to any version.
+    #[n(5)]
+    pub follows: Option<u32>,
 }
 
 impl Vault {

@@ -87,7 +87,14 @@ fn one_proposal_about_a_record_waits_until_it_is_decided() {
     let proposal = |record_type, id, commitment| {
         let record =
             Wanted { record_type, id: RecordId([id; 16]), commitment: Hash([commitment; 32]) };
-        Proposal { record, withdrawal: None, by, proposed_ms: 5, approved_ms: None }
+        Proposal {
+            record,
+            withdrawal: None,
+            by,
+            proposed_ms: 5,
+            approved_ms: None,
+            follows: Some(1),
+        }
     };
     let results = [1, 2, 3].map(|id| proposal(RecordType::ControlResult, id, id));
     let image = proposal(RecordType::ReferenceData, 0, 9);

@@ -10,6 +10,7 @@ mod document;
 mod everywhere;
 mod labels;
 mod reference_data;
+mod units;
 
 use std::collections::BTreeSet;
 

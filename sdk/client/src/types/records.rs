@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 
-use super::TransactionAnswer;
+use super::{BatchMode, TransactionAnswer};
 use crate::error::Problem;
 
 /// What became of documents that were filed.
@@ -44,6 +44,68 @@ pub struct Filing {
     /// Why a document was refused that may be good.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<Problem>,
+}
+
+/// Options of [`Client::file_records_with`](crate::Client::file_records_with).
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct FilingOptions {
+    /// Handling of invalid documents.
+    pub mode: BatchMode,
+    /// Whether the node fills in the fields that a control result may omit.
+    pub complete: bool,
+    /// For each document, the version on which it is based: 0 if the record must be new, `None` for any
+    /// version. May be empty.
+    pub follows: Vec<Option<u32>>,
+}
+
+impl FilingOptions {
+    /// Creates options without completion.
+    pub fn new(mode: BatchMode, follows: Vec<Option<u32>>) -> FilingOptions {
+        FilingOptions { mode, complete: false, follows }
+    }
+}
+
+/// The result of checking or filing one document.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ComparedFiling {
+    /// The outcome.
+    #[serde(flatten)]
+    pub filing: Filing,
+    /// For the outcome `good`: the comparison with the record. Nodes of earlier releases return none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub comparison: Option<Comparison>,
+}
+
+/// A valid document, compared with the versions of its record.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// `new`, `unchanged`, `correction`, `earlier` (the document repeats a replaced version) or `withdrawn`.
+    pub verdict: String,
+    /// Number of the newest version; 0 if the record is new.
+    pub newest: u32,
+    /// For `earlier`: the repeated version; `None` if the node cannot compare with all earlier versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<u32>,
+    /// Up to 20 differences from the newest version.
+    #[serde(default)]
+    pub changes: Vec<Change>,
+    /// Number of differences that `changes` omits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub more_changes: Option<usize>,
+    /// Values that are valid, but probably mistaken.
+    #[serde(default)]
+    pub warnings: Vec<Fault>,
+}
+
+impl Comparison {
+    /// Returns the entry of [`FilingOptions::follows`] for the compared document. A document that repeats a
+    /// replaced version names the newest version only with `restore`, so that the node otherwise refuses it.
+    pub fn follows(&self, restore: bool) -> Option<u32> {
+        (restore || self.verdict != "earlier").then_some(self.newest)
+    }
 }
 
 /// Something wrong at one place of a document.

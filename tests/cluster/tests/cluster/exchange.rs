@@ -245,6 +245,7 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
 async fn images_are_copied_to_the_other_node_of_their_owner() {
     // Nodes 1 and 6 are Brazil's.
     let mut network = Network::make_of("bconnect").await;
+    network.node(6).configure("# approval = []", "approval = [\"control-result\"]");
     network.boot_all().await;
     let images = [1_u8, 2].map(|seed| vec![seed; 3 * CHUNK_BYTES / 2]);
     let id = file_images(&network.client(1), &images).await;
@@ -258,6 +259,8 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
     };
     let copied = async || images.iter().all(is_there).then_some(());
     eventually("its images", PATIENCE, copied).await;
+
+    crate::corrections::an_approval_does_not_undo_a_change_at_another_node(&network).await;
 }
 
 #[tokio::test]

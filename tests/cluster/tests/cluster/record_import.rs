@@ -4,7 +4,7 @@ use precinto_client::types::{BatchMode, RecordFilter};
 use precinto_cluster_tests::Network;
 use serde_json::{Value, json, value::RawValue};
 
-use crate::commands::run;
+use crate::{commands::run, corrections};
 
 const HEADINGS: &str = "Reference;Kind;Controlled;Direction;Transport mode;HS edition;selection/reason;controls/0;\
                         author/method;Result;lines/0/hs;lines/0/net_mass\n";
@@ -104,4 +104,35 @@ async fn tables_are_filed_once_and_never_misread() {
         json!({"line": 1, "hs": "080390", "origin": "EC", "net_mass": "108.0", "value": value});
     assert_eq!((&record["lines"][0], &record["result"]), (&line, &json!("B1")));
     assert_eq!(record["operators"].as_array().unwrap().len(), 2);
+
+    an_old_table_does_not_undo_a_correction(&network).await;
+    corrections::only_one_of_two_concurrent_writes_succeeds(&network).await;
+    corrections::an_old_list_does_not_undo_a_new_name(&network).await;
+}
+
+async fn an_old_table_does_not_undo_a_correction(network: &Network) {
+    let headings = HEADINGS.replace("net_mass", "quantity/amount;lines/0/quantity/unit");
+    let row = |reference: &str, amount: u32| {
+        format!(
+            "{reference};control;2026-03-14T09:30:00Z;import;1;2022;random;40;goods;A1;080390;{amount};kg\n"
+        )
+    };
+    let old = headings.clone() + &row("U-1", 1) + &row("U-2", 1);
+    let (status, report) = import(network, &old, &[]);
+    assert_eq!(status, Some(0), "{report}");
+    assert!(report["warnings"].to_string().contains("KGM"), "{report}");
+    assert_eq!(import(network, &(headings + &row("U-1", 2)), &[]).1["corrected"], 1);
+
+    // Another person repeats the import, so the node would fill in another pseudonym.
+    let longer = old + &row("U-3", 1);
+    let (status, report) = import(network, &longer, &["--dry-run", "--account", "inspector"]);
+    let verdicts = json!({ "earlier": 1, "unchanged": 1, "new": 1 });
+    assert_eq!((status, &report["verdicts"]), (Some(1), &verdicts), "{report}");
+    let change = json!([{ "pointer": "/lines/0/quantity/amount", "before": "2", "after": "1" }]);
+    assert_eq!(report["differences"][0]["changes"], change);
+    let (status, report) = import(network, &longer, &[]);
+    assert_eq!((status, &report["filed"], &report["refused"]), (Some(1), &json!(1), &json!(1)));
+    assert_eq!(filed(network, "U-1").await[0].0, 2);
+    assert_eq!(import(network, &longer, &["--restore"]).0, Some(0));
+    assert_eq!(filed(network, "U-1").await[0].0, 3);
 }

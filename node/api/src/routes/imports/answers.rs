@@ -11,7 +11,10 @@ use serde_json::{
 };
 use utoipa::ToSchema;
 
-use crate::{codes, error::ApiError, limits::MAX_PREVIEW_BYTES};
+use crate::{
+    codes, error::ApiError, limits::MAX_PREVIEW_BYTES,
+    routes::records::comparison::ComparisonAnswer,
+};
 
 /// The hint for a file that exceeds a limit of previews.
 pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import` or `precinto table publish`, which read larger files.";
@@ -108,6 +111,9 @@ pub(crate) struct ImportRowAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) document: Option<Box<RawValue>>,
+    /// The comparison of `document` with its record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) comparison: Option<ComparisonAnswer>,
 }
 
 /// An error in a row.
@@ -183,7 +189,7 @@ impl ImportRowAnswer {
     /// Adds an error, after which the row cannot be imported.
     pub(super) fn refuse(&mut self, error: impl Into<ImportErrorAnswer>) {
         self.errors.push(error.into());
-        (self.request, self.document) = (None, None);
+        (self.request, self.document, self.comparison) = (None, None, None);
     }
 
     fn bytes(&self) -> usize {
@@ -192,7 +198,8 @@ impl ImportRowAnswer {
         let errors = self.errors.iter().map(|it| {
             ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len()
         });
-        documents.chain(understood).chain(errors).sum()
+        let comparison = self.comparison.iter().flat_map(serde_json::to_vec).map(|it| it.len());
+        documents.chain(comparison).chain(understood).chain(errors).sum()
     }
 }
 

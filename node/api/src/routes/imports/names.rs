@@ -12,8 +12,9 @@ use super::answers::{ImportRowAnswer, raw};
 use crate::{
     error::ApiError,
     limits::MAX_PAGE,
-    records::{RecordQuestion, RecordsPort},
+    records::{RecordQuestion, RecordsPort, Unfiled},
     state::AppState,
+    submission::{Comparison, Submission},
 };
 
 const AEO: RecordType = RecordType::Aeo;
@@ -56,14 +57,15 @@ impl<'a> Names<'a> {
         answer: &mut ImportRowAnswer,
     ) -> Result<(), ApiError> {
         let Some(name) = &row.name else { return Ok(()) };
-        let existing = self.existing(&row.number).await?;
+        let (version, existing) = self.existing(&row.number).await?.unzip();
         let record = match self.wanted(row, name, existing.as_ref()) {
-            Ok(Some(record)) => self.checked(&record).await.map(|()| record),
+            Ok(Some(record)) => self.checked(&record, version).await?.map(|it| (record, it)),
             Ok(None) => return Ok(()),
             Err(reason) => Err(reason.to_owned()),
         };
         let change = match (record, existing) {
-            (Ok(record), existing) => {
+            (Ok((record, comparison)), existing) => {
+                answer.comparison = Some(comparison.into());
                 answer.document = Some(raw(&record));
                 existing.map(|it| format!("name: {} to {name:?}", it["names"][0]["name"]))
             }
@@ -94,7 +96,8 @@ impl<'a> Names<'a> {
         }
     }
 
-    async fn existing(&self, number: &str) -> Result<Option<Value>, ApiError> {
+    /// Returns the number and the document of the newest version of an operator's record.
+    async fn existing(&self, number: &str) -> Result<Option<(u32, Value)>, ApiError> {
         let mut terms = Terms::default();
         terms.member(&self.member);
         terms.reference(number);
@@ -109,8 +112,10 @@ impl<'a> Names<'a> {
         };
         loop {
             let page = self.keeper.find(AEO, question.clone()).await?;
-            let mut records = page.records.into_iter().filter_map(|it| parse(it.document));
-            let found = records.find(|it| it.0 == number).map(|it| it.1);
+            let found = page.records.into_iter().find_map(|kept| {
+                let (_, record) = parse(kept.document).filter(|it| it.0 == number)?;
+                Some((kept.version.number, record))
+            });
             if found.is_some() || page.next.is_none() {
                 return Ok(found);
             }
@@ -118,17 +123,22 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// Validates a record, and returns its first error.
-    async fn checked(&self, record: &Value) -> Result<(), String> {
-        let checked = self.keeper.check(AEO, vec![record.to_string()]).await;
-        match checked.into_iter().filter_map(Result::err).flatten().next() {
-            None => Ok(()),
-            Some(fault) if fault.pointer == "/addresses" => {
-                Err("this network's schema requires an address; add the columns city and country"
-                    .into())
+    /// Checks a record that is based on `version`. Returns the comparison, or the first error.
+    async fn checked(
+        &self,
+        record: &Value,
+        version: Option<u32>,
+    ) -> Result<Result<Comparison, String>, ApiError> {
+        let submitted = Submission::new(AEO, &record.to_string(), None, version.or(Some(0)));
+        let checked = self.keeper.check(AEO, vec![submitted]).await?.pop();
+        let checked = checked.expect("the node returns one result for each document");
+        Ok(checked.map_err(|unfiled| match unfiled {
+            Unfiled::Invalid(faults) if faults[0].pointer == "/addresses" => {
+                "this network's schema requires an address; add the columns city and country".into()
             }
-            Some(fault) => Err(format!("{}: {}", fault.pointer, fault.hint)),
-        }
+            Unfiled::Invalid(faults) => format!("{}: {}", faults[0].pointer, faults[0].hint),
+            other => ApiError::from(other).problem().detail,
+        }))
     }
 }
 

@@ -6,7 +6,7 @@ use precinto_import::{
     Error, Mapping, RowError,
     records::{self, Record, Refused},
 };
-use precinto_records::{RecordType, complete, with_normal_number};
+use precinto_records::RecordType;
 use precinto_tabular::fold;
 use tokio::runtime::Handle;
 
@@ -15,7 +15,13 @@ use super::{
     answers::{ImportErrorAnswer, ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
     survey::Survey,
 };
-use crate::{clock::now_ms, error::ApiError, records::RecordsPort, state::AppState};
+use crate::{
+    clock::now_rfc3339,
+    error::ApiError,
+    records::{RecordsPort, Unfiled},
+    state::AppState,
+    submission::Submission,
+};
 
 /// Records that are validated together. Few, because their parsed form is large.
 const BATCH: usize = 100;
@@ -102,19 +108,25 @@ impl Checker {
     fn check_open(&mut self) -> Result<(), ApiError> {
         let open = take(&mut self.open);
         let documents: Vec<_> = open.iter().map(|it| raw(&it.document)).collect();
-        let now = jiff::Timestamp::from_second((now_ms() / 1000) as i64).unwrap_or_default();
-        let completed = documents.iter().map(|it| match self.record_type {
-            RecordType::ControlResult => complete(it.get(), &now.to_string(), PSEUDONYM),
-            RecordType::Aeo => with_normal_number(it.get()),
-            _ => it.get().to_owned(),
-        });
-        let checked =
-            self.runtime.block_on(self.keeper.check(self.record_type, completed.collect()));
+        let (now, record_type) = (now_rfc3339(), self.record_type);
+        let completion = Some((now.as_str(), PSEUDONYM));
+        let submitted =
+            documents.iter().map(|it| Submission::new(record_type, it.get(), completion, None));
+        let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
         for ((record, document), checked) in open.into_iter().zip(documents).zip(checked) {
             let (lines, document) = (record.lines.clone(), Some(document));
             let mut row = ImportRowAnswer { lines, document, ..ImportRowAnswer::default() };
-            for fault in checked.err().unwrap_or_default() {
-                row.refuse(ImportErrorAnswer::of_fault(record.locate(&fault.pointer), fault));
+            match checked {
+                Ok(comparison) => row.comparison = Some(comparison.into()),
+                Err(Unfiled::Invalid(faults)) => {
+                    for fault in faults {
+                        row.refuse(ImportErrorAnswer::of_fault(
+                            record.locate(&fault.pointer),
+                            fault,
+                        ));
+                    }
+                }
+                Err(other) => return Err(other.into()),
             }
             self.rows.push(row)?;
         }

@@ -22,6 +22,7 @@ use crate::{
         read_id, unknown_record,
     },
     state::AppState,
+    submission::Submission,
 };
 
 /// All annotations of the caller on one scan.
@@ -132,7 +133,8 @@ async fn change(
         let edited = edit(&document(&kept)?, person);
         edited.map_err(|error| ApiError::new(codes::INVALID_FIELD, error.to_string()))
     });
-    let filed =
-        state.records.correct(person, ReferenceData, edited.await?.to_string(), version).await?;
+    let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
+    let mut filed = state.records.file(person, ReferenceData, vec![edited], true).await;
+    let filed = filed.pop().expect("the node returns one result for each document")?;
     settle_one(&*state.node, &filed, limit).await.map(Json)
 }

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State};
 use precinto_protocol::{identity::Role, records::WithdrawalReason};
-use precinto_records::{Problem as Fault, RecordType, with_normal_number};
+use precinto_records::{Problem as Fault, RecordType};
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::FaultAnswer, authors, completion::completed, read_id, read_type};
+use super::{answers::FaultAnswer, authors, comparison::ComparisonAnswer, read_id, read_type};
 use crate::{
     auth::Caller,
     clock::now_rfc3339,
@@ -18,11 +18,13 @@ use crate::{
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitFor, WaitParams},
     port::{NodePort, TransactionView, Wait},
-    records::{Filed, RecordsPort, Unfiled},
+    reading::OccasionalReading,
+    records::{Checked, Filed, RecordsPort, Unfiled},
     routes::{
         aeo::batch::BatchMode,
         transactions::{check_count, miscounted, settle_each},
     },
+    submission::Submission,
 };
 
 /// Options of a filing request.
@@ -53,6 +55,9 @@ pub(crate) struct RecordsForm {
     /// Handling of invalid documents. Default: `strict`.
     #[serde(default)]
     mode: BatchMode,
+    /// For each document, the version on which it is based: 0 if the record must be new, or `null` for any
+    /// version. A document is refused with `not-newest` if that version is not the newest.
+    follows: Option<Vec<Option<u32>>>,
 }
 
 /// The results of a filing request.
@@ -91,6 +96,9 @@ pub(crate) struct FilingAnswer {
     /// The error, if the document was refused although it may be valid.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<Problem>,
+    /// For the outcome `good`: the comparison of the document with its record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    comparison: Option<ComparisonAnswer>,
 }
 
 impl FilingAnswer {
@@ -101,6 +109,24 @@ impl FilingAnswer {
     fn invalid(faults: Vec<Fault>) -> FilingAnswer {
         let faults = faults.into_iter().map(FaultAnswer::from).collect();
         FilingAnswer { outcome: "refused", faults, ..Default::default() }
+    }
+
+    fn checked(checked: Checked) -> FilingAnswer {
+        match checked {
+            Ok(it) => {
+                FilingAnswer { outcome: "good", comparison: Some(it.into()), ..Default::default() }
+            }
+            Err(Unfiled::Invalid(faults)) => FilingAnswer::invalid(faults),
+            Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
+        }
+    }
+
+    /// Reports a record that had to be new as `not-newest`, also if only the contract noticed the conflict.
+    fn report_conflict(&mut self) {
+        if let Some(problem) = self.error.as_mut().filter(|it| it.code == "record-exists") {
+            let conflict = ApiError::new("not-newest", problem.detail.clone()).problem();
+            *problem = Problem { transaction: problem.transaction.take(), ..conflict };
+        }
     }
 
     /// Of what is on its way to the ledger or there already, or waits for approval.
@@ -131,7 +157,8 @@ impl FiledAnswer {
 ///
 /// The node stores the documents and writes their commitments to the ledger. A document with a known
 /// reference becomes a new version of that record. Filing is idempotent: a document with the same
-/// content as the newest version changes nothing, so a request can be repeated.
+/// content as the newest version changes nothing, so a request can be repeated. A document that repeats a
+/// replaced version is refused with `earlier-version`, unless `follows` names the newest version.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FileParams),
@@ -145,6 +172,7 @@ pub(crate) async fn file(
     State(node): State<Arc<dyn NodePort>>,
     State(keeper): State<Arc<dyn RecordsPort>>,
     caller: Caller,
+    OccasionalReading(reading): OccasionalReading,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(params): ApiQuery<FileParams>,
     ApiJson(form): ApiJson<RecordsForm>,
@@ -158,25 +186,29 @@ pub(crate) async fn file(
     check_count(form.records.len())?;
     let now = now_rfc3339();
     let pseudonym = hex::encode(officer.pseudonym);
-    let (member, mut documents) = (node.member(), Vec::with_capacity(form.records.len()));
-    for document in &form.records {
-        let document = document.get();
-        documents.push(match record_type {
-            RecordType::Aeo => with_normal_number(document),
-            _ if params.complete => {
-                completed(&*keeper, &member, document, (&now, &pseudonym)).await?
-            }
-            _ => document.to_owned(),
-        });
+    let follows = form.follows.unwrap_or_else(|| vec![None; form.records.len()]);
+    if follows.len() != form.records.len() {
+        return Err(ApiError::field("follows", "must have one entry for each document"));
     }
+    let completion = params.complete.then_some((now.as_str(), pseudonym.as_str()));
+    let documents = (form.records.iter().zip(&follows))
+        .map(|(text, follows)| Submission::new(record_type, text.get(), completion, *follows))
+        .collect();
     let results = if form.mode == BatchMode::Check {
-        let good = || FilingAnswer { outcome: "good", ..Default::default() };
-        let checked = keeper.check(record_type, documents).await.into_iter();
-        checked.map(|it| it.map_or_else(FilingAnswer::invalid, |()| good())).collect()
+        let checked = keeper.check(record_type, documents).await?;
+        let shown = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
+        if shown > 0 {
+            reading.record(json!({ "type": record_type.name(), "mode": "check" }), None, shown)?;
+        }
+        checked.into_iter().map(FilingAnswer::checked).collect()
     } else {
         let strict = form.mode == BatchMode::Strict;
         let filed = keeper.file(officer, record_type, documents, strict).await;
-        settle(&*node, filed, limit).await?
+        let mut results = settle(&*node, filed, limit).await?;
+        for (result, _) in results.iter_mut().zip(follows).filter(|(_, it)| it.is_some()) {
+            result.report_conflict();
+        }
+        results
     };
     Ok(Json(FiledAnswer::new(results)))
 }
@@ -230,6 +262,8 @@ pub(crate) struct WithdrawalForm {
     /// Reason for the withdrawal: `mistake`, `duplicate`, `overturned` or `rights`.
     #[schema(example = "mistake")]
     reason: String,
+    /// The version to withdraw. The request fails with `not-newest` if that version is not the newest.
+    follows: Option<u32>,
 }
 
 /// Withdraws a record of the caller's member permanently.
@@ -261,7 +295,7 @@ pub(crate) async fn withdraw(
     let limit = wait.limit()?;
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
-    let filed = keeper.withdraw(officer, record_type, id, reason).await?;
+    let filed = keeper.withdraw(officer, record_type, id, reason, form.follows).await?;
     settle_one(&*node, &filed, limit).await.map(Json)
 }
 

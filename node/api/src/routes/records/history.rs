@@ -70,7 +70,7 @@ struct VersionAnswer {
 
 /// A difference between two versions of a document.
 #[derive(Serialize, ToSchema)]
-struct ChangeAnswer {
+pub(super) struct ChangeAnswer {
     /// Location of the difference, as a JSON pointer (RFC 6901).
     #[schema(example = "/irregularities/0/quantity/amount")]
     pointer: String,

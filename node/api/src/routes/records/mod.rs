@@ -3,7 +3,7 @@
 pub(crate) mod agreeing;
 pub(crate) mod answers;
 pub(crate) mod approving;
-mod completion;
+pub(crate) mod comparison;
 pub(crate) mod coverage;
 pub(crate) mod filing;
 pub(crate) mod finding;

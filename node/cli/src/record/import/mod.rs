@@ -3,6 +3,7 @@
 //! The table is streamed twice: the node checks every record in the first pass, and files in the second. Memory
 //! therefore does not grow with the documents.
 
+mod compared;
 mod report;
 
 use std::{
@@ -17,7 +18,7 @@ use anyhow::Context;
 use futures::{StreamExt, stream};
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Filing},
+    types::{BatchMode, ComparedFiling, FilingOptions},
 };
 use precinto_import::{
     Error, Mapping, RowError,
@@ -44,7 +45,8 @@ Adjacent rows with the same reference become one record with several lines. The 
 JSON Lines. A table with other headings or national codes needs a mapping file: see docs/IMPORT.md.
 
 The node checks every row before it files any. A row whose reference is already on record with other values files a
-correction. The import is idempotent: importing the same file again changes nothing.
+correction, unless it repeats an earlier version: such a row is refused, and the other rows are filed. Importing the same
+file again therefore changes nothing, even after a correction.
 ";
 
 /// `record import`.
@@ -64,6 +66,9 @@ pub struct Import {
     /// File the valid records even if others are invalid
     #[arg(long)]
     skip_bad: bool,
+    /// Also file rows that repeat an earlier version of their record, which undoes the later corrections
+    #[arg(long)]
+    restore: bool,
     /// Write all errors to this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
@@ -80,6 +85,9 @@ struct Batch {
     refused: Vec<Refused>,
 }
 
+/// The versions that the check saw, each with the first line of its record, sorted by line.
+type Versions = Vec<(u64, u32)>;
+
 impl Import {
     /// Checks the table, and files it unless this is a dry run.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
@@ -88,12 +96,14 @@ impl Import {
         let shown = if self.dry_run { self.show.into() } else { 0 };
         let mut report = Report::new(&self.file, shown, self.errors.as_deref())?;
         let progress = Progress::new("Checking", None, !json);
-        let summary = self.pass(client, (&input, &mapping), None, &mut report, progress).await?;
+        let (summary, seen) =
+            self.pass(client, (&input, &mapping), None, &mut report, progress).await?;
         let skipped = report.checked(summary);
         let is_blocked = report.invalid > 0 && !self.skip_bad;
         if !self.dry_run && !is_blocked {
             let progress = Progress::new("Filing", Some(report.valid), !json);
-            self.pass(client, (&input, &mapping), Some(skipped), &mut report, progress).await?;
+            self.pass(client, (&input, &mapping), Some((skipped, seen)), &mut report, progress)
+                .await?;
         }
         report.conclude(self.dry_run || is_blocked, began.elapsed(), json)?;
         if is_blocked {
@@ -107,18 +117,23 @@ impl Import {
             let hint = "run the same import again: records that are on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
-        if report.invalid + report.refused == 0 { Ok(()) } else { Err(Found.into()) }
+        let refused =
+            if self.dry_run { report.compared.skipped(self.restore) } else { report.refused };
+        if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
     }
 
-    /// Sends the table to the node: for checking, or with `skipped` for filing all records that start on other lines.
+    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the first lines of the
+    /// records to skip, and the versions that the other records follow.
     async fn pass(
         &self,
         client: &Client,
         (input, mapping): (&File, &Mapping),
-        skipped: Option<BTreeSet<u64>>,
+        checked: Option<(BTreeSet<u64>, Versions)>,
         report: &mut Report,
         mut progress: Progress,
-    ) -> anyhow::Result<Summary> {
+    ) -> anyhow::Result<(Summary, Versions)> {
+        let (skipped, versions) = checked.unzip();
+        let (versions, mut seen) = (&versions.unwrap_or_default(), Versions::new());
         let mode = if skipped.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
         let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
         let (mut input, mapping, record_type) =
@@ -126,11 +141,16 @@ impl Import {
         input.rewind()?;
         let reader = spawn_blocking(move || read(input, record_type, &mapping, skipped, &sender));
         let send = |batch: Batch| async move {
+            let follows = batch.records.iter().map(|record| {
+                let found = versions.binary_search_by_key(&record.lines[0], |it| it.0);
+                found.ok().map(|index| versions[index].1)
+            });
+            let options = FilingOptions::new(mode, follows.collect());
             let results = match batch.documents.is_empty() {
                 true => Vec::new(),
-                false => send_batch(client, record_type, &batch.documents, mode).await?.results,
+                false => send_batch(client, record_type, &batch.documents, options).await?,
             };
-            Ok::<(Batch, Vec<Filing>), ClientError>((batch, results))
+            Ok::<(Batch, Vec<ComparedFiling>), ClientError>((batch, results))
         };
         let mut sent = stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(IN_FLIGHT);
         while let Some(response) = sent.next().await {
@@ -145,12 +165,15 @@ impl Import {
                 .into_iter()
                 .try_for_each(|it| report.add_invalid(it.lines[0], it.errors))?;
             for (record, filing) in batch.records.into_iter().zip(results) {
+                let follows = filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
+                seen.extend(follows.map(|version| (record.lines[0], version)));
                 report.add(record, filing, mode)?;
             }
         }
         reader
             .await
             .context("failed to read the table")?
+            .map(|summary| (summary, seen))
             .map_err(|it| reading::failure(&self.file, it))
     }
 }

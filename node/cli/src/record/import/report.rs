@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::Context;
-use precinto_client::types::{BatchMode, Filing};
+use precinto_client::types::{BatchMode, ComparedFiling, Filing};
 use precinto_import::{
     RowError,
     records::{Record, Summary},
@@ -17,6 +17,7 @@ use precinto_import::{
 use serde::Serialize;
 use serde_json::Value;
 
+use super::compared::Compared;
 use crate::{output, reading};
 
 /// Different errors that a report lists; `--errors` writes all.
@@ -50,6 +51,8 @@ pub(super) struct Report {
     other_errors: usize,
     /// The first valid records of a dry run.
     understood: Vec<Understood>,
+    #[serde(flatten)]
+    pub compared: Compared,
     seconds: f64,
     #[serde(skip)]
     shown: usize,
@@ -72,6 +75,8 @@ struct Repeated {
 struct Understood {
     lines: Vec<u64>,
     document: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<String>,
 }
 
 impl Report {
@@ -115,15 +120,22 @@ impl Report {
     pub(super) fn add(
         &mut self,
         record: Record,
-        filing: Filing,
+        ComparedFiling { filing, comparison, .. }: ComparedFiling,
         mode: BatchMode,
     ) -> anyhow::Result<()> {
         match filing.outcome.as_str() {
             "good" => {
                 self.valid += 1;
+                let verdict = comparison.as_ref().map(|it| it.verdict.clone());
+                if let Some(comparison) = comparison {
+                    self.compared.add(record.lines[0], comparison, self.shown);
+                }
                 if self.understood.len() < self.shown {
-                    self.understood
-                        .push(Understood { lines: record.lines, document: record.document });
+                    self.understood.push(Understood {
+                        lines: record.lines,
+                        document: record.document,
+                        verdict,
+                    });
                 }
             }
             "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
@@ -150,6 +162,7 @@ impl Report {
     pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<u64> {
         self.valid -= summary.spoiled.difference(&self.bad).count();
         self.understood.retain(|it| !summary.spoiled.contains(&it.lines[0]));
+        self.compared.finish(|line| !summary.spoiled.contains(line));
         self.bad.extend(summary.spoiled);
         (self.format, self.rows) = (reading::describe(&summary.head), summary.rows);
         (self.unread, self.invalid) = (summary.unread, self.bad.len());
@@ -175,9 +188,11 @@ impl Report {
         if !self.unread.is_empty() {
             output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
         }
-        for Understood { lines, document } in &self.understood {
-            output::line(format_args!("{file}:{}: {document}", lines[0]));
+        for Understood { lines, document, verdict } in &self.understood {
+            let verdict = verdict.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
+            output::line(format_args!("{file}:{}: {verdict}{document}", lines[0]));
         }
+        self.compared.print(file, is_check);
         self.errors.iter().for_each(|it| it.print(file));
         if self.other_errors > 0 {
             output::notice(format_args!(

@@ -220,7 +220,7 @@ impl Exchange {
     }
 
     /// Other nodes of a member, those that are connected first.
-    fn nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
+    pub(super) fn nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
         let connected = |node: NodeId| {
             self.network.peers().iter().any(|peer| peer.node == node && peer.connected)
         };

@@ -5,18 +5,23 @@
 
 use std::sync::{MutexGuard, PoisonError};
 
-use precinto_api::{NodeError, OfficerCall, Pending, PendingPage, Proposed, Unfiled, codes};
+use precinto_api::{
+    Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
+};
 use precinto_exchange::{Proposal, Wanted};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,
-    records::{RecordId, Withdraw, WithdrawalReason},
+    records::{RecordId, Version, Withdraw, WithdrawNewest, WithdrawalReason},
     statement::OnBehalf,
 };
-use precinto_records::{RecordType, Schema};
+use precinto_records::{Facts, RecordType, Schema};
+use tokio::runtime::Handle;
 
 use super::{
-    Parts, contract_of,
+    Parts,
+    comparing::check_follows,
+    contract_of,
     filing::{Draft, Step, check_standing, proposal},
     internal,
 };
@@ -33,6 +38,7 @@ impl Parts {
         officer: OnBehalf,
         record: &RecordRef,
         reason: WithdrawalReason,
+        follows: Option<u32>,
     ) -> Result<Draft, NodeError> {
         let &RecordRef { record_type, id, .. } = record;
         let ledger = self.ledger()?;
@@ -42,17 +48,62 @@ impl Parts {
         if Some(reason) != rights || present.withdrawn == rights {
             check_standing(&present)?;
         }
+        check_follows(follows, present.number)?;
         let step = if self.approval.contains(&record_type) {
             let _deciding = self.deciding();
             self.check_undecided(&ledger, record_type, &id)?;
+            if follows.is_some() {
+                self.check_replaceable(&ledger, record_type, &id, officer)?;
+            }
             let withdrawn = Wanted { record_type, id, commitment: present.commitment };
-            let proposal = proposal(withdrawn, Some(reason), officer);
+            let proposal = proposal(withdrawn, Some(reason), officer, follows);
             self.exchange.vault.propose(&[proposal]).map_err(|error| internal(&error.into()))?;
             Step::Approval(present.commitment)
         } else {
-            Step::Call(withdrawal_call(record_type, Withdraw { id, reason, approved_by: None }))
+            let withdrawal = Withdraw { id, reason, approved_by: None };
+            Step::Call(self.withdrawal_call(record_type, withdrawal, follows)?)
         };
         Ok(Draft { id, version: present.number + 1, step })
+    }
+
+    /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this node's check
+    /// applies: a member must be able to erase a record without a contract upgrade.
+    fn withdrawal_call(
+        &self,
+        record_type: RecordType,
+        withdrawal: Withdraw,
+        follows: Option<u32>,
+    ) -> Result<OfficerCall, NodeError> {
+        let contract = contract_of(record_type);
+        let mut args = cbor::encode(&withdrawal);
+        if let Some(follows) = follows {
+            let method = WithdrawNewest::QUERY.into();
+            let query = QueryCall { contract: contract.into(), method, args: cbor::encode(&()) };
+            match Handle::current().block_on(self.node.query(query, Consistency::Local)) {
+                Ok(_) => args = cbor::encode(&WithdrawNewest::new(follows, withdrawal)),
+                Err(error) if error.code == "unknown-method" => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(OfficerCall { contract: contract.into(), method: "withdraw".into(), args })
+    }
+
+    /// Refuses a proposal if the record's document has changed since, as it can through another node of the member.
+    fn check_unchanged(
+        &self,
+        proposal: &Proposal,
+        present: Option<&Version<Facts>>,
+    ) -> Result<(), NodeError> {
+        let Some((follows, present)) = proposal.follows.zip(present) else { return Ok(()) };
+        let own = self.own(proposal.record.record_type, present.id);
+        let base = self.ledger()?.numbered(&own, follows)?.map(|(version, _)| version.commitment);
+        // The contract recognizes a repeated approval by the proposal's own commitment.
+        if [base, Some(proposal.record.commitment)].contains(&Some(present.commitment)) {
+            return Ok(());
+        }
+        let hint = "Decline the proposal. Its author can repeat the change on the newest version.";
+        check_follows(Some(follows), present.number)
+            .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
     }
 
     /// Held by whoever approves, declines or replaces what waits.
@@ -182,8 +233,10 @@ impl Parts {
         let own = self.own(record_type, record.id);
         let present = self.ledger()?.record(&own)?.map(|(version, _)| version);
         let number = present.as_ref().map(|present| present.number);
+        self.check_unchanged(&proposal, present.as_ref())?;
         let call = if let Some(reason) = withdrawal {
-            withdrawal_call(record_type, Withdraw { id: record.id, reason, approved_by })
+            let withdrawal = Withdraw { id: record.id, reason, approved_by };
+            self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
         } else {
             present.as_ref().map_or(Ok(()), check_standing)?;
             let entry = self
@@ -229,11 +282,6 @@ impl Parts {
             NodeError::new("unknown-proposal", message)
         })
     }
-}
-
-fn withdrawal_call(record_type: RecordType, args: Withdraw) -> OfficerCall {
-    let contract = contract_of(record_type).into();
-    OfficerCall { contract, method: "withdraw".into(), args: cbor::encode(&args) }
 }
 
 fn unknown_record(id: RecordId) -> NodeError {

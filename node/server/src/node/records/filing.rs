@@ -1,7 +1,7 @@
 //! From documents to what is kept and what is called.
 
 use hmac::{Hmac, KeyInit, Mac};
-use precinto_api::{NodeError, OfficerCall, Unfiled};
+use precinto_api::{NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
 use precinto_exchange::{Entry, Opening, Proposal, Wanted};
 use precinto_protocol::{
     aeo::lookup_tag,
@@ -12,10 +12,9 @@ use precinto_protocol::{
     statement::OnBehalf,
 };
 use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
-use serde_json::Value;
 use sha2::Sha256;
 
-use super::{Parts, contract_of, internal};
+use super::{Parts, comparing::earlier_version, contract_of, internal};
 use crate::{
     keyfile,
     node::{clock::wall_clock_ms, exchange, ledger_state::Notarized},
@@ -63,8 +62,6 @@ pub(super) struct Filer {
     pub(super) officer: OnBehalf,
     /// Whether none is filed if one is bad.
     pub(super) strict: bool,
-    /// The version that the document must follow; `None` for whichever is the newest.
-    pub(super) supersedes: Option<u32>,
 }
 
 /// What goes into the vault before anything is called.
@@ -96,7 +93,7 @@ impl Parts {
         &self,
         filer: Filer,
         record_type: RecordType,
-        documents: &[String],
+        documents: &[Submission],
     ) -> Vec<Result<Draft, Unfiled>> {
         let refuse_all = |error: NodeError| {
             let refused = |_| Err(Unfiled::Refused(error.clone()));
@@ -110,9 +107,9 @@ impl Parts {
             (Err(error), _) | (_, Err(error)) => return refuse_all(error),
         };
         let (checker, now_ms) = (self.checker(), wall_clock_ms());
-        let check = |it: &String| {
-            let record =
-                check_new(&checker, (record_type, schema), it, now_ms).map_err(Unfiled::Invalid)?;
+        let check = |it: &Submission| {
+            let record = check_new(&checker, (record_type, schema), &it.document, now_ms)
+                .map_err(Unfiled::Invalid)?;
             self.check_operator(&record).map(|()| record)
         };
         let checked: Vec<Result<Record, Unfiled>> = documents.iter().map(check).collect();
@@ -159,42 +156,45 @@ impl Parts {
 
     fn draft_one(
         &self,
-        (record, document): (&Record, &str),
-        Filer { officer, supersedes, .. }: Filer,
+        (record, submitted): (&Record, &Submission),
+        Filer { officer, .. }: Filer,
         ledger: &Notarized,
         news: &mut News,
     ) -> Result<Draft, NodeError> {
         let record_type = record.schema().record_type;
-        let reference =
-            record.reference().expect("schemas of notarized records demand a reference");
-        let id = self.id(record_type, reference);
-        let present = ledger.version(&self.own(record_type, id))?;
-        let version = present.as_ref().map_or(0, |present| present.number) + 1;
-        if let Some(present) = &present {
-            check_standing(present)?;
-            if self.is_text_of(&present.commitment, document)? {
-                return Ok(Draft { id, version: present.number, step: Step::Nothing });
+        let (own, present) = self.locate(ledger, record, submitted)?;
+        let id = own.id;
+        present.as_ref().map_or(Ok(()), check_standing)?;
+        let comparison = self.compare(ledger, &own, present.as_ref(), submitted)?;
+        let (newest, version) = (comparison.newest, comparison.newest + 1);
+        match comparison.verdict {
+            RecordVerdict::Unchanged => {
+                return Ok(Draft { id, version: newest, step: Step::Nothing });
             }
-        }
-        if supersedes.is_some_and(|number| number != version - 1) {
-            let message = format!("record {id} has changed: its newest version is {}", version - 1);
-            return Err(NodeError::new("not-newest", message));
+            RecordVerdict::Earlier if submitted.follows.is_none() => {
+                return Err(earlier_version(&comparison));
+            }
+            _ => {}
         }
         let needs_approval = self.approval.contains(&record_type);
-        if needs_approval && let Some(waiting) = self.waits(record_type, id, document)? {
-            return Ok(Draft { id, version, step: Step::Approval(waiting) });
-        }
         if needs_approval {
+            if news.proposals.iter().any(|it| it.record.id == id) {
+                let message = "another document of this request already changes the record";
+                return Err(NodeError::new("not-newest", message));
+            }
+            if let Some(waiting) = self.waits(&own, newest, submitted)? {
+                return Ok(Draft { id, version, step: Step::Approval(waiting) });
+            }
             self.check_undecided(ledger, record_type, &id)?;
-            if supersedes.is_some() {
+            if submitted.follows.is_some() {
                 self.check_replaceable(ledger, record_type, &id, officer)?;
             }
         }
-        let entry = self.entry_of(record, id, document)?;
+        let entry = self.entry_of(record, id, &submitted.document)?;
         let filed = Wanted { record_type, id, commitment: entry.commitment };
         news.entries.push(entry);
         let step = if needs_approval {
-            news.proposals.push(proposal(filed, None, officer));
+            news.proposals.push(proposal(filed, None, officer, Some(newest)));
             Step::Approval(filed.commitment)
         } else {
             Step::Call(self.call(record, &filed, present.map(|it| it.number), None))
@@ -217,25 +217,19 @@ impl Parts {
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
-    /// Whether the vault has this document under a commitment. Spacing and the order of fields do not count.
-    fn is_text_of(&self, commitment: &Hash, document: &str) -> Result<bool, NodeError> {
-        let value = |text: &str| serde_json::from_str::<Value>(text).ok();
-        let is_same = |text: &str| {
-            text == document || value(text).is_some_and(|it| Some(it) == value(document))
-        };
-        Ok(self.exchange.readable(commitment)?.is_some_and(|kept| is_same(&kept.text)))
-    }
-
-    /// The commitment under which this very document waits for approval already.
+    /// Returns the commitment under which this document already awaits approval as the successor of `newest`.
     fn waits(
         &self,
-        record_type: RecordType,
-        id: RecordId,
-        document: &str,
+        own: &RecordRef,
+        newest: u32,
+        submitted: &Submission,
     ) -> Result<Option<Hash>, NodeError> {
-        let waiting = self.proposal(record_type, &id)?.filter(|it| it.withdrawal.is_none());
+        let is_current =
+            |it: &Proposal| it.withdrawal.is_none() && it.follows.is_none_or(|it| it == newest);
+        let waiting = self.proposal(own.record_type, &own.id)?.filter(is_current);
         let Some(Proposal { record, .. }) = waiting else { return Ok(None) };
-        Ok(self.is_text_of(&record.commitment, document)?.then_some(record.commitment))
+        let stored = self.stored(&record.commitment)?;
+        Ok(stored.filter(|it| submitted.changes_from(it).is_empty()).map(|_| record.commitment))
     }
 
     fn entry_of(&self, record: &Record, id: RecordId, document: &str) -> Result<Entry, NodeError> {
@@ -247,10 +241,6 @@ impl Parts {
         let kept = Wanted { record_type: kind, id, commitment };
         let opening = Opening::Secret(*secret.as_bytes());
         Ok(exchange::entry(&self.node.member(), &kept, record, opening, document.into()))
-    }
-
-    fn id(&self, record_type: RecordType, reference: &str) -> RecordId {
-        record_id(&self.id_key, record_type, reference)
     }
 
     fn tags(&self, record: &Record) -> Vec<Hash> {
@@ -294,8 +284,9 @@ pub(super) fn proposal(
     record: Wanted,
     withdrawal: Option<WithdrawalReason>,
     by: OnBehalf,
+    follows: Option<u32>,
 ) -> Proposal {
-    Proposal { record, withdrawal, by, proposed_ms: wall_clock_ms(), approved_ms: None }
+    Proposal { record, withdrawal, by, proposed_ms: wall_clock_ms(), approved_ms: None, follows }
 }
 
 /// That a record was not withdrawn.

@@ -4,6 +4,7 @@
 //! record is what its newest version there is the commitment of.
 
 mod approval;
+mod comparing;
 mod filing;
 mod finding;
 mod tables;
@@ -19,7 +20,7 @@ use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
     KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
-    Proposed, RecordQuestion, RecordsFound, RecordsPort, Told, Unfiled, codes,
+    Proposed, RecordQuestion, RecordsFound, RecordsPort, Submission, Told, Unfiled, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
@@ -37,7 +38,6 @@ use zeroize::Zeroizing;
 
 use self::filing::{Draft, Filer, Step};
 use super::{
-    clock::wall_clock_ms,
     exchange::{Agreed, Exchange},
     ledger_state::{Notarized, Standing, contract_of},
     owner,
@@ -148,48 +148,22 @@ impl RecordsPort for Keeper {
     fn check(
         &self,
         record_type: RecordType,
-        documents: Vec<String>,
-    ) -> BoxFuture<'_, Vec<Checked>> {
-        Box::pin(self.blocking(move |parts| {
-            let now_ms = wall_clock_ms();
-            // If the ledger cannot be read, filing says so.
-            let schema = (record_type, parts.schema(record_type).unwrap_or(None));
-            let checker = parts.checker();
-            let check = |it: &String| -> Checked {
-                match parts.check_operator(&filing::check_new(&checker, schema, it, now_ms)?) {
-                    Err(Unfiled::Invalid(problems)) => Err(problems),
-                    _ => Ok(()),
-                }
-            };
-            documents.iter().map(check).collect()
-        }))
+        documents: Vec<Submission>,
+    ) -> PortFuture<'_, Vec<Checked>> {
+        Box::pin(self.read(move |parts| parts.check(record_type, &documents)))
     }
 
     fn file(
         &self,
         officer: OnBehalf,
         record_type: RecordType,
-        documents: Vec<String>,
+        documents: Vec<Submission>,
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
         Box::pin(async move {
-            let filer = Filer { officer, strict, supersedes: None };
+            let filer = Filer { officer, strict };
             let drafts = self.blocking(move |it| it.draft(filer, record_type, &documents)).await;
             self.send(officer, drafts).await
-        })
-    }
-
-    fn correct(
-        &self,
-        officer: OnBehalf,
-        record_type: RecordType,
-        document: String,
-        supersedes: u32,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
-        Box::pin(async move {
-            let filer = Filer { officer, strict: true, supersedes: Some(supersedes) };
-            let drafts = self.blocking(move |it| it.draft(filer, record_type, &[document])).await;
-            self.send(officer, drafts).await.pop().expect("one answer for each")
         })
     }
 
@@ -203,10 +177,11 @@ impl RecordsPort for Keeper {
         record_type: RecordType,
         id: RecordId,
         reason: WithdrawalReason,
+        follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
         Box::pin(async move {
             let draft = self.blocking(move |parts| {
-                parts.withdraw(officer, &parts.own(record_type, id), reason)
+                parts.withdraw(officer, &parts.own(record_type, id), reason, follows)
             });
             let drafts = vec![draft.await.map_err(Unfiled::Refused)];
             self.send(officer, drafts).await.pop().expect("one answer for each")

@@ -7,7 +7,9 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     identity::Role,
-    records::{ControlFacts, HistoryQuery, Notarize, Version, Withdraw, WithdrawNewest, WithdrawalReason},
+    records::{
+        ControlFacts, HistoryQuery, Notarize, Version, Withdraw, WithdrawNewest, WithdrawalReason,
+    },
     state::RecordLogEntry,
 };
 

@@ -1,0 +1,44 @@
+//! The comparison of a document with its record, as checks and previews return it.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::{answers::FaultAnswer, history::ChangeAnswer};
+use crate::submission::{Comparison, RecordVerdict};
+
+/// A valid document, compared with the versions of its record.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ComparisonAnswer {
+    /// The relation of the document to the record.
+    verdict: RecordVerdict,
+    /// Number of the newest version, 0 if the record is new. Pass it as `follows` when you file the document;
+    /// for the verdict `earlier`, only if the document is meant to replace the later version.
+    newest: u32,
+    /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the document
+    /// with all earlier versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repeats: Option<u32>,
+    /// Up to 20 differences from the newest version, if this node holds that version.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    changes: Vec<ChangeAnswer>,
+    /// Number of further or large differences that `changes` omits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    more_changes: Option<usize>,
+    /// Values that are valid, but probably mistaken.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<FaultAnswer>,
+}
+
+impl From<Comparison> for ComparisonAnswer {
+    fn from(comparison: Comparison) -> ComparisonAnswer {
+        let Comparison { verdict, newest, repeats, changes, more_changes, warnings } = comparison;
+        ComparisonAnswer {
+            verdict,
+            newest,
+            repeats,
+            changes: changes.into_iter().map(Into::into).collect(),
+            more_changes: Some(more_changes).filter(|more| *more > 0),
+            warnings: warnings.into_iter().map(Into::into).collect(),
+        }
+    }
+}

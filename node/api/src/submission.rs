@@ -1,0 +1,84 @@
+//! A document that is submitted for filing, and its relation to the versions on record.
+
+use precinto_records::{Change, Problem, RecordType, changes, complete, with_normal_number};
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+/// A document to check or to file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Submission {
+    /// The document as it would be stored.
+    pub document: String,
+    /// The version that must be the newest, 0 if the record must be new; `None` for any version.
+    pub follows: Option<u32>,
+    /// The document as its author wrote it, if the node has filled in fields.
+    written: Option<String>,
+}
+
+impl Submission {
+    /// Prepares a document. `completion` is the time and the pseudonym that a control result may omit.
+    pub fn new(
+        record_type: RecordType,
+        text: &str,
+        completion: Option<(&str, &str)>,
+        follows: Option<u32>,
+    ) -> Submission {
+        let (document, written) = match (record_type, completion) {
+            (RecordType::Aeo, _) => (with_normal_number(text), None),
+            (RecordType::ControlResult, Some((now, pseudonym))) => {
+                let completed = complete(text, now, pseudonym);
+                let written = (completed != text).then(|| text.to_owned());
+                (completed, written)
+            }
+            _ => (text.to_owned(), None),
+        };
+        Submission { document, follows, written }
+    }
+
+    /// Returns the differences from a stored document. Spacing, the order of fields, and the time and
+    /// pseudonym that the node has filled in do not count.
+    pub fn changes_from(&self, stored: &Value) -> Vec<Change> {
+        let text = |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+        let written = self.written.as_ref();
+        let alike = written.map(|it| complete(it, text("/entered"), text("/author/pseudonym")));
+        let document = serde_json::from_str(alike.as_ref().unwrap_or(&self.document));
+        changes(stored, &document.unwrap_or_default())
+    }
+}
+
+/// The relation of a document to the record with its reference: `new`, `unchanged`, `correction`,
+/// `earlier` (the document repeats a replaced version, and is filed only with `follows`), or `withdrawn`
+/// (the record takes no further version).
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum RecordVerdict {
+    /// No record has the reference.
+    #[default]
+    New,
+    /// The document equals the newest version.
+    Unchanged,
+    /// The document differs from every version.
+    Correction,
+    /// The document repeats a replaced version, or this node cannot rule that out.
+    Earlier,
+    /// The record is withdrawn.
+    Withdrawn,
+}
+
+/// The result of comparing a valid document with the versions on record.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Comparison {
+    /// The relation of the document to the record.
+    pub verdict: RecordVerdict,
+    /// Number of the newest version; 0 if the record is new.
+    pub newest: u32,
+    /// For [`RecordVerdict::Earlier`]: the version that the document repeats, if this node holds it.
+    pub repeats: Option<u32>,
+    /// The first differences from the newest version.
+    pub changes: Vec<Change>,
+    /// Number of differences that `changes` omits.
+    pub more_changes: usize,
+    /// Values that are valid, but probably mistaken.
+    pub warnings: Vec<Problem>,
+}

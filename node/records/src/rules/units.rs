@@ -1,0 +1,40 @@
+//! Unit symbols that are written in place of codes of UN/ECE Recommendation 20.
+//!
+//! Stored records and working programs use such symbols, so only a published table `units` refuses them.
+
+use crate::{Fault, Problem, Record, place::Place};
+
+/// Common symbols, with the code that is probably meant.
+const SYMBOLS: [(&[&str], &str); 6] = [
+    (&["KG", "KGS", "KILO"], "KGM (kilogram)"),
+    (&["GR", "GRS"], "GRM (gram)"),
+    (&["TN", "TON"], "TNE (tonne)"),
+    (&["LT", "LTS"], "LTR (litre)"),
+    (&["ML"], "MLT (millilitre)"),
+    (&["PC", "PCS", "UN", "UND", "UNID"], "NAR (number of articles)"),
+];
+
+impl Record {
+    /// Returns the values that are valid but probably mistaken, each with its first place.
+    pub fn warnings(&self) -> Vec<Problem> {
+        let mut warnings = Vec::new();
+        collect(self.root(), &mut warnings);
+        warnings
+    }
+}
+
+fn collect(place: Place<'_>, warnings: &mut Vec<Problem>) {
+    if let (Some(_), Some(unit)) = (place.text("amount"), place.text("unit"))
+        && let Some((_, meant)) = SYMBOLS.iter().find(|(symbols, _)| symbols.contains(&unit))
+    {
+        let hint =
+            format!("the unit {unit} is stored as written; you probably mean the code {meant}");
+        if warnings.iter().all(|it| it.hint != hint) {
+            warnings.push(Problem { pointer: place.at("unit"), code: Fault::UnknownCode, hint });
+        }
+    }
+    let fields = place.value.as_object().into_iter().flatten();
+    let nested = fields.filter(|(_, it)| it.is_object() || it.is_array());
+    nested.filter_map(|(name, _)| place.field(name)).for_each(|it| collect(it, warnings));
+    place.all().for_each(|it| collect(it, warnings));
+}
