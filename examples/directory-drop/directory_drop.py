@@ -53,7 +53,7 @@ def main() -> int:
 
 
 def take_in(client: Client, folder: Path) -> None:
-    """Files what is in `in`: each file whole or not at all."""
+    """Files what is in `in`: nothing of a file that has an invalid record."""
     for file in sorted((folder / "in").iterdir()):
         if file.suffix not in READERS:
             continue

@@ -57,6 +57,11 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
         assert arrived() == [file]
     assert file.stat().st_mtime_ns == written
 
+    (ours / "in/1.json").write_text(json.dumps({**rice, "office": "OTHER"}))
+    (ours / "in/2.json").write_text(json.dumps(rice))
+    look(network, 1, ours)
+    assert "[earlier-version]" in (ours / "refused/2.json.problems.txt").read_text()
+
     withdrawn = network.run(
         "--at",
         "uy-dna",

@@ -115,6 +115,29 @@ def test_proofs_are_never_older_than_their_table(
     assert main(["verify", str(table), "--genesis", str(network.directory / "genesis.cbor")]) == 0
 
 
+def test_an_import_undoes_a_correction_only_on_request(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    table = tmp_path / "results.csv"
+    write_table(table, 2)
+    node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
+    command = ["import", "control-result", str(table), *node]
+    assert main(command) == 0
+    with network.client(1) as client:
+        results, corrected = client.control_results, {**RICE, "reference": "I-0", "office": "OTHER"}
+        (stale,) = results.file([corrected], follows=[0])
+        assert stale.error is not None
+        assert stale.error.code == "not-newest"
+        assert results.file([corrected], follows=[1])[0].outcome is Outcome.FILED
+        assert main([*command, "--dry-run"]) == 1
+        assert "/office: 'OTHER' -> " in capsys.readouterr().out
+        assert main(command) == 1
+        assert "row 2: the document repeats version 1" in capsys.readouterr().err
+        assert [it.version for it in results.find(reference="I-0")] == [2]
+        assert main([*command, "--restore"]) == 0
+        assert [it.version for it in results.find(reference="I-0")] == [3]
+
+
 def test_progress_is_for_terminals(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -179,6 +179,7 @@ class Records(Generic[R]):
         *,
         mode: BatchMode = BatchMode.STRICT,
         wait: float | None = WAIT,
+        follows: Iterable[int | None] | None = None,
     ) -> list[Filing]:
         """Files any number of documents, or only checks them: what became of each, in order.
 
@@ -186,8 +187,12 @@ class Records(Generic[R]):
         again changes nothing: who was interrupted files all of them again. No two of them may have the
         same one. `BatchMode.STRICT` holds for each request of its own, of up to 250 documents; to file
         nothing unless all are good, check them all first.
+
+        `follows` has, for each document, the version on which it is based: 0 if the record must be new,
+        `None` for any version. The node refuses a document with `not-newest` if the record has changed, and
+        with `earlier-version` if the document names no version and repeats a replaced one.
         """
-        return list(self.file_each(documents, mode=mode, wait=wait))
+        return list(self.file_each(documents, mode=mode, wait=wait, follows=follows))
 
     def file_each(
         self,
@@ -196,6 +201,7 @@ class Records(Generic[R]):
         mode: BatchMode = BatchMode.STRICT,
         wait: float | None = WAIT,
         complete: bool = False,
+        follows: Iterable[int | None] | None = None,
     ) -> Iterator[Filing]:
         """The same, as the answers come.
 
@@ -203,32 +209,41 @@ class Records(Generic[R]):
         them.
         """
 
-        def send(batch: bytes) -> list[Filing]:
+        def send(batch: bytes, versions: list[int | None]) -> list[Filing]:
+            body = b'"mode":"%s","records":[%s]' % (mode.encode(), batch)
+            # Nodes of earlier releases refuse the field.
+            if any(it is not None for it in versions):
+                body += b',"follows":%s' % json.dumps(versions).encode()
             answer = self._transport.request(
                 "POST",
                 self._path,
                 query={**wait_query(wait), "complete": "true" if complete else None},
-                body=("application/json", b'{"mode":"%s","records":[%s]}' % (mode.encode(), batch)),
+                body=("application/json", b"{%s}" % body),
                 # While the first attempt is being ordered, the ledger would refuse the second.
                 repeatable=mode is BatchMode.CHECK,
             )
             return [read(Filing, it) for it in answer["results"]]
 
+        pairs = (
+            ((it, None) for it in documents) if follows is None else zip(documents, follows, strict=True)
+        )
         under_way: deque[Future[list[Filing]]] = deque()
         with ThreadPoolExecutor(REQUESTS) as senders:
-            for batch in _batches(documents):
-                under_way.append(senders.submit(send, batch))
+            for batch, versions in _batches(pairs):
+                under_way.append(senders.submit(send, batch, versions))
                 if len(under_way) == REQUESTS:
                     yield from under_way.popleft().result()
             for sent in under_way:
                 yield from sent.result()
 
-    def withdraw(self, id: str, reason: str, *, wait: float | None = WAIT) -> Filing:
+    def withdraw(
+        self, id: str, reason: str, *, wait: float | None = WAIT, follows: int | None = None
+    ) -> Filing:
         """Declares for ever that a record no longer counts (role `supervisor`); it stays visible.
 
-        `reason` is a `WithdrawalReason`.
+        `reason` is a `WithdrawalReason`. Raises `not-newest` if `follows` is not the newest version.
         """
-        form = {"reason": reason}
+        form = to_form({"reason": reason, "follows": follows})
         answer = self._transport.post(*self._path, id, "withdraw", form=form, query=wait_query(wait))
         return read(Filing, answer)
 
@@ -313,17 +328,21 @@ def _terms(question: RecordQuestion) -> dict[str, Any]:
     return dict(terms)
 
 
-def _batches(documents: Iterable[Mapping[str, Any]]) -> Iterator[bytes]:
-    """JSON documents with commas between them, as many as fit into a request."""
+def _batches(
+    documents: Iterable[tuple[Mapping[str, Any], int | None]],
+) -> Iterator[tuple[bytes, list[int | None]]]:
+    """JSON documents with commas between them, as many as fit into a request, with their `follows`."""
     batch: list[bytes] = []
+    versions: list[int | None] = []
     size = 0
-    for document in documents:
+    for document, follows in documents:
         # Half of a surrogate pair is no text: escaped, it is the node that says so, of this document.
         text = json.dumps(document, ensure_ascii=False, allow_nan=False).encode(errors="backslashreplace")
         if batch and (len(batch) == MAX_BATCH or size + len(text) > MAX_BATCH_BYTES):
-            yield b",".join(batch)
-            batch, size = [], 0
+            yield b",".join(batch), versions
+            batch, versions, size = [], [], 0
         batch.append(text)
+        versions.append(follows)
         size += len(text) + 1
     if batch:
-        yield b",".join(batch)
+        yield b",".join(batch), versions

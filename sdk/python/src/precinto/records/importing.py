@@ -8,7 +8,7 @@ import tomllib
 from argparse import Namespace
 from collections import Counter
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -17,10 +17,16 @@ from precinto.records.options import READING, TYPES
 from precinto.records.preview import MAX_FILE_BYTES, Preview, upload
 from precinto.records.progress import show_problems, shown
 from precinto.records.tables import TableError, is_parquet, read_table
-from precinto.records.types import Filing, Outcome
+from precinto.records.types import Comparison, Filing, Outcome
 
 SHOWN_RECORDS = 20
 """Number of records that `--dry-run` prints."""
+DIFFERING = {
+    "correction": "corrects version {}",
+    "earlier": "may undo a correction; --restore replaces version {}",
+    "withdrawn": "the record is withdrawn",
+}
+"""Descriptions of the verdicts of rows that differ from their record."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +34,7 @@ class _Record:
     row: int
     document: dict[str, Any]
     column: Callable[[str], str] = lambda pointer: pointer[1:]
+    comparison: Comparison | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,11 +69,19 @@ def run_import(client: Client, asked: Namespace) -> int:
             print(f"row {record.row}: {json.dumps(record.document, ensure_ascii=False)}")
         if len(checked.good) > SHOWN_RECORDS:
             print(f"... and {len(checked.good) - SHOWN_RECORDS} more records")
+    verdicts = _show_comparisons(checked.good, in_full=asked.check or asked.dry_run)
     if asked.check or asked.dry_run or (checked.bad and not asked.skip_bad):
         print(f"{asked.file}: {checked.rows} rows, {checked.bad} invalid; nothing was filed")
-        return 1 if checked.bad else 0
+        return (
+            1 if checked.bad or verdicts["withdrawn"] or (verdicts["earlier"] and not asked.restore) else 0
+        )
     documents = (it.document for it in checked.good)
-    filing = records.file_each(documents, mode=BatchMode.SKIP_BAD, complete=checked.complete)
+    follows = (
+        it.comparison.follows(restore=asked.restore) if it.comparison else None for it in checked.good
+    )
+    filing = records.file_each(
+        documents, mode=BatchMode.SKIP_BAD, complete=checked.complete, follows=follows
+    )
     filed = list(shown("Filing", filing, len(checked.good)))
     refused = checked.bad + _show_refused(checked.good, filed)
     outcomes = Counter(it.outcome for it in filed)
@@ -75,6 +90,25 @@ def run_import(client: Client, asked: Namespace) -> int:
         f" {refused} refused"
     )
     return 1 if refused else 0
+
+
+def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:
+    """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
+    compared = [(it.row, it.comparison) for it in records if it.comparison]
+    warnings = {warning.hint: row for row, it in reversed(compared) for warning in it.warnings}
+    show_problems([f"row {row}: warning: {hint}" for hint, row in warnings.items()])
+    verdicts: Counter[str] = Counter()
+    for row, it in compared:
+        verdicts[it.verdict] += 1
+        if in_full and it.verdict in DIFFERING and verdicts[it.verdict] <= SHOWN_RECORDS:
+            print(f"row {row}: {DIFFERING[it.verdict].format(it.newest)}")
+            for change in it.changes:
+                print(f"  {change.pointer}: {change.before!r} -> {change.after!r}")
+            if it.more_changes:
+                print(f"  and {it.more_changes} more changes")
+    if in_full and verdicts.keys() - {"new"}:
+        print("compared with the ledger:", ", ".join(f"{count} {name}" for name, count in verdicts.items()))
+    return verdicts
 
 
 def _mapping(asked: Namespace) -> dict[str, Any]:
@@ -122,7 +156,11 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
     if preview.unread:
         print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
     show_problems([str(error) for row in preview.rows for error in row.errors])
-    good = [_Record(it.lines[0], it.document) for it in preview.rows if it.document is not None]
+    good = [
+        _Record(it.lines[0], it.document, comparison=it.comparison)
+        for it in preview.rows
+        if it.document is not None
+    ]
     bad = sum(len(it.lines) for it in preview.rows if it.document is None)
     return _Checked(good, preview.total_rows, bad, complete=asked.type == "control-result")
 
@@ -131,7 +169,11 @@ def _check_locally(records: Records[Any], file: Path) -> _Checked:
     rows = [_Record(it.number, it.document, it.column) for it in read_table(file)]
     checking = records.file_each((it.document for it in rows), mode=BatchMode.CHECK)
     checked = list(shown("Checking", checking, len(rows)))
-    good = [row for row, it in zip(rows, checked, strict=True) if it.outcome is Outcome.GOOD]
+    good = [
+        replace(row, comparison=it.comparison)
+        for row, it in zip(rows, checked, strict=True)
+        if it.outcome is Outcome.GOOD
+    ]
     return _Checked(good, len(rows), _show_refused(rows, checked))
 
 

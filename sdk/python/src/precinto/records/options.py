@@ -70,6 +70,11 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
     )
     parser.add_argument(
+        "--restore",
+        action="store_true",
+        help="also file rows that repeat an earlier version of their record",
+    )
+    parser.add_argument(
         "--dry-run", action="store_true", help="show how the table is understood; file nothing"
     )
     reading = parser.add_argument_group("reading options")

@@ -14,6 +14,7 @@ from typing import Any
 from precinto.decode import read
 from precinto.errors import PrecintoError
 from precinto.records.tables import TableError, is_parquet, plain_number, read_cells
+from precinto.records.types import Comparison
 from precinto.transport import Transport
 
 MAX_FILE_BYTES = 32 << 20
@@ -50,6 +51,7 @@ class PreviewRow:
     errors: tuple[RowProblem, ...]
     document: dict[str, Any] | None
     """The record; `None` if there are errors."""
+    comparison: Comparison | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

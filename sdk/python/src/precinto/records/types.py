@@ -260,6 +260,29 @@ class Filing:
     """Everything that is wrong with it."""
     error: PrecintoError | None
     """Why it was refused although it may be good."""
+    comparison: Comparison | None = None
+    """For `Outcome.GOOD`: the comparison with the record. Nodes of earlier releases return none."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Comparison:
+    """A valid document, compared with the versions of its record."""
+
+    verdict: str
+    """`new`, `unchanged`, `correction`, `earlier` (it repeats a replaced version) or `withdrawn`."""
+    newest: int
+    """Number of the newest version; 0 if the record is new."""
+    repeats: int | None = None
+    """For `earlier`: the repeated version; `None` if the node cannot compare with all earlier versions."""
+    changes: tuple[Change, ...] = ()
+    """Up to 20 differences from the newest version."""
+    more_changes: int | None = None
+    warnings: tuple[Fault, ...] = ()
+    """Values that are valid, but probably mistaken."""
+
+    def follows(self, *, restore: bool = False) -> int | None:
+        """Returns the document's entry in `follows`. Only with `restore` can it undo a later version."""
+        return self.newest if restore or self.verdict != "earlier" else None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
