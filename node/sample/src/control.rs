@@ -1,6 +1,7 @@
 //! Selects declarations, controls the goods, and finds some of what is wrong.
 
 use crate::{
+    consignment::Consignment,
     declaration::Declaration,
     dice::Dice,
     irregularity::{Field, Irregularity, Severity},
@@ -96,6 +97,24 @@ impl<'w> Control<'w> {
             declaration,
             reason,
             look,
+            settled: false,
+            details: dice,
+        }
+    }
+
+    /// Returns the inspection that follows a scan. Its number and its declaration come after the sample's others.
+    pub(crate) fn after_scan(sample: &Sample, scan: u64, captured: u64, consignment: Consignment<'w>) -> Control<'w> {
+        let Options { declarations, control_results, .. } = sample.options;
+        let mut dice = sample.dice("confirmation", scan);
+        let ended = sample.calendar.controlled(captured, &mut dice);
+        Control {
+            number: control_results + scan,
+            ended,
+            entered: sample.calendar.entered(ended, &mut dice),
+            found: consignment.irregularity,
+            declaration: Declaration::of(sample, declarations + scan, captured, consignment),
+            reason: Reason::Officer,
+            look: Look::Goods,
             settled: false,
             details: dice,
         }

@@ -40,6 +40,11 @@ impl<'w> Declaration<'w> {
         let accepted = sample.calendar.event(number, sample.options.declarations, &mut dice);
         let late = sample.calendar.is_late(accepted);
         let consignment = Consignment::draw(&sample.world, sample.country, late, &mut dice);
+        Declaration::of(sample, number, accepted, consignment)
+    }
+
+    /// Returns the declaration of a given consignment.
+    pub(crate) fn of(sample: &Sample, number: u64, accepted: u64, consignment: Consignment<'w>) -> Declaration<'w> {
         let (items, main_line) = items(&consignment, &mut sample.dice("lines", number));
         Declaration { number, accepted, consignment, items, main_line }
     }

@@ -49,12 +49,17 @@ pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
     write_with(&sample, sample.scans(), folder)
 }
 
-/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`].
+/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`], and their control results in `confirmations.jsonl`.
 ///
 /// # Errors
 /// If the folder is not empty, or cannot be written to.
 pub fn write_demo(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
-    write_with(sample, sample.demo_scans(), folder)
+    let mut confirmations = Vec::new();
+    let scans = sample.demo_scans().inspect(|it| confirmations.extend(it.confirmation.clone()));
+    let manifest = write_with(sample, scans, folder)?;
+    lines(folder, "confirmations", confirmations.into_iter().map(Ok))
+        .map_err(|error| SampleError::Files { folder: folder.into(), error })?;
+    Ok(manifest)
 }
 
 fn write_with(

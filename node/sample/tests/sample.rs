@@ -84,7 +84,16 @@ fn demo_scans_are_valid_and_cover_every_review_state() {
         for scan in sample(member, 0, 24).demo_scans() {
             let schema = Schema::newest(RecordType::ReferenceData);
             let checked = checker.check(schema, scan.record.as_bytes(), now_ms);
-            assert_eq!(checked.err(), None, "{}", scan.record);
+            let image = checked.unwrap();
+            let threats = image.reference_facts().unwrap().categories;
+            assert_eq!(threats.is_empty(), scan.confirmation.is_none());
+            if let Some(text) = scan.confirmation {
+                let schema = Schema::newest(RecordType::ControlResult);
+                let result = checker.check(schema, text.as_bytes(), now_ms).unwrap();
+                assert_eq!(result.control_facts().unwrap().categories, threats);
+                assert!(result.identifiers().contains(&image.identifiers()[0]));
+                assert!(result.time_ms() - image.time_ms() < 5 * 86_400_000);
+            }
             records.push(scan.record);
         }
         let count = |parts: &[&str]| {

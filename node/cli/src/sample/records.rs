@@ -68,6 +68,7 @@ pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let (inspector, results) = (&member.staff.inspector, read(member, "control-results.jsonl")?);
     file(inspector, ControlResult, results.lines()).await?;
     file(inspector, ControlResult, read(member, "corrections.jsonl")?.lines()).await?;
+    file(inspector, ControlResult, read(member, "confirmations.jsonl")?.lines()).await?;
     let mut duplicate: Value = serde_json::from_str(results.lines().last().unwrap_or_default())?;
     duplicate["reference"] = "SAMPLE-1/CR-DUPLICATE".into();
     let ids = file(inspector, ControlResult, [duplicate.to_string().as_str()].into_iter()).await?;

@@ -15,6 +15,8 @@ use crate::{
 pub(crate) struct Picture<'a> {
     /// From 0.
     pub(crate) number: u64,
+    /// Unix time in seconds.
+    pub(crate) captured: u64,
     pub(crate) views: &'a [View],
     pub(crate) consignment: Consignment<'a>,
     pub(crate) hidden: Option<&'static Irregularity>,
@@ -100,8 +102,8 @@ struct Licence {
 
 /// The text of an entry.
 pub(crate) fn reference_data(sample: &Sample, picture: &Picture<'_>, dice: &mut Dice) -> String {
-    let Picture { number, views, consignment, hidden, plan } = picture;
-    let captured = sample.calendar.event(*number, sample.options.images, dice);
+    let Picture { number, views, consignment, hidden, plan, .. } = picture;
+    let captured = picture.captured;
     let entered = sample.calendar.entered(captured, dice);
     let author = sample.officer(dice);
     // A quarter waits for a second person.

@@ -14,9 +14,11 @@ pub(crate) use self::{
 };
 use crate::{
     consignment::Consignment,
+    control::Control,
     dice::Dice,
     document::{self, Picture},
     sample::Sample,
+    world::countries::AIR,
 };
 
 /// An image and its entry of reference data.
@@ -30,6 +32,8 @@ pub struct Scan {
     pub image: Vec<u8>,
     /// Digest and file of each view after the first. Only demo scans have any.
     pub other_views: Vec<(String, Vec<u8>)>,
+    /// The control result that confirmed the threat. Only demo scans have one.
+    pub confirmation: Option<String>,
 }
 
 /// One image of a scan.
@@ -61,6 +65,12 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut dice);
     let object = dice.chance(500).then(|| *dice.pick(cargo::OBJECTS));
     let object = plan.map_or(object, |it| it.object);
+    let confirmed = plan.and(object).map(|it| Consignment {
+        irregularity: Some(it.irregularity),
+        suspected: it.irregularity,
+        ..smuggling(sample, number)
+    });
+    let consignment = confirmed.clone().unwrap_or(consignment);
     let (class, feature) = (consignment.goods.class, plan.and_then(|it| it.feature));
     let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
     let side = cargo::draw(class, object, &mut dice);
@@ -70,9 +80,23 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
         views.push(View::new("top", bit_depth, top, &mut dice));
     }
     let hidden = object.map(|it| it.irregularity);
-    let picture = Picture { number, views: &views, consignment, hidden, plan };
+    let captured = sample.calendar.event(number, sample.options.images, &mut dice);
+    let control = confirmed.map(|it| Control::after_scan(sample, number, captured, it));
+    let confirmation = control.map(|it| document::control_result(sample, &it));
+    let picture = Picture { number, captured, views: &views, consignment, hidden, plan };
     let record = document::reference_data(sample, &picture, &mut dice);
     let View { sha256, file: image, .. } = views.remove(0);
     let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();
-    Scan { record, sha256, image, other_views }
+    Scan { record, sha256, image, other_views, confirmation }
+}
+
+/// Draws a container with hidden goods, so that its finding agrees with the patterns that risk models learn.
+fn smuggling(sample: &Sample, number: u64) -> Consignment<'_> {
+    let mut dice = sample.dice("smuggling", number);
+    loop {
+        let drawn = Consignment::draw(&sample.world, sample.country, false, &mut dice);
+        if drawn.office.1 != AIR && drawn.irregularity.is_some_and(|it| it.hidden().is_some()) {
+            return drawn;
+        }
+    }
 }
