@@ -661,6 +661,12 @@ export const errors = {
     "O nó não consegue usar este modelo. Peça a um analista que o treine ou importe de novo.",
     "Le nœud ne peut pas utiliser ce modèle. Demandez à un analyste de l’entraîner ou de l’importer de nouveau.",
   ],
+  "error.index-incomplete": [
+    "The node is still indexing its records, so this list would be incomplete. Try again shortly.",
+    "El nodo aún está indexando sus registros, por lo que esta lista estaría incompleta. Reintente en breve.",
+    "O nó ainda está indexando seus registros, por isso esta lista ficaria incompleta. Tente de novo em breve.",
+    "Le nœud indexe encore ses enregistrements : cette liste serait incomplète. Réessayez bientôt.",
+  ],
   "error.rates-loading": [
     "The node is still reading its control results after a restart. Try again shortly.",
     "El nodo aún está leyendo sus resultados de control tras un reinicio. Reintente en breve.",

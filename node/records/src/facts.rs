@@ -99,12 +99,21 @@ impl Record {
 
     /// Returns all normalized identifiers in an `aeo` record, and none for other records.
     pub fn operator_identifiers(&self) -> Vec<(Scheme, String)> {
-        let Some(record) = self.root_of(RecordType::Aeo) else { return Vec::new() };
+        self.operators_in(RecordType::Aeo, "identifiers")
+    }
+
+    /// Returns the normalized identifiers of the operators in a control result. They never become lookup tags.
+    pub(crate) fn participants(&self) -> Vec<(Scheme, String)> {
+        self.operators_in(RecordType::ControlResult, "operators")
+    }
+
+    fn operators_in(&self, record_type: RecordType, list: &str) -> Vec<(Scheme, String)> {
+        let Some(record) = self.root_of(record_type) else { return Vec::new() };
         let identifier = |place: Place<'_>| {
             let scheme: Scheme = place.text("scheme")?.parse().ok()?;
             Some((scheme, scheme.normalize_stored(place.text("value")?).ok()?))
         };
-        record.entries("identifiers").filter_map(identifier).collect()
+        record.entries(list).filter_map(identifier).collect()
     }
 
     fn root_of(&self, record_type: RecordType) -> Option<Place<'_>> {

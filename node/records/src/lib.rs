@@ -58,7 +58,7 @@ pub use precinto_protocol::commitment::RecordType;
 pub use problem::{Fault, Problem};
 pub use schema::Schema;
 pub use tables::{ALWAYS, Tables};
-pub use terms::{MAX_TERMS, Terms, plain as without_accent};
+pub use terms::{MAX_TERMS, Terms, equivalent as equivalent_identifier, plain as without_accent};
 pub use time::parse as parse_time;
 
 /// The text of a record, in bytes: room for thousands of annotations. Files are not in records.

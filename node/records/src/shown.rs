@@ -1,11 +1,16 @@
 //! Records of which only some fields were given.
 
-use precinto_protocol::commitment::{self, Disclosure};
+use precinto_protocol::{commitment::{self, Disclosure}, hash::Hash};
 use serde_json::{Map, Value};
 
 use crate::{Record, Schema};
 
 impl Record {
+    /// Reads a stored document, which may lack withheld fields, without validating it again.
+    pub fn stored(schema: Hash, text: &str) -> Option<Record> {
+        Some(Record::unchecked(Schema::with_hash(schema)?, serde_json::from_str(text).ok()?))
+    }
+
     /// What a disclosure shows, as a document without the other fields; of lists, entries of which nothing is
     /// shown are left out. It is valid under no schema. `None` if the schema is not known here.
     pub fn shown(disclosure: &Disclosure) -> Option<Record> {

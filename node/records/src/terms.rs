@@ -37,13 +37,17 @@ pub(crate) const HAPPENED: [&str; 6] =
 /// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are rarely words.
 const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;
 
-/// Terms of one record: most have some thirty. Words beyond are not found, then commodity codes.
+/// Indexed terms of one record: most have some thirty. Words beyond are left out, then commodity codes.
 pub const MAX_TERMS: usize = 256;
+
+/// The term of a record that has more words and commodity codes than the index holds.
+const OVERFLOW: &str = "overflow";
 
 /// Terms of a record or of a question, each once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Terms {
     indexed: BTreeSet<String>,
+    operators: BTreeSet<String>,
     unindexed: BTreeSet<String>,
 }
 
@@ -63,9 +67,12 @@ impl Terms {
         self.add(scheme.name(), identifier);
     }
 
-    /// A normalized identifier of an operator.
+    /// A normalized identifier of an operator. A TIN has the term of its national tax number. A query with several
+    /// operators matches a record that names any of them.
     pub fn operator(&mut self, scheme: Scheme, identifier: &str) {
-        self.add(scheme.name(), identifier);
+        let national = (scheme == Scheme::Tin).then(|| equivalent(scheme, identifier)).flatten();
+        let (scheme, identifier) = national.unwrap_or_else(|| (scheme, identifier.to_owned()));
+        self.operators.insert([scheme.name(), ":", &identifier].concat());
     }
 
     /// A commodity code of 2, 4 or 6 digits.
@@ -105,26 +112,76 @@ impl Terms {
         &self.unindexed
     }
 
-    /// Returns the terms that the codes and texts of a document give, also of a document that is shared in part.
-    pub fn of_texts(document: &Value) -> Terms {
-        let mut terms = Terms::default();
-        walk(Place::root(document), &mut terms);
-        terms
-    }
-
     /// In one order, the most telling kinds first; at most [`MAX_TERMS`].
     pub fn into_sorted(self) -> Vec<String> {
         // Of these a record has as many as it has goods; its few other terms must not be lost among them.
-        let of_goods = |term: &String| term.starts_with("hs:") || term.starts_with("word:");
-        let (goods, others): (Vec<_>, Vec<_>) = self.indexed.into_iter().partition(of_goods);
-        let mut terms: Vec<_> = others.into_iter().chain(goods).take(MAX_TERMS).collect();
+        let all = self.indexed.into_iter().chain(self.operators);
+        let (goods, mut terms): (Vec<_>, Vec<_>) = all.partition(|it| is_of_goods(it));
+        terms.extend(goods);
+        if terms.len() > MAX_TERMS {
+            terms.truncate(MAX_TERMS - 1);
+            terms.push(OVERFLOW.into());
+        }
         terms.sort_unstable();
         terms
+    }
+
+    /// Returns the index lookups of a query. A matching record is stored with all terms of at least one lookup.
+    pub fn lookups(&self) -> Vec<Vec<String>> {
+        let mut lookups = vec![Vec::from_iter(self.indexed.iter().cloned())];
+        if self.indexed.iter().any(|it| is_of_goods(it)) {
+            let others = self.indexed.iter().filter(|it| !is_of_goods(it)).cloned();
+            lookups.push([OVERFLOW.to_owned()].into_iter().chain(others).collect());
+        }
+        if self.operators.is_empty() {
+            return lookups;
+        }
+        let pairs = self.operators.iter().flat_map(|it| lookups.iter().map(move |rest| (it, rest)));
+        pairs.map(|(operator, rest)| [operator].into_iter().chain(rest).cloned().collect()).collect()
+    }
+
+    /// Whether this query depends on terms that a vault of format 1 lacks.
+    pub fn needs_current_index(&self) -> bool {
+        !self.operators.is_empty() || self.indexed.iter().any(|it| is_of_goods(it))
+    }
+
+    /// Whether this query matches a record with these terms.
+    pub fn matches(&self, record: &Terms) -> bool {
+        self.indexed.is_subset(&record.indexed)
+            && self.unindexed.is_subset(&record.unindexed)
+            && (self.operators.is_empty() || !self.operators.is_disjoint(&record.operators))
+    }
+
+    /// Whether a record's stored terms suffice to show that this query matches.
+    pub fn matches_stored(&self, stored: &[String]) -> bool {
+        self.indexed.iter().all(|it| stored.contains(it))
+            && self.unindexed.is_empty()
+            && (self.operators.is_empty() || self.operators.iter().any(|it| stored.contains(it)))
     }
 
     fn add(&mut self, kind: &str, value: &str) {
         self.indexed.insert([kind, ":", value].concat());
     }
+}
+
+fn is_of_goods(term: &str) -> bool {
+    term.starts_with("hs:") || term.starts_with("word:")
+}
+
+/// Returns the national tax number in a TIN, or the TIN of a national tax number.
+pub fn equivalent(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> {
+    // The name of a national scheme begins with its country. A MID is not a tax number.
+    let country =
+        |it: Scheme| it.name().split_once('-').filter(|_| it != Scheme::UsMid).map(|it| it.0);
+    let (other, text) = if scheme == Scheme::Tin {
+        let (prefix, number) = identifier.split_at_checked(2)?;
+        let is_national =
+            |it: &Scheme| country(*it).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
+        (Scheme::ALL.iter().copied().find(is_national)?, number.to_owned())
+    } else {
+        (Scheme::Tin, format!("{}{identifier}", country(scheme)?))
+    };
+    Some((other, other.normalize_stored(&text).ok()?))
 }
 
 /// A letter without its accent.
@@ -177,7 +234,7 @@ impl Record {
         for (scheme, identifier) in self.identifiers() {
             terms.identifier(scheme, &identifier);
         }
-        for (scheme, identifier) in self.operator() {
+        for (scheme, identifier) in self.operator_identifiers().into_iter().chain(self.participants()) {
             terms.operator(scheme, &identifier);
         }
         if let Some(finding) = record.text("result").and_then(finding) {

@@ -421,6 +421,8 @@ pub(crate) async fn grants(
 ) -> Result<Json<GrantsAnswer>, ApiError> {
     let agreements = all(&*node).await?;
     let receiver = params.receiver.unwrap_or_else(|| node.member());
+    super::filters::check_member(&*node, "owner", Some(&params.owner)).await?;
+    super::filters::check_member(&*node, "receiver", Some(&receiver)).await?;
     let grant = |record_type: RecordType| {
         let asked = Asked { owner: &params.owner, receiver: &receiver, record_type, facts: None };
         let found = granted(&agreements, &asked, now_ms());

@@ -109,6 +109,10 @@ async fn search(
         to_ms: params.to_ms.unwrap_or(u64::MAX),
         limit: read_limit(params.limit)? as usize,
     };
+    if search.to_ms <= search.from_ms {
+        return Err(ApiError::parameter("to_ms", "must be after `from_ms`"));
+    }
+    let unknown = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
     let found = tokio::task::spawn_blocking(move || search.run(&directory, after)).await;
     let found = found.expect("searching does not panic").map_err(|error| {
@@ -119,6 +123,14 @@ async fn search(
         )
     })?;
     reading.record(asked, None, found.entries.len())?;
+    // A refused login can name a person who has no account, anywhere in the trail.
+    let is_absent = found.entries.is_empty()
+        && params.after.is_none()
+        && (kind == Kind::Read || found.next.is_none());
+    if let Some(account) = unknown.filter(|_| is_absent) {
+        let cause = format!("{account:?} is not an account of this node");
+        return Err(ApiError::parameter("account", cause));
+    }
     let head = state.trail.head();
     Ok(Json(AuditAnswer {
         entries: found.entries,

@@ -37,7 +37,7 @@ use crate::{
     limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},
     port::{Cursor, EventView, NodeError},
     reading::Reading,
-    routes::aeo::AeoPayload,
+    routes::{aeo::AeoPayload, topics::Topics},
     state::AppState,
 };
 
@@ -169,6 +169,10 @@ pub(crate) async fn follow(
     ApiQuery(params): ApiQuery<EventsParams>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
+    let topics = Topics::of(&*state.node, params.received, params.contract.as_deref()).await?;
+    if let Some(topic) = &params.topic {
+        topics.check(topic).map_err(|cause| ApiError::parameter("topic", cause))?;
+    }
     let permit =
         state.event_streams.clone().try_acquire_owned().map_err(|_| {
             ApiError::new(codes::OVERLOADED, "too many open event streams").retryable()

@@ -14,7 +14,7 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, Terms};
+use precinto_records::{Facts, NOTARIZED, RecordType, Terms, equivalent_identifier};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
@@ -25,10 +25,12 @@ use super::{
         names::{Names, key, may_read},
         queries::{ask, ask_contract},
     },
+    filters,
     records::note_reads,
 };
 use crate::{
     auth::Caller,
+    codes,
     error::{ApiError, Problem},
     extract::ApiQuery,
     model::ConsistencyParam::Local,
@@ -67,7 +69,7 @@ pub(crate) struct SearchAnswer {
     documents: Vec<String>,
     /// Whether there may be more matches than the response contains.
     more: bool,
-    /// Whether matches may be missing because the node is still building the name index.
+    /// Whether matches may be missing because the node is still building an index.
     indexing: bool,
 }
 
@@ -109,7 +111,8 @@ struct RecordHit {
 /// The text may be: the beginnings of words in an operator's name (accents and case are ignored); an
 /// operator's identifier, with or without its scheme; an authorization number; a consignment's
 /// identifier; the reference of a control result or scan; the id of a record or transaction; the digest of a
-/// document; or a block height. Names and records are returned only to roles that may read them, and
+/// document; or a block height. An operator's identifier also finds the control results that name it.
+/// Names and records are returned only to roles that may read them, and
 /// these reads are reported to the records' owners.
 #[utoipa::path(
     get, path = "/v1/search", operation_id = "search", tag = "search", params(SearchParams),
@@ -133,8 +136,7 @@ pub(crate) async fn search(
     if !(1..=MAX_LIMIT).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
     }
-    let former = state.node.former_members().await?.into_iter().map(|it| it.member);
-    let members = state.node.members().await?.into_iter().chain(former).map(|it| it.id).collect();
+    let members = filters::members(&*state.node).await?;
     let mut search = Search {
         state: &state,
         caller: &caller,
@@ -265,7 +267,7 @@ impl Search<'_> {
         }
         let named = self.state.search.find_names(self.text.into(), self.limit).await?;
         self.more |= named.more;
-        self.indexing = named.indexing;
+        self.indexing |= named.indexing;
         found.extend(named.authorizations);
         Ok(found)
     }
@@ -280,7 +282,7 @@ impl Search<'_> {
         Ok(answer.and_then(|(found, _)| found))
     }
 
-    /// Finds records by id, and control results and scans by reference and by consignment identifier.
+    /// Finds records by id, and control results and scans by reference and by identifier.
     async fn records(&mut self) -> Result<Vec<(RecordType, KeptRecord)>, ApiError> {
         let mut found = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
@@ -297,7 +299,7 @@ impl Search<'_> {
         }
         for of in [RecordType::ControlResult, RecordType::ReferenceData] {
             if may_read(self.state, self.caller, of).await {
-                for terms in record_terms(self.text) {
+                for terms in record_terms(of, self.text) {
                     found.extend(self.find(of, terms).await?.into_iter().map(|it| (of, it)));
                 }
             }
@@ -315,7 +317,13 @@ impl Search<'_> {
             purpose: None,
             changed_since: None,
         };
-        let found = self.state.records.find(of, question).await?;
+        let found = match self.state.records.find(of, question).await {
+            Err(error) if error.code == codes::INDEX_INCOMPLETE => {
+                self.indexing = true;
+                return Ok(Vec::new());
+            }
+            found => found?,
+        };
         self.more |= found.next.is_some();
         Ok(found.records)
     }
@@ -349,37 +357,29 @@ fn operator_identifiers(text: &str) -> Vec<(Scheme, String)> {
         Some((scheme, identifier.ok()?))
     };
     let mut found: Vec<_> = candidates.filter_map(normalize).collect();
-    let equivalents: Vec<_> = found.iter().filter_map(equivalent).collect();
+    let equivalents: Vec<_> = found.iter().filter_map(|it| equivalent_identifier(it.0, &it.1)).collect();
     found.extend(equivalents);
     distinct(found, Clone::clone)
 }
 
-/// Returns the national tax number in a TIN, or the TIN of a national tax number.
-fn equivalent((scheme, identifier): &(Scheme, String)) -> Option<(Scheme, String)> {
-    // The name of a national scheme begins with its country. A MID is not a tax number.
-    let country =
-        |it: Scheme| it.name().split_once('-').filter(|_| it != Scheme::UsMid).map(|it| it.0);
-    let (other, text) = if *scheme == Scheme::Tin {
-        let (prefix, number) = identifier.split_at_checked(2)?;
-        let is_national =
-            |it: &Scheme| country(*it).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
-        (Scheme::ALL.iter().copied().find(is_national)?, number.to_owned())
-    } else {
-        (Scheme::Tin, format!("{}{identifier}", country(*scheme)?))
-    };
-    Some((other, other.normalize_lenient(&text).ok()?))
-}
-
 /// Returns the alternative search terms of a control result or scan.
-fn record_terms(text: &str) -> Vec<Terms> {
+fn record_terms(of: RecordType, text: &str) -> Vec<Terms> {
     let mut all = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
         all.push_mut(Terms::default()).reference(&reference);
     }
     for scheme in ConsignmentScheme::ALL {
-        if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
-            all.push_mut(Terms::default()).identifier(*scheme, &identifier);
+        let named = text.split_once([' ', ':']).filter(|it| it.0.eq_ignore_ascii_case(scheme.name()));
+        for text in [text].into_iter().chain(named.map(|it| it.1)) {
+            if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
+                all.push_mut(Terms::default()).identifier(*scheme, &identifier);
+            }
         }
+    }
+    let operators = operator_identifiers(text);
+    if of == RecordType::ControlResult && !operators.is_empty() {
+        let terms = all.push_mut(Terms::default());
+        operators.iter().for_each(|(scheme, it)| terms.operator(*scheme, it));
     }
     all
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::aeo::queries::read_limit;
+use super::{aeo::queries::read_limit, filters::{check_contract, check_member, check_range}};
 use crate::{
     error::{ApiError, Problem},
     extract::ApiQuery,
@@ -121,6 +121,9 @@ pub(crate) async fn list(
         start,
         limit: read_limit(params.limit)? as usize,
     };
+    check_member(&*state.node, "member", filter.member.as_deref()).await?;
+    check_contract(&*state.node, filter.contract.as_deref()).await?;
+    check_range(("from_ms", filter.from_ms), ("until_ms", filter.until_ms))?;
     let page = state.search.transactions(filter).await?;
     reading.record(asked, None, page.transactions.len())?;
     Ok(Json(TransactionListAnswer {

@@ -5,6 +5,7 @@ use precinto_protocol::identity::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::topics::Topics;
 use crate::{
     auth::Caller,
     codes,
@@ -110,6 +111,10 @@ pub(crate) async fn add(
     caller.require(Role::Admin)?;
     let url = read_url(&form.url)?;
     check_topics(&form.topics)?;
+    let topics = Topics::of(&*state.node, form.received, None).await?;
+    for topic in &form.topics {
+        topics.check(topic).map_err(|cause| ApiError::field("topics", cause))?;
+    }
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
     let Webhook { id, secret, cursor, .. } =

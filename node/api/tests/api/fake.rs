@@ -350,7 +350,8 @@ impl NodePort for FakeNode {
     }
 
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>> {
-        ready(Ok(Vec::new()))
+        let member = Member { id: "ve-seniat".into(), name: "SENIAT".into(), country: "VE".into(), root_key: [3; 32] };
+        ready(Ok(vec![precinto_protocol::governance::FormerMember { member, removed_ms: 1 }]))
     }
 
     fn members(&self) -> PortFuture<'_, Vec<Member>> {
@@ -359,7 +360,7 @@ impl NodePort for FakeNode {
             name: "Dirección Nacional de Aduanas".into(),
             country: "UY".into(),
             root_key: [1; 32],
-        }]))
+        }, Member { id: "br-rfb".into(), name: "Receita Federal".into(), country: "BR".into(), root_key: [2; 32] }]))
     }
 
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>> {

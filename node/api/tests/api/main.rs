@@ -19,6 +19,7 @@ mod documents_list;
 mod errors;
 mod events;
 mod fake;
+mod filters;
 mod governance;
 mod hardening;
 mod imports;

@@ -97,11 +97,11 @@ async fn wanted_events_arrive_in_order_and_signed() {
     let receiver = Receiver::default();
     let url = format!("http://{}/hook", receiver.start().await);
     let api = api();
-    let added = add(&api, json!({ "url": url, "topics": ["aeo.suspended", "mra."] })).await;
+    let added = add(&api, json!({ "url": url, "topics": ["aeo.suspended", "aeo.mra-left"] })).await;
     api.node.emit(HEIGHT + 1, 0, "aeo.certified");
     api.node.emit(HEIGHT + 2, 0, "aeo.suspended");
     receiver.until(1).await;
-    api.node.emit(HEIGHT + 3, 0, "mra.left");
+    api.node.emit(HEIGHT + 3, 0, "aeo.mra-left");
     let ids = receiver.until(2).await;
     assert_eq!(ids, [[format!("{}-0", HEIGHT + 2)], [format!("{}-0", HEIGHT + 3)]]);
 
@@ -226,7 +226,7 @@ async fn only_administrators_and_only_sensible_addresses() {
         let answer = api.post_as(ADMIN, "/v1/webhooks", json!({ "url": bad })).await;
         assert!(answer.problem(400, "invalid-field").starts_with("url:"), "{bad}");
     }
-    for bad in [json!({ "topics": ["Aeo"] }), json!({ "from": "x" }), json!({ "topics": [""] })] {
+    for bad in [json!({ "topics": ["Aeo"] }), json!({ "topics": ["aeo.suspend"] }), json!({ "from": "x" }), json!({ "topics": [""] })] {
         let mut form = good.clone();
         form.as_object_mut().unwrap().extend(bad.as_object().unwrap().clone());
         api.post_as(ADMIN, "/v1/webhooks", form).await.problem(400, "invalid-field");
@@ -249,7 +249,7 @@ async fn the_client_speaks_the_same_language() {
     let router = api.router.clone();
     tokio::spawn(precinto_api::serve(listener, router, std::future::pending()));
     let client = precinto_client::Client::new(&base, ADMIN).unwrap();
-    let filter = WebhookFilter { topics: vec!["aeo.".into()], received: true };
+    let filter = WebhookFilter { topics: vec!["aeo-details.".into()], received: true };
     let added = client.add_webhook("https://risk.example/hook", &filter, Some("7-1")).await;
     let added = added.unwrap();
     assert_eq!(added.cursor, "7-1");

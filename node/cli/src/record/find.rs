@@ -41,7 +41,8 @@ pub(super) struct Filter {
     /// Only records with this reference (the administration's own reference)
     #[arg(long)]
     reference: Option<String>,
-    /// Consignment identifier as a kind and a number, such as "container CSQU3054383"; other kinds: mrn, ucr, parcel
+    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel), or of an operator, such as
+    /// "eori NL555000111"; separate several operators with commas
     #[arg(long, value_name = "KIND NUMBER")]
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits

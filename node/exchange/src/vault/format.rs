@@ -14,8 +14,9 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release reads and writes.
-pub const VERSION: u32 = 1;
+/// Format that this release writes. Format 2 has more search terms, which a release of format 1 would
+/// omit from the records that it adds.
+pub const VERSION: u32 = 2;
 
 const MARKER: &[u8] = b"format";
 
@@ -58,19 +59,19 @@ pub(super) fn has_lost_writes(directory: &Path) -> Result<bool, VaultError> {
 fn check_version(db: &DB) -> Result<(), VaultError> {
     let Some(marker) = db.get(MARKER)? else { return Ok(()) };
     match marker.try_into().map(u32::from_be_bytes) {
-        Ok(VERSION) => Ok(()),
+        Ok(1..=VERSION) => Ok(()),
         Ok(found) if found > VERSION => Err(VaultError::NewerFormat { found, supported: VERSION }),
         _ => Err(VaultError::DamagedFormat),
     }
 }
 
-/// Writes the marker if the vault has none.
+/// Writes the marker if the vault has none, or an older one.
 pub(super) fn mark(db: &Database) -> Result<(), VaultError> {
-    if db.get(MARKER)?.is_some() {
+    if db.get(MARKER)?.is_some_and(|it| it == VERSION.to_be_bytes()) {
         return Ok(());
     }
     match db.put_opt(MARKER, VERSION.to_be_bytes(), Synced) {
-        // A vault on a full disk must stay readable. The vault has format 1 without the marker too.
+        // A vault on a full disk must stay readable. The next start writes the marker.
         Ok(()) | Err(NotWritten::Full) => Ok(()),
         Err(error) => Err(error.into()),
     }

@@ -17,6 +17,7 @@ mod index;
 mod proposals;
 mod readers;
 mod reads;
+mod reindex;
 mod ring;
 mod seal;
 mod search;

@@ -1,5 +1,7 @@
 //! Searches in the [`index`](super::index).
 
+use std::cmp::Reverse;
+
 use precinto_protocol::{hash::Hash, records::RecordId};
 use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
 
@@ -95,6 +97,31 @@ impl Vault {
             places.push(place);
             Ok(places.len())
         })?;
+        Ok((places, next))
+    }
+
+    /// Like [`Vault::places`], for the records that have all terms of any of the `lookups` instead of [`Search::terms`].
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn places_of_any(
+        &self,
+        search: &Search,
+        lookups: &[Vec<String>],
+    ) -> Result<(Vec<Place>, Option<Place>), VaultError> {
+        let order = |place: &Place| (Reverse(place.time_ms), place.head);
+        let (mut places, mut ends) = (Vec::new(), Vec::new());
+        for terms in lookups {
+            let (found, end) = self.places(&Search { terms: terms.clone(), ..search.clone() })?;
+            places.extend(found);
+            ends.extend(end);
+        }
+        places.sort_unstable_by_key(order);
+        places.dedup();
+        // The page ends where it is full, or where the first lookup stopped.
+        ends.extend(places.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
+        let next = ends.into_iter().min_by_key(order);
+        places.retain(|it| next.is_none_or(|end| order(it) <= order(&end)));
         Ok((places, next))
     }
 

@@ -108,6 +108,10 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
             document["operators"].is_null() && line["value"].is_null() && line["hs"].is_string()
         );
     }
+    let identifier = Some("ec-ruc 1760013210001".into());
+    let by_operator = RecordFilter { identifier, ..filter.clone() };
+    let page = analyst.find_records_in(TYPE, (&by_operator, &scope), None, None).await.unwrap();
+    assert_eq!((page.records.len(), page.excluded), (0, 1), "a withheld field must not match");
     let sharing = found.sharing.unwrap();
     assert_eq!(sharing.keep_until_ms, Some(found.recorded_ms + 30 * 86_400_000));
     assert_eq!(sharing.agreements, ["pool", "school"]);

@@ -1,12 +1,13 @@
 //! Search, operators' names, eligibility, and the lists and counters of the explorer.
 
-use precinto_client::types::{BatchMode, NewMra};
-use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
+use precinto_client::types::{BatchMode, NewMra, Share};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, terms};
 use serde_json::{Value, json, value::RawValue};
 
 use crate::{
     commands::{assert_fails, json as cli, run},
     exchange::finding,
+    purposes::agree,
 };
 
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
@@ -67,6 +68,7 @@ async fn an_officer_finds_operators_controls_and_transactions() {
     check_eligibility(&network).await;
     count_controls(&network).await;
     list_transactions(&network).await;
+    find_controls(&network).await;
 
     // The index is rebuilt at the start, and follows agreements and withdrawals.
     network.kill(2);
@@ -229,6 +231,64 @@ async fn count_controls(network: &Network) {
     call(network, (1, "supervisor"), &path, json!({ "reason": "mistake" })).await;
     let counted = summary().await;
     assert_eq!([&counted["chapters"], &counted["hit_rates"]], [&json!([]); 2]);
+}
+
+/// Returns the references of the matching control results, read in pages of one.
+async fn references(network: &Network, node: u64, filter: &str) -> String {
+    let (mut all, mut cursor) = (Vec::new(), String::new());
+    loop {
+        let path = format!("records/control-result?outline=true&limit=1&{filter}{cursor}");
+        let page = get(network, node, &path).await;
+        let found = column(&page["records"], "reference");
+        all.extend(serde_json::from_value::<Vec<String>>(found).unwrap());
+        let Some(next) = page["next"].as_str() else { return all.join(" ") };
+        cursor = format!("&cursor={next}");
+    }
+}
+
+async fn find_controls(network: &Network) {
+    for (node, id, withheld) in [(2, "whole", vec![]), (3, "part", vec!["/operators".to_owned()])] {
+        let share = Share { record_type: "control-result".into(), withheld, ..Share::default() };
+        agree(network, [1, node], id, terms(share)).await;
+    }
+    let result = |day: u8, operators: &[(&str, &str)]| {
+        let operator = |it: &(&str, &str)| json!({ "role": "exporter", "scheme": it.0, "value": it.1 });
+        // More words than the index holds of one record.
+        let line = |line| json!({ "line": line, "hs": "080390", "description": format!("lot{day}x{line}") });
+        json!({
+            "reference": format!("OP-{day}"), "kind": "control", "office": "001", "direction": "import",
+            "controlled": format!("2026-01-0{day}T10:00:00Z"), "transport_mode": "1", "controls": ["40"],
+            "selection": { "reason": "officer" }, "result": "A1", "author": { "method": "goods" },
+            "operators": operators.iter().map(operator).collect::<Value>(),
+            "hs_edition": "2022", "lines": (1..300).map(line).collect::<Value>(),
+        })
+    };
+    let records = json!({ "records": [
+        result(1, &[("eori", "NL555000111")]),
+        result(2, &[("eori", "nl 555-000-111"), ("uy-rut", "214033020011")]),
+        result(3, &[("eori", "NL555000222"), ("tin", "UY214033020011")]),
+    ]});
+    let path = "records/control-result?complete=true&wait=committed";
+    let filed = call(network, (1, "officer"), path, records).await;
+    assert_eq!(column(&filed["results"], "outcome"), json!(["filed", "filed", "filed"]), "{filed}");
+    for node in 1..=3 {
+        eventually("the results", PATIENCE, async || {
+            (references(network, node, "until=2026-01-03").await == "OP-3 OP-2 OP-1").then_some(())
+        })
+        .await;
+        for (identifier, expected) in [
+            ("EORI+nl555.000.111", "OP-2 OP-1"),
+            ("uy-rut+214033020011", "OP-3 OP-2"),
+            ("eori+NL555000111,tin+UY214033020011", "OP-3 OP-2 OP-1"),
+        ] {
+            let found = references(network, node, &format!("identifier={identifier}")).await;
+            assert_eq!(found, if node == 3 { "" } else { expected }, "{identifier} at {node}");
+        }
+    }
+    let found = get(network, 2, "search?q=NL555000111").await;
+    assert_eq!(column(&found["records"], "reference"), json!(["OP-2", "OP-1"]));
+    assert_eq!(references(network, 1, "text=lot2x99").await, "OP-2");
+    assert_eq!(get(network, 1, "grants?owner=uy").await["code"], "invalid-parameter");
 }
 
 async fn list_transactions(network: &Network) {

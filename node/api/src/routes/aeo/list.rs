@@ -37,6 +37,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
+    routes::filters::check_member,
     state::AppState,
 };
 
@@ -136,6 +137,7 @@ pub(crate) async fn list(
             break;
         }
     }
+    check_member(&*node, "member", params.member.as_deref()).await?;
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
     reading.record(names.audited(place.asked()), at.height, items.len())?;

@@ -14,7 +14,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiQuery,
     reading::Reading,
-    routes::records::check_reader,
+    routes::{filters::check_member, records::check_reader},
     state::AppState,
 };
 
@@ -125,6 +125,7 @@ pub(crate) async fn list(
     if !(1..=MAX_RESULTS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_RESULTS}")));
     }
+    check_member(&*state.node, "member", member.as_deref()).await?;
     let asked = json!({ "member": member, "outline": outline, "export": export });
     let query = ResultsQuery { member, after: cursor, limit, outline };
     let ResultsPage { results, next } = state.analytics.results(query).await?;

@@ -34,6 +34,7 @@ use crate::{
             fields::{Wrong, named},
             queries::{ask_contract, read_limit},
         },
+        filters::{check_member, check_range, check_words},
         records::{
             check_reader,
             finding::{first_ms, last_ms},
@@ -100,13 +101,16 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<ListParams>,
 ) -> Result<Json<DocumentsAnswer>, ApiError> {
     let (limit, filter) = (read_limit(params.limit)? as usize, Filter::read(&params)?);
+    check_range(("from", filter.from_ms), ("until", filter.until_ms))?;
     let asked = json!({
         "issuer": params.issuer, "holder": params.holder, "text": params.text, "kind": params.kind,
         "standing": params.standing, "from_ms": filter.from_ms, "until_ms": filter.until_ms,
     });
+    check_member(&*node, "issuer", filter.issuer.as_deref()).await?;
     let source = match &params.text {
         Some(text) => {
             check_reader(&caller, RecordType::Document)?;
+            check_words(text)?;
             Source::Described { keeper: &*keeper, caller: &caller, text }
         }
         None => match filter.holder {

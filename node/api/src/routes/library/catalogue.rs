@@ -16,6 +16,7 @@ use crate::{
     records::LabelTable,
     routes::{
         aeo::queries::read_limit,
+        filters::{check_known, check_member},
         records::{check_reader, finding::read},
     },
     state::AppState,
@@ -79,6 +80,10 @@ pub(crate) async fn list(
             return Err(ApiError::parameter(name, format!("exceeds {MAX_FILTER_BYTES} bytes")));
         }
     }
+    check_member(&*state.node, "member", member.as_deref()).await?;
+    if let Some(label) = &label {
+        check_label(&state, label).await?;
+    }
     let asked = json!({ "member": member, "nature": nature, "threat": threat, "label": label, "review": review });
     let nature = nature.map(|it| read("nature", &it)).transpose()?;
     let after = cursor.map(|it| read("cursor", &it)).transpose()?;
@@ -86,6 +91,20 @@ pub(crate) async fn list(
     let page = state.library.scans(filter, after, read_limit(limit)? as usize).await?;
     reading.record(asked, None, page.scans.len())?;
     Ok(Json(page))
+}
+
+/// Refuses a label that is in no published table and on no scan. Without a table, labels are free text.
+async fn check_label(state: &AppState, label: &str) -> Result<(), ApiError> {
+    let tables = state.records.label_tables().await;
+    let mut known: Vec<String> = tables.into_iter().flat_map(|it| it.labels).collect();
+    known.sort_unstable();
+    known.dedup();
+    let Err(unknown) = check_known("label", label, "in a published table of labels", &known) else {
+        return Ok(());
+    };
+    let filter = ScanFilter { label: Some(label.into()), ..ScanFilter::default() };
+    let used = state.library.scans(filter, None, 1).await?;
+    if known.is_empty() || used.indexing || used.total > 0 { Ok(()) } else { Err(unknown) }
 }
 
 /// The threshold of a gap.

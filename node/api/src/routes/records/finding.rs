@@ -12,7 +12,7 @@ use precinto_protocol::{
     agreements::RecordRef,
     records::{Category, ConsignmentScheme, Finding},
 };
-use precinto_records::{RecordType, Terms, contract};
+use precinto_records::{CodeList, RecordType, Terms, contract};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -26,7 +26,7 @@ use crate::{
     proof::{self, ProofParam},
     reading::Reading,
     records::{ChangedSince, RecordQuestion, RecordsPort},
-    routes::{aeo::queries::read_limit, read_time},
+    routes::{aeo::queries::read_limit, filters::{check_known, check_member, check_range, check_words}, read_time},
 };
 
 /// Which records, and which page of them. All that is given must fit.
@@ -40,8 +40,9 @@ pub(crate) struct FindParams {
     /// The administration's own reference.
     reference: Option<String>,
     /// A scheme followed by an identifier. The identifier belongs to a consignment
-    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in a search for operator
-    /// details, to an operator (`uy-rut ...`).
+    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and operator
+    /// details, to an operator (`uy-rut ...`). Several operators, separated by commas, match the records
+    /// that name any of them.
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     hs: Option<String>,
@@ -79,6 +80,9 @@ pub(crate) struct FindParams {
 
 /// Records of a page without documents.
 const MAX_OUTLINES: u32 = 1000;
+
+/// Operators of one search: more than the identifiers of an `aeo` record.
+const MAX_OPERATORS: usize = 64;
 
 /// A page of records.
 #[derive(Serialize, ToSchema)]
@@ -122,13 +126,17 @@ pub(crate) async fn find(
         let normal = params.reference.as_deref().and_then(precinto_protocol::aeo::normalize_number);
         params.reference = normal.or(params.reference);
     }
-    let (mut terms, operator) = (params.terms()?, params.operator()?);
-    let tag = operator.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
+    check_member(&*node, "member", params.member.as_deref()).await?;
+    let mut terms = params.terms()?;
+    let operators = params.identifiers(&mut terms)?;
+    params.check_fields(record_type, !operators.is_empty())?;
+    let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
+    let tag = tags.reduce(|all, next| format!("{all},{next}"));
     let asked = json!({
         "type": record_type.name(), "terms": terms.clone().into_sorted(), "operator": tag,
         "words": terms.unindexed(),
     });
-    if let Some((scheme, identifier)) = operator {
+    for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
     let question = RecordQuestion {
@@ -140,6 +148,7 @@ pub(crate) async fn find(
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
     };
+    check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let found = keeper.find(record_type, question).await?;
     reading.record(asked, None, found.records.len())?;
     if !params.outline {
@@ -180,55 +189,104 @@ impl FindParams {
         }
     }
 
-    /// Scheme and identifier, if `identifier` is one.
-    fn identifier(&self) -> Option<(&str, &str)> {
-        self.identifier.as_deref().map(|text| text.split_once(' ').unwrap_or((text, "")))
+    /// Refuses a filter on a field that records of this type do not have.
+    fn check_fields(&self, of: RecordType, by_operator: bool) -> Result<(), ApiError> {
+        use RecordType::{Aeo, ControlResult, Document, ReferenceData};
+        let has_operators = matches!(of, ControlResult | Aeo);
+        let has_irregularities = matches!(of, ControlResult | ReferenceData);
+        let has_goods = has_irregularities || of == Document;
+        let identifiers = match by_operator {
+            true => (has_operators, "operator identifiers"),
+            false => (has_goods, "consignment identifiers"),
+        };
+        for (name, value, (has_field, field)) in [
+            ("identifier", &self.identifier, identifiers),
+            ("hs", &self.hs, (has_goods, "commodity codes")),
+            ("finding", &self.finding, (of == ControlResult, "finding")),
+            ("irregularity", &self.irregularity, (has_irregularities, "irregularities")),
+            ("category", &self.category, (has_irregularities, "irregularities")),
+            ("from", &self.from, (of != Aeo, "date")),
+            ("until", &self.until, (of != Aeo, "date")),
+        ] {
+            if value.is_some() && !has_field {
+                return Err(ApiError::parameter(name, format!("{of} records have no {field}")));
+            }
+        }
+        Ok(())
     }
 
-    /// The operator that is looked for, normalized.
-    fn operator(&self) -> Result<Option<(Scheme, String)>, ApiError> {
-        let Some((scheme, identifier)) = self.identifier() else { return Ok(None) };
-        let Ok(scheme) = scheme.parse::<Scheme>() else { return Ok(None) };
-        let identifier = scheme.normalize_lenient(identifier);
-        let identifier = identifier.map_err(|error| ApiError::parameter("identifier", error))?;
-        Ok(Some((scheme, identifier)))
+    /// Reads `identifier`. Adds a consignment to the terms, and returns the operators, which the audit trail must not name.
+    fn identifiers(&self, terms: &mut Terms) -> Result<Vec<(Scheme, String)>, ApiError> {
+        let all: Vec<&str> = self.identifier.iter().flat_map(|it| it.split(',')).collect();
+        let wrong = |error| ApiError::parameter("identifier", error);
+        let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
+        let mut operators = Vec::new();
+        for text in &all {
+            let (scheme, value) = text.trim().split_once([' ', ':']).unwrap_or((text, ""));
+            let scheme = scheme.to_ascii_lowercase();
+            match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
+                (Ok(it), _) if all.len() <= MAX_OPERATORS => {
+                    operators.push((it, it.normalize_lenient(value).map_err(wrong)?));
+                }
+                (_, Ok(it)) if all.len() == 1 => {
+                    terms.identifier(it, &it.normalize(value).map_err(wrong)?);
+                }
+                (Err(_), Err(_)) => {
+                    let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
+                    let known = known.collect::<Vec<_>>().join(", ");
+                    let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
+                    return Err(ApiError::parameter("identifier", cause));
+                }
+                _ => {
+                    let rule = format!("must be one consignment, or up to {MAX_OPERATORS} operators");
+                    return Err(ApiError::parameter("identifier", rule));
+                }
+            }
+        }
+        Ok(operators)
     }
 
-    /// All that is looked for but the operator.
+    /// All that is looked for but the identifiers.
     fn terms(&self) -> Result<Terms, ApiError> {
         let mut terms = Terms::default();
         if let Some(member) = &self.member {
             terms.member(member);
         }
         if let Some(reference) = &self.reference {
+            if reference.is_empty() {
+                return Err(ApiError::parameter("reference", "must not be empty"));
+            }
             terms.reference(reference);
-        }
-        let of_consignment = |(scheme, _): &(&str, &str)| scheme.parse::<Scheme>().is_err();
-        if let Some((scheme, identifier)) = self.identifier().filter(of_consignment) {
-            let scheme: ConsignmentScheme = read("identifier", scheme)?;
-            let identifier = scheme.normalize(identifier);
-            let wrong = |error| ApiError::parameter("identifier", error);
-            terms.identifier(scheme, &identifier.map_err(wrong)?);
         }
         if let Some(code) = &self.hs {
             if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
                 return Err(ApiError::parameter("hs", "must be 2, 4 or 6 digits, without dots"));
+            }
+            if !CodeList::named("hs-chapters").codes.iter().any(|it| code.starts_with(&it.code)) {
+                let cause = format!("the Harmonized System has no chapter {}", &code[..2]);
+                return Err(ApiError::parameter("hs", cause));
             }
             terms.hs(code);
         }
         if let Some(finding) = &self.finding {
             terms.finding(read::<Finding>("finding", finding)?);
         }
-        if let Some(code) = &self.irregularity {
-            terms.irregularity(code);
-        }
         if let Some(category) = &self.category {
             terms.category(read::<Category>("category", category)?);
         }
-        let text = self.text.as_deref().unwrap_or_default();
-        if !text.trim().is_empty() && !text.contains(char::is_alphanumeric) {
-            return Err(ApiError::parameter("text", "expected at least one letter or digit"));
+        if let Some(code) = &self.irregularity {
+            let mut list = CodeList::named("irregularity-types").codes;
+            list.retain(|it| self.category.is_none() || it.category == self.category);
+            let codes: Vec<_> = list.into_iter().map(|it| it.code).collect();
+            let what = match &self.category {
+                Some(category) => format!("an irregularity of the category {category}"),
+                None => "in the code list irregularity-types".into(),
+            };
+            check_known("irregularity", code, &what, &codes)?;
+            terms.irregularity(code);
         }
+        let text = self.text.as_deref().unwrap_or_default();
+        check_words(text)?;
         terms.words(text);
         Ok(terms)
     }

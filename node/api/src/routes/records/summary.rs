@@ -12,6 +12,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiQuery,
     reading::Reading,
+    routes::filters::check_member,
     search::ControlSummary,
     state::AppState,
 };
@@ -42,6 +43,7 @@ pub(crate) async fn summary(
     ApiQuery(params): ApiQuery<SummaryParams>,
 ) -> Result<Json<ControlSummary>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
+    check_member(&*state.node, "member", params.member.as_deref()).await?;
     let asked = json!({ "member": params.member });
     let summary = state.search.control_summary(params.member).await?;
     reading.record(asked, None, None)?;

@@ -107,3 +107,28 @@ fn a_wipe_waits_for_a_search_that_still_reads_the_old_files() {
         assert_eq!(wiping.join().unwrap().unwrap(), [false; 2]);
     });
 }
+
+#[test]
+fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
+    let (directory, vault) = new_vault();
+    vault.put(&(0..100).map(record).collect::<Vec<_>>()).unwrap();
+    let visits = std::cell::Cell::new(0);
+    let terms = |_: &Entry| {
+        visits.set(visits.get() + 1);
+        vec!["eori:NL1".to_owned()]
+    };
+    assert!(!vault.reindex(terms).unwrap());
+    drop(vault);
+    let vault = Vault::open(directory.path(), &KEY).unwrap();
+    assert!(!vault.is_indexed().unwrap());
+    assert!(vault.reindex(terms).unwrap() && vault.reindex(terms).unwrap());
+    assert_eq!(visits.get(), 100);
+
+    let search = Search { limit: 200, ..search(&["eori:NL1"]) };
+    assert_eq!(vault.places(&search).unwrap().0.len(), 100);
+    let traces = traces(&vault, &record(1));
+    vault.destroy(&record(1).commitment).unwrap();
+    assert_eq!(vault.places(&search).unwrap().0.len(), 99);
+    vault.wipe().unwrap();
+    assert_eq!(visible(&directory, &traces), [false; 2]);
+}

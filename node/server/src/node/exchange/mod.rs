@@ -24,6 +24,7 @@ mod events;
 mod files;
 mod giver;
 mod holders;
+mod indexing;
 mod inventory;
 mod opened;
 mod quota;
@@ -34,6 +35,7 @@ mod usage;
 
 pub(super) use agreed::Agreed;
 pub(super) use events::EventReader;
+pub(super) use indexing::terms_of;
 pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;

@@ -1,8 +1,8 @@
 //! Finding records: by the vault's index, or as the changes since a point in time.
 
-use std::{collections::BTreeSet, panic::resume_unwind, thread};
+use std::{panic::resume_unwind, thread};
 
-use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound};
+use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes};
 use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef},
@@ -13,7 +13,7 @@ use precinto_records::{Facts, RecordType, Terms};
 use super::Parts;
 use crate::node::{
     cursor::{RecordKey, bad_cursor},
-    exchange::{Agreed, usable_entry, vault_error},
+    exchange::{Agreed, terms_of, usable_entry, vault_error},
     ledger_state::Standing,
 };
 
@@ -32,8 +32,7 @@ struct Page<'a> {
     parts: &'a Parts,
     agreed: Agreed,
     search: Search,
-    /// Words that the index does not have, and that a document must contain.
-    words: BTreeSet<String>,
+    wanted: Terms,
     record_type: RecordType,
     purpose: Option<Purpose>,
     records: Vec<KeptRecord>,
@@ -48,17 +47,22 @@ impl Parts {
     ) -> Result<RecordsFound, NodeError> {
         let RecordQuestion { terms, from_ms, until_ms, after, limit, purpose, changed_since } =
             question;
+        if terms.needs_current_index() && !self.exchange.vault.is_indexed().map_err(vault_error)? {
+            let message = "this node is still indexing the records that an earlier release stored, \
+                so a search by operator, commodity code or text would be incomplete";
+            return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
+        }
         // Read before anything else: whatever this listing misses comes after this point.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
-        let words = terms.unindexed().clone();
+        let wanted = terms.clone();
         let (kind, terms) = (record_type.name().into(), terms.into_sorted());
         let search =
             Search { kind, terms, from_ms, until_ms, after: None, limit: limit.min(MAX_FOUND) };
         let (records, excluded) = (Vec::new(), 0);
         let mut page =
-            Page { parts: self, agreed, search, words, record_type, purpose, records, excluded };
+            Page { parts: self, agreed, search, wanted, record_type, purpose, records, excluded };
         let next = match changed_since {
             None => page.search(after.as_deref())?,
             Some(since) => page.changes(since, after.as_deref())?,
@@ -95,8 +99,9 @@ impl Page<'_> {
     fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
         let mut search =
             Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };
+        let (vault, lookups) = (&self.parts.exchange.vault, self.wanted.lookups());
         for _ in 0..MAX_VAULT_PAGES {
-            let (places, next) = self.parts.exchange.vault.places(&search).map_err(vault_error)?;
+            let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
             let [first, second] = in_halves(&places, |half| self.newest_at(half));
             for (standing, entry) in first?.into_iter().chain(second?) {
                 self.add(standing, Some(entry))?;
@@ -115,7 +120,7 @@ impl Page<'_> {
         let mut found = Vec::with_capacity(places.len());
         for entry in self.parts.exchange.vault.entries_at(places) {
             let entry = usable_entry(entry.map(Some))?;
-            let Some(entry) = entry.filter(|it| self.has_words(it)) else { continue };
+            let Some(entry) = entry.filter(|it| self.fits(it)) else { continue };
             let record = RecordKey { owner: entry.member.clone(), id: entry.id };
             let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
             // Otherwise it was corrected, or never reached the ledger.
@@ -210,16 +215,8 @@ impl Page<'_> {
     }
 
     fn fits(&self, entry: &Entry) -> bool {
-        let Search { terms, from_ms, until_ms, .. } = &self.search;
-        (*from_ms..=*until_ms).contains(&entry.time_ms)
-            && terms.iter().all(|term| entry.terms.contains(term))
-            && self.has_words(entry)
-    }
-
-    fn has_words(&self, entry: &Entry) -> bool {
-        self.words.is_empty()
-            || serde_json::from_str(&entry.text)
-                .is_ok_and(|it| self.words.is_subset(Terms::of_texts(&it).unindexed()))
+        (self.search.from_ms..=self.search.until_ms).contains(&entry.time_ms)
+            && (self.wanted.matches_stored(&entry.terms) || self.wanted.matches(&terms_of(entry)))
     }
 
     /// Whether an earlier version of a record may have been returned for this search.
@@ -250,7 +247,13 @@ impl Page<'_> {
                 self.excluded += 1;
                 return Ok(());
             };
+            let withheld = entry.withheld.len();
             basis.restrict(entry)?;
+            // A match in a withheld field would disclose that field.
+            if entry.withheld.len() > withheld && !self.wanted.matches(&terms_of(entry)) {
+                self.excluded += 1;
+                return Ok(());
+            }
         }
         self.records.push(self.parts.kept(&self.agreed, self.record_type, standing, entry)?);
         Ok(())

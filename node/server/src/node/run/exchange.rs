@@ -70,6 +70,7 @@ impl Shared {
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
+        owner::spawn_task("indexing", exchange.clone().complete_index());
         owner::spawn_task("backups", serve_copies(exchange.vault.clone()));
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();

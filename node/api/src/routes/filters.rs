@@ -1,0 +1,76 @@
+//! Checks that the filters of all lists share. A filter that cannot match is an error, because an empty list would say
+//! that nothing is on record.
+
+use precinto_protocol::identity::MemberId;
+use precinto_records::nearest;
+
+use crate::{error::ApiError, port::NodePort};
+
+/// Known values that an error lists in full.
+const MAX_LISTED: usize = 20;
+
+/// Returns the ids of the present and the former members.
+pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiError> {
+    let former = node.former_members().await?.into_iter().map(|it| it.member);
+    Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
+}
+
+/// Refuses a parameter that names neither a member nor a former member.
+pub(super) async fn check_member(
+    node: &dyn NodePort,
+    name: &str,
+    member: Option<&str>,
+) -> Result<(), ApiError> {
+    let Some(member) = member else { return Ok(()) };
+    check_known(name, member, "a member of this channel", &members(node).await?)
+}
+
+/// Refuses a `contract` parameter that names no installed contract.
+pub(super) async fn check_contract(
+    node: &dyn NodePort,
+    contract: Option<&str>,
+) -> Result<(), ApiError> {
+    let Some(contract) = contract else { return Ok(()) };
+    let names: Vec<_> = node.contracts().await?.into_iter().map(|it| it.name).collect();
+    check_known("contract", contract, "a contract of this channel", &names)
+}
+
+/// Refuses a parameter whose value is not among the `known` ones, each of which is `what`.
+pub(super) fn check_known(
+    name: &str,
+    value: &str,
+    what: &str,
+    known: &[impl AsRef<str>],
+) -> Result<(), ApiError> {
+    match known.iter().any(|it| it.as_ref() == value) {
+        true => Ok(()),
+        false => Err(ApiError::parameter(name, unknown(value, what, known))),
+    }
+}
+
+/// Says that a value is not `what`, and offers the known values, or the nearest of many.
+pub(super) fn unknown(value: &str, what: &str, known: &[impl AsRef<str>]) -> String {
+    let value: String = value.chars().take(100).collect();
+    let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
+    let offered = if known.len() <= MAX_LISTED { known } else { nearest(&value, &known) };
+    match offered.is_empty() {
+        true => format!("{value:?} is not {what}"),
+        false => format!("{value:?} is not {what}; try {}", offered.join(", ")),
+    }
+}
+
+/// Refuses an inclusive range of times that ends before it starts. Each bound has the name of its parameter.
+pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), ApiError> {
+    if until.1 < from.1 {
+        return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0)));
+    }
+    Ok(())
+}
+
+/// Refuses a `text` parameter that has only punctuation.
+pub(super) fn check_words(text: &str) -> Result<(), ApiError> {
+    if !text.trim().is_empty() && !text.contains(char::is_alphanumeric) {
+        return Err(ApiError::parameter("text", "expected at least one letter or digit"));
+    }
+    Ok(())
+}

@@ -1,0 +1,116 @@
+//! The topics that event streams and webhooks can deliver.
+
+use precinto_protocol::host::is_topic;
+use precinto_records::{FILED, contract};
+
+use super::filters::{check_contract, check_known, unknown};
+use crate::{error::ApiError, port::NodePort};
+
+/// The built-in contracts with their events. A topic is `<contract>.<event>`.
+const BUILT_IN: [(&str, &str); 11] = [
+    (
+        "aeo",
+        "certified amended suspended reinstated revoked withdrawn annulled proposed declined \
+         alias-declared alias-retired mra-proposed mra-accepted mra-left",
+    ),
+    ("aeo-details", "notarized corrected withdrawn"),
+    ("agreements", "proposed initialled signed suspended resumed left destroyed"),
+    ("control-results", "notarized corrected withdrawn"),
+    ("document-details", "notarized corrected withdrawn"),
+    ("documents", "issued revoked replaced transferred surrendered moved"),
+    ("governance", "identity node misconduct proposal root signers"),
+    ("models", "notarized activated retired withdrawn"),
+    ("reference-data", "notarized corrected agreed withdrawn"),
+    ("reference-tables", "published withdrawn"),
+    ("table-details", "notarized corrected withdrawn"),
+];
+
+/// The topics of one feed.
+pub(super) struct Topics {
+    known: Vec<String>,
+    /// Whether the feed has events of a contract that is not built in, whose topics the node cannot know.
+    has_custom: bool,
+    what: String,
+}
+
+impl Topics {
+    /// Returns the topics of the ledger or of `received` records, of all contracts or `only` of one.
+    pub(super) async fn of(
+        node: &dyn NodePort,
+        received: bool,
+        only: Option<&str>,
+    ) -> Result<Topics, ApiError> {
+        let is_wanted = |name: &str| only.is_none_or(|it| it == name);
+        if received {
+            let mut names: Vec<_> = FILED.into_iter().filter_map(contract).collect();
+            if let Some(only) = only {
+                check_known("contract", only, "a contract of shared records", &names)?;
+            }
+            names.retain(|it| is_wanted(it));
+            let known = names.iter().map(|it| format!("{it}.received")).collect();
+            let what = "a topic of received records".into();
+            return Ok(Topics { known, has_custom: false, what });
+        }
+        check_contract(node, only).await?;
+        let what = format!("a topic of {}", only.unwrap_or("this channel's ledger"));
+        let (mut known, mut has_custom) = (Vec::new(), false);
+        for installed in node.contracts().await?.iter().filter(|it| is_wanted(&it.name)) {
+            match BUILT_IN.iter().find(|it| it.0 == installed.name) {
+                Some((name, events)) => {
+                    known.extend(events.split(' ').map(|event| format!("{name}.{event}")));
+                }
+                None => has_custom = true,
+            }
+        }
+        Ok(Topics { known, has_custom, what })
+    }
+
+    /// Refuses a topic, or a prefix that ends with a dot, that matches no event. Returns the cause.
+    pub(super) fn check(&self, topic: &str) -> Result<(), String> {
+        let begins_one = |prefix: &str| self.known.iter().any(|it| it.starts_with(prefix));
+        let prefix = format!("{}.", topic.split('.').next().unwrap_or_default());
+        let is_possible = match begins_one(&prefix) {
+            true => topic == prefix || self.known.iter().any(|it| it == topic),
+            false => self.has_custom && is_topic(topic.as_bytes()),
+        };
+        if is_possible {
+            Ok(())
+        } else if begins_one(&format!("{topic}.")) {
+            Err(format!("{topic:?} is not a topic; a prefix ends with a dot: {prefix:?}"))
+        } else if topic.ends_with(".received") && !self.known.iter().any(|it| it.ends_with(".received")) {
+            Err(format!("{topic:?} requires the option `received`"))
+        } else {
+            Err(unknown(topic, &self.what, &self.known))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn every_topic_that_a_contract_spells_out_is_listed() {
+        for (name, events) in BUILT_IN {
+            let directory = format!("{}/../../contracts/{name}/src", env!("CARGO_MANIFEST_DIR"));
+            let files = fs::read_dir(directory).unwrap();
+            let source: String =
+                files.filter_map(|it| fs::read_to_string(it.unwrap().path()).ok()).collect();
+            for rest in source.split(&format!("\"{name}.")).skip(1) {
+                let event = rest.split('"').next().unwrap();
+                let is_listed = events.split(' ').any(|it| it == event);
+                assert!(is_listed || event.starts_with('{'), "add {name}.{event} to BUILT_IN");
+            }
+        }
+    }
+
+    #[test]
+    fn a_custom_contract_may_have_any_topic_outside_the_built_in_prefixes() {
+        let known = vec!["aeo.suspended".into()];
+        let topics = Topics { known, has_custom: true, what: String::new() };
+        let accepted = ["quota.drawn", "aeo.suspend", "Quota"].map(|it| topics.check(it).is_ok());
+        assert_eq!(accepted, [true, false, false]);
+    }
+}

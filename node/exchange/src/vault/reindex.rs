@@ -1,0 +1,68 @@
+//! Adds the search terms of the current format to the records that an earlier release stored.
+//!
+//! Each step writes its records, their tokens and its position in one batch, so a crash only repeats steps. The terms also
+//! go into the encrypted record, where erasure finds the tokens to delete.
+
+use std::sync::PoisonError;
+
+use rocksdb::{Direction, IteratorMode, WriteBatch};
+
+use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError};
+
+/// In the default table: the key at which indexing continues. Empty when indexing is complete, absent before it starts.
+const POSITION: &[u8] = b"reindexed";
+
+/// Records of one step, during which the vault serves nobody else.
+const STEP: usize = 64;
+
+impl Vault {
+    /// Whether [`Vault::reindex`] has visited every record.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn is_indexed(&self) -> Result<bool, VaultError> {
+        Ok(self.db.get(POSITION)?.is_some_and(|it| it.is_empty()))
+    }
+
+    /// Adds the missing `terms` to the next few records. Returns whether indexing is complete.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Full`]. The next call repeats the step.
+    pub fn reindex(&self, terms: impl Fn(&Entry) -> Vec<String>) -> Result<bool, VaultError> {
+        if self.is_indexed()? {
+            return Ok(true);
+        }
+        // These locks exclude erasures and writes: the batch must not bring back an erased or replaced record.
+        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let ring = self.ring_alone();
+        let from = self.db.get(POSITION)?.unwrap_or_default();
+        let mode = IteratorMode::From(&from, Direction::Forward);
+        let mut rows = self.db.iterator_cf(self.table(KEYS), mode);
+        let (mut batch, mut packer) = (WriteBatch::default(), Packer::new());
+        for row in rows.by_ref().take(STEP) {
+            let (name, wrapped) = row?;
+            let sealed = match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from) {
+                Err(error) if error.is_damage() => None,
+                sealed => sealed?,
+            };
+            // The key of a file has no record. A damaged record gets its terms when it is replaced.
+            let Some((key, sealed)) = ring.unwrap(&name, &wrapped).zip(sealed) else { continue };
+            let key = Sealer::new(&key);
+            let Some(mut entry) = key.open(&name, &sealed).and_then(|it| Entry::unpack(&it)) else {
+                continue;
+            };
+            let mut missing = terms(&entry);
+            missing.retain(|it| !entry.terms.contains(it));
+            if !missing.is_empty() {
+                entry.terms.extend(missing);
+                entry.terms.sort_unstable();
+                batch.put_cf(self.table(RECORDS), &name, key.seal(&name, &packer.pack(&entry)));
+                self.index_keys(&entry).for_each(|it| batch.put_cf(self.table(TERMS), it, []));
+            }
+        }
+        let next = rows.next().transpose()?.map(|(name, _)| name).unwrap_or_default();
+        batch.put(POSITION, &next);
+        self.db.write(batch)?;
+        Ok(next.is_empty())
+    }
+}

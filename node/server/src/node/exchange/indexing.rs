@@ -1,0 +1,41 @@
+//! Completes the search index of a vault that an earlier release wrote.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_exchange::Entry;
+use precinto_records::{Record, Terms};
+use tokio::time::sleep;
+
+use super::Exchange;
+use crate::node::owner;
+
+/// Pause between two steps, in which readers and writers get the vault.
+const STEP_PAUSE: Duration = Duration::from_millis(2);
+
+/// Pause after a failure, such as a full disk.
+const RETRY_PAUSE: Duration = Duration::from_secs(30);
+
+/// Returns all search terms of the fields that an entry has.
+pub(in crate::node) fn terms_of(entry: &Entry) -> Terms {
+    let record = Record::stored(entry.schema, &entry.text);
+    let mut terms = record.map(|it| it.terms()).unwrap_or_default();
+    terms.member(&entry.member);
+    terms
+}
+
+impl Exchange {
+    /// Runs until every stored record has its terms.
+    pub(in crate::node) async fn complete_index(self: Arc<Self>) {
+        loop {
+            let vault = self.vault.clone();
+            match owner::blocking(move || vault.reindex(|it| terms_of(it).into_sorted())).await {
+                Ok(true) => return,
+                Ok(false) => sleep(STEP_PAUSE).await,
+                Err(error) => {
+                    tracing::error!(%error, "failed to index stored records; retrying");
+                    sleep(RETRY_PAUSE).await;
+                }
+            }
+        }
+    }
+}
