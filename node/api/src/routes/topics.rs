@@ -17,7 +17,7 @@ const BUILT_IN: [(&str, &str); 11] = [
     ("agreements", "proposed initialled signed suspended resumed left destroyed"),
     ("control-results", "notarized corrected withdrawn"),
     ("document-details", "notarized corrected withdrawn"),
-    ("documents", "issued revoked replaced transferred surrendered moved"),
+    ("documents", "issued revoked replaced transferred surrendered moved movement-cancelled"),
     ("governance", "identity node misconduct proposal root signers"),
     ("models", "notarized activated retired withdrawn"),
     ("reference-data", "notarized corrected agreed withdrawn"),
