@@ -1,6 +1,9 @@
 //! Records of which only some fields were given.
 
-use precinto_protocol::{commitment::{self, Disclosure}, hash::Hash};
+use precinto_protocol::{
+    commitment::{self, Disclosure},
+    hash::Hash,
+};
 use serde_json::{Map, Value};
 
 use crate::{Record, Schema};

@@ -137,7 +137,9 @@ impl Terms {
             return lookups;
         }
         let pairs = self.operators.iter().flat_map(|it| lookups.iter().map(move |rest| (it, rest)));
-        pairs.map(|(operator, rest)| [operator].into_iter().chain(rest).cloned().collect()).collect()
+        pairs
+            .map(|(operator, rest)| [operator].into_iter().chain(rest).cloned().collect())
+            .collect()
     }
 
     /// Whether this query depends on terms that a vault of format 1 lacks.
@@ -234,7 +236,9 @@ impl Record {
         for (scheme, identifier) in self.identifiers() {
             terms.identifier(scheme, &identifier);
         }
-        for (scheme, identifier) in self.operator_identifiers().into_iter().chain(self.participants()) {
+        for (scheme, identifier) in
+            self.operator_identifiers().into_iter().chain(self.participants())
+        {
             terms.operator(scheme, &identifier);
         }
         if let Some(finding) = record.text("result").and_then(finding) {

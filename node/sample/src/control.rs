@@ -103,7 +103,12 @@ impl<'w> Control<'w> {
     }
 
     /// Returns the inspection that follows a scan. Its number and its declaration come after the sample's others.
-    pub(crate) fn after_scan(sample: &Sample, scan: u64, captured: u64, consignment: Consignment<'w>) -> Control<'w> {
+    pub(crate) fn after_scan(
+        sample: &Sample,
+        scan: u64,
+        captured: u64,
+        consignment: Consignment<'w>,
+    ) -> Control<'w> {
         let Options { declarations, control_results, .. } = sample.options;
         let mut dice = sample.dice("confirmation", scan);
         let ended = sample.calendar.controlled(captured, &mut dice);

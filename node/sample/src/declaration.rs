@@ -44,7 +44,12 @@ impl<'w> Declaration<'w> {
     }
 
     /// Returns the declaration of a given consignment.
-    pub(crate) fn of(sample: &Sample, number: u64, accepted: u64, consignment: Consignment<'w>) -> Declaration<'w> {
+    pub(crate) fn of(
+        sample: &Sample,
+        number: u64,
+        accepted: u64,
+        consignment: Consignment<'w>,
+    ) -> Declaration<'w> {
         let (items, main_line) = items(&consignment, &mut sample.dice("lines", number));
         Declaration { number, accepted, consignment, items, main_line }
     }

@@ -357,7 +357,8 @@ fn operator_identifiers(text: &str) -> Vec<(Scheme, String)> {
         Some((scheme, identifier.ok()?))
     };
     let mut found: Vec<_> = candidates.filter_map(normalize).collect();
-    let equivalents: Vec<_> = found.iter().filter_map(|it| equivalent_identifier(it.0, &it.1)).collect();
+    let equivalents: Vec<_> =
+        found.iter().filter_map(|it| equivalent_identifier(it.0, &it.1)).collect();
     found.extend(equivalents);
     distinct(found, Clone::clone)
 }
@@ -369,7 +370,8 @@ fn record_terms(of: RecordType, text: &str) -> Vec<Terms> {
         all.push_mut(Terms::default()).reference(&reference);
     }
     for scheme in ConsignmentScheme::ALL {
-        let named = text.split_once([' ', ':']).filter(|it| it.0.eq_ignore_ascii_case(scheme.name()));
+        let named =
+            text.split_once([' ', ':']).filter(|it| it.0.eq_ignore_ascii_case(scheme.name()));
         for text in [text].into_iter().chain(named.map(|it| it.1)) {
             if let Ok(identifier) = scheme.normalize(&unpunctuated(text)) {
                 all.push_mut(Terms::default()).identifier(*scheme, &identifier);

@@ -348,10 +348,8 @@ pub(crate) async fn versions(
     let local = ConsistencyParam::default();
     let (page, _): (VersionPage, AsOf) =
         ask_contract(&*node, (CONTRACT, "versions"), &query, local).await?;
-    if page.items.is_empty() && query.after.is_empty() {
-        let detail = format!("{owner} has published no table {:?}", query.name);
-        return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
-    }
+    let member = (query.owner != COMMON).then_some(owner.as_str());
+    super::filters::check_member(&*node, "owner", member).await?;
     let versions = page.items.into_iter().map(TableVersionView::from).collect();
     Ok(Json(TableVersionsAnswer { versions, next: next(&page.next) }))
 }

@@ -77,7 +77,9 @@ impl Topics {
             Ok(())
         } else if begins_one(&format!("{topic}.")) {
             Err(format!("{topic:?} is not a topic; a prefix ends with a dot: {prefix:?}"))
-        } else if topic.ends_with(".received") && !self.known.iter().any(|it| it.ends_with(".received")) {
+        } else if topic.ends_with(".received")
+            && !self.known.iter().any(|it| it.ends_with(".received"))
+        {
             Err(format!("{topic:?} requires the option `received`"))
         } else {
             Err(unknown(topic, &self.what, &self.known))

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{aeo::queries::read_limit, filters::{check_contract, check_member, check_range}};
+use super::{
+    aeo::queries::read_limit,
+    filters::{check_contract, check_member, check_range},
+};
 use crate::{
     error::{ApiError, Problem},
     extract::ApiQuery,

@@ -350,17 +350,30 @@ impl NodePort for FakeNode {
     }
 
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>> {
-        let member = Member { id: "ve-seniat".into(), name: "SENIAT".into(), country: "VE".into(), root_key: [3; 32] };
+        let member = Member {
+            id: "ve-seniat".into(),
+            name: "SENIAT".into(),
+            country: "VE".into(),
+            root_key: [3; 32],
+        };
         ready(Ok(vec![precinto_protocol::governance::FormerMember { member, removed_ms: 1 }]))
     }
 
     fn members(&self) -> PortFuture<'_, Vec<Member>> {
-        ready(Ok(vec![Member {
-            id: "uy-dna".into(),
-            name: "Dirección Nacional de Aduanas".into(),
-            country: "UY".into(),
-            root_key: [1; 32],
-        }, Member { id: "br-rfb".into(), name: "Receita Federal".into(), country: "BR".into(), root_key: [2; 32] }]))
+        ready(Ok(vec![
+            Member {
+                id: "uy-dna".into(),
+                name: "Dirección Nacional de Aduanas".into(),
+                country: "UY".into(),
+                root_key: [1; 32],
+            },
+            Member {
+                id: "br-rfb".into(),
+                name: "Receita Federal".into(),
+                country: "BR".into(),
+                root_key: [2; 32],
+            },
+        ]))
     }
 
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>> {

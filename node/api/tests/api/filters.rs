@@ -51,7 +51,8 @@ async fn a_filter_that_cannot_match_is_refused() {
         assert!(detail.contains(cause), "{path}: {detail}");
     }
     api.node.answer("versions", &VersionPage { items: vec![], next: vec![] });
-    api.get("/v1/tables/common/sh/versions").await.problem(404, "unknown-table");
+    api.get("/v1/tables/uy/hs/versions").await.problem(400, "invalid-parameter");
+    assert_eq!(api.get("/v1/tables/common/new/versions").await.status.as_u16(), 200);
 }
 
 #[tokio::test]

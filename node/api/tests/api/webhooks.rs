@@ -226,7 +226,12 @@ async fn only_administrators_and_only_sensible_addresses() {
         let answer = api.post_as(ADMIN, "/v1/webhooks", json!({ "url": bad })).await;
         assert!(answer.problem(400, "invalid-field").starts_with("url:"), "{bad}");
     }
-    for bad in [json!({ "topics": ["Aeo"] }), json!({ "topics": ["aeo.suspend"] }), json!({ "from": "x" }), json!({ "topics": [""] })] {
+    for bad in [
+        json!({ "topics": ["Aeo"] }),
+        json!({ "topics": ["aeo.suspend"] }),
+        json!({ "from": "x" }),
+        json!({ "topics": [""] }),
+    ] {
         let mut form = good.clone();
         form.as_object_mut().unwrap().extend(bad.as_object().unwrap().clone());
         api.post_as(ADMIN, "/v1/webhooks", form).await.problem(400, "invalid-field");

@@ -41,7 +41,8 @@ impl Vault {
         let (mut batch, mut packer) = (WriteBatch::default(), Packer::new());
         for row in rows.by_ref().take(STEP) {
             let (name, wrapped) = row?;
-            let sealed = match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from) {
+            let sealed = match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from)
+            {
                 Err(error) if error.is_damage() => None,
                 sealed => sealed?,
             };

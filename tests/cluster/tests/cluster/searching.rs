@@ -252,7 +252,8 @@ async fn find_controls(network: &Network) {
         agree(network, [1, node], id, terms(share)).await;
     }
     let result = |day: u8, operators: &[(&str, &str)]| {
-        let operator = |it: &(&str, &str)| json!({ "role": "exporter", "scheme": it.0, "value": it.1 });
+        let operator =
+            |it: &(&str, &str)| json!({ "role": "exporter", "scheme": it.0, "value": it.1 });
         // More words than the index holds of one record.
         let line = |line| json!({ "line": line, "hs": "080390", "description": format!("lot{day}x{line}") });
         json!({

@@ -26,7 +26,11 @@ use crate::{
     proof::{self, ProofParam},
     reading::Reading,
     records::{ChangedSince, RecordQuestion, RecordsPort},
-    routes::{aeo::queries::read_limit, filters::{check_known, check_member, check_range, check_words}, read_time},
+    routes::{
+        aeo::queries::read_limit,
+        filters::{check_known, check_member, check_range, check_words},
+        read_time,
+    },
 };
 
 /// Which records, and which page of them. All that is given must fit.
@@ -238,7 +242,8 @@ impl FindParams {
                     return Err(ApiError::parameter("identifier", cause));
                 }
                 _ => {
-                    let rule = format!("must be one consignment, or up to {MAX_OPERATORS} operators");
+                    let rule =
+                        format!("must be one consignment, or up to {MAX_OPERATORS} operators");
                     return Err(ApiError::parameter("identifier", rule));
                 }
             }
