@@ -102,7 +102,7 @@ class RecordQuestion(TypedDict, total=False):
     reference: str
     """The administration's own."""
     identifier: tuple[str, str]
-    """Of the consignment: `container`, `mrn`, `ucr` or `parcel`, and the number."""
+    """Scheme and number of a consignment (`container`, `mrn`, `ucr`, `parcel`) or an operator (`eori`)."""
     hs: str
     """2, 4 or 6 digits."""
     finding: str
