@@ -91,6 +91,8 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
     await see(page, "<img src=x onerror=alert(1)>");
     assert.equal(await page.locator("main img").count(), 0);
     await inspect(page, "analytics-file");
+    await page.getByRole("link", { name: "Controls of this operator" }).first().click();
+    await see(page, "SAMPLE-1/CR-");
   });
 
   await step("the card leads to the hit rates, which are those of the command line", async () => {

@@ -62,11 +62,21 @@ export async function ok<T>(request: Promise<{ data?: T; error?: unknown; respon
   throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable);
 }
 
+export type Head = { height: number; time_ms: number };
+
+/** The newest block that the node is known to have applied. */
+export let head: Head = { height: 0, time_ms: 0 };
+
+export function advance({ height, time_ms }: { height?: number | null; time_ms?: number | null }): void {
+  head = { height: Math.max(head.height, height ?? 0), time_ms: Math.max(head.time_ms, time_ms ?? 0) };
+}
+
 /** Parameters of a write that waits for its transaction. */
 export const WAIT = { query: { wait: "committed", timeout_ms: 20_000 } } as const;
 
 /** Returns the transaction if it is committed. A write that is still pending is an error: its outcome is unknown. */
 export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["TransactionAnswer"] {
+  advance(transaction);
   if (transaction.status === "committed") return transaction;
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }

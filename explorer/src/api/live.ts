@@ -1,38 +1,104 @@
 /**
  * Keeps pages current. One event stream follows the ledger while the tab is visible.
  *
- * A query whose key starts with a contract's name is refetched after that contract's events; one that starts with
- * `ledger` after any event. Lists use other keys, so that rows do not move under the reader: see `useChanges`.
+ * Every query is out of date after an event that concerns it (`sources.ts`), and when the ledger's time passes midnight
+ * or a deadline in its result. The query is then refetched, or `Outdated` says so. Pages need no code for either.
  */
-import { useEffect, useState } from "react";
-import { baseUrl, queries } from "./client";
+import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
+import { useSyncExternalStore } from "react";
+import { DAY_MS } from "../text";
+import { advance, baseUrl, type Head, head, queries } from "./client";
+import { type LedgerEvent, nextDeadline, sourceOf } from "./sources";
+
+declare module "@tanstack/react-query" {
+  interface Register {
+    queryMeta: {
+      /** Overrides `Source.follows`. */
+      follows?: boolean;
+      /** The query is a list or a search, which has its own `Outdated`. */
+      list?: boolean;
+    };
+  }
+}
 
 /** A burst of events causes one refetch in this period. */
 const BATCH_MS = 500;
 const REOPEN_MS = 3_000;
+/** A row can enter a list without an event: a partner's record arrives late, or a scheduled change takes effect. */
+const LIST_MS = 600_000;
 
-const listeners = new Set<(contract: string) => void>();
-
-/** Refetches the queries that depend on these contracts. */
-export async function refresh(...contracts: string[]): Promise<void> {
-  await queries.invalidateQueries({
-    predicate: ({ queryKey }) => [...contracts, "ledger"].includes(String(queryKey[0])),
-  });
+interface Reading {
+  /** The ledger's head when the last request started. */
+  asked: Head;
+  /** The head when the request for the shown result started. */
+  shown: Head;
+  /** The height of the last event that concerns the query, and the ledger time after which the result is old. */
+  limit: Head;
 }
+
+const cache = queries.getQueryCache();
+const readings = new WeakMap<Query, Reading>();
+const listeners = new Set<() => void>();
+let interrupted = false;
+
+function readingOf(query: Query): Reading {
+  const reading = readings.get(query) ?? { asked: head, shown: head, limit: { height: 0, time_ms: Infinity } };
+  readings.set(query, reading);
+  return reading;
+}
+
+cache.subscribe((change) => {
+  const query = change.query as Query;
+  const reading = readingOf(query);
+  if (change.type !== "updated" || !sourceOf(query)) return;
+  // A further page does not renew the earlier pages.
+  if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) reading.asked = head;
+  if (change.action.type !== "success") return;
+  const { time_ms } = (reading.shown = reading.asked);
+  const endOfDay = time_ms - (time_ms % DAY_MS) + DAY_MS - 1;
+  const aged = query.meta?.list ? time_ms + LIST_MS : Infinity;
+  reading.limit.time_ms = Math.min(endOfDay, aged, nextDeadline(query.state.data, time_ms));
+});
+
+// These pages compare days themselves, so they must render again after midnight although the result is the same.
+for (const key of ["aeo", "agreements"]) queries.setQueryDefaults([key], { notifyOnChangeProps: "all" });
+
+function hasChanged(query: Query, since: "asked" | "shown"): boolean {
+  const { limit, [since]: then } = readingOf(query);
+  const hasPassed = then.time_ms <= limit.time_ms && limit.time_ms < head.time_ms;
+  return query.state.fetchStatus === "idle" && (limit.height > then.height || hasPassed);
+}
+
+const isDue = (query: Query): boolean =>
+  Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
+
+/** Includes a query that follows the ledger, if its refetch has failed. */
+const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !isDue(query);
+
+/** Refetches the queries whose keys start with these contracts' names. */
+export async function refresh(...contracts: string[]): Promise<void> {
+  await queries.invalidateQueries({ predicate: ({ queryKey }) => contracts.includes(String(queryKey[0])) });
+}
+
+/** Reads the page's lists again, each from its first page. */
+export const refreshLists = (): Promise<void> => queries.resetQueries({ predicate: (it) => Boolean(it.meta?.list) });
+
+/** Refetches what may be out of date. The old results stay meanwhile, so that forms keep their input. */
+export const refreshPage = (): Promise<void> =>
+  queries.invalidateQueries({ predicate: (it) => (interrupted ? Boolean(sourceOf(it)) : isOutdated(it)) });
 
 /** Follows the events after `height` until the returned function is called. */
 export function follow(height: number): () => void {
-  let [from, seen] = [String(height + 1), ""];
+  let [from, lastOpen] = [String(height + 1), Date.now()];
   let stream: EventSource | undefined;
-  const changed = new Set<string>();
 
   function receive({ data, lastEventId }: MessageEvent<string>): void {
-    // `from` is inclusive, so a reopened stream repeats one event.
-    if (lastEventId === seen) return;
-    from = seen = lastEventId;
-    const { contract } = JSON.parse(data) as { contract: string };
-    for (const listener of listeners) listener(contract);
-    changed.add(contract);
+    from = lastEventId;
+    const event = JSON.parse(data) as LedgerEvent;
+    advance(event);
+    for (const query of cache.getAll()) {
+      if (sourceOf(query)?.concerns(event, query)) readingOf(query).limit.height = event.height;
+    }
   }
   function adjust(): void {
     if (document.hidden) stream?.close();
@@ -43,8 +109,10 @@ export function follow(height: number): () => void {
   }
   const reopening = setInterval(adjust, REOPEN_MS);
   const batching = setInterval(() => {
-    if (changed.size > 0) void refresh(...changed);
-    changed.clear();
+    if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpen = Date.now();
+    interrupted = Date.now() - lastOpen > REOPEN_MS;
+    void queries.invalidateQueries({ predicate: isDue });
+    for (const listener of listeners) listener();
   }, BATCH_MS);
   document.addEventListener("visibilitychange", adjust);
   adjust();
@@ -56,15 +124,16 @@ export function follow(height: number): () => void {
   };
 }
 
-/** Counts the events of a contract (`ledger`: of all) since the component appeared or the count was reset. */
-export function useChanges(contract: string | undefined): [count: number, reset: () => void] {
-  const [count, setCount] = useState(0);
-  useEffect(() => {
-    const listener = (changed: string): void => {
-      if (contract === changed || contract === "ledger") setCount((before) => before + 1);
-    };
-    listeners.add(listener);
-    return () => void listeners.delete(listener);
-  }, [contract]);
-  return [count, () => setCount(0)];
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+/** Says why one list, or else the rest of the page, may be out of date. */
+export function useOutdated(list?: QueryKey): "interrupted" | "outdatedList" | "outdatedPage" | false {
+  return useSyncExternalStore(subscribe, () => {
+    const outdated = cache.getAll().filter(isOutdated);
+    if (list) return outdated.some((it) => it.queryHash === hashKey(list)) && "outdatedList";
+    return interrupted ? "interrupted" : outdated.some((it) => !it.meta?.list) && "outdatedPage";
+  });
 }

@@ -1,7 +1,7 @@
 /** Chooses between the login page and the application, and asks for a new login when the session ends. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useMemo, useState } from "react";
-import { api, ApiError, ok, queries } from "../api/client";
+import { advance, api, ApiError, ok, queries } from "../api/client";
 import { GOVERNANCE } from "../api/governance";
 import { follow } from "../api/live";
 import { type Session, SessionContext } from "../api/session";
@@ -16,6 +16,7 @@ async function loadSession(): Promise<{ session: Session; height: number } | nul
   try {
     const account = await ok(api.GET("/v1/session"));
     const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
+    advance(status);
     const can: Session["can"] = (...roles) => roles.some((role) => account.roles.includes(role));
     return {
       session: { account, members, former: [], can, member: status.member, genesis: status.channel },

@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Component, type ReactElement, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
-import { api, ApiError, channel, ok, queries } from "../api/client";
+import { advance, api, ApiError, channel, ok, queries } from "../api/client";
 import { useSession } from "../api/session";
 import { Ring } from "../proof/Ring";
 import { useText } from "../text";
@@ -10,6 +10,7 @@ import { ErrorNote, Loading } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { NotFound, Page } from "../ui/layout";
 import { useMembers } from "../ui/marks";
+import { Outdated } from "../ui/Outdated";
 import { Account } from "./Account";
 import { messages } from "./messages";
 import { SectionPage } from "./SectionPage";
@@ -29,6 +30,7 @@ function useConnection(): "ready" | "degraded" | "offline" {
     async queryFn() {
       const who = await ok(api.GET("/v1/session"));
       if (who.name !== account.name) location.reload();
+      advance(await ok(api.GET("/v1/status")));
       return (await api.GET("/readyz")).response.ok;
     },
   });
@@ -103,6 +105,7 @@ export function Frame(): ReactElement {
             )}
           </Suspense>
         </Boundary>
+        {connection !== "offline" && <Outdated />}
       </main>
       {open === "account" && <Account onClose={() => setOpen(undefined)} />}
     </div>
@@ -130,7 +133,9 @@ function SearchBox(): ReactElement {
       className={css.search}
       onSubmit={(event) => {
         event.preventDefault();
-        navigate(`/search?${new URLSearchParams({ q: input.current?.value.trim() ?? "" })}`);
+        const q = input.current?.value.trim() ?? "";
+        void queries.resetQueries({ queryKey: ["search", q] });
+        navigate(`/search?${new URLSearchParams({ q })}`);
         input.current?.blur();
       }}
     >

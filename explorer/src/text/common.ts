@@ -21,12 +21,25 @@ export const common = {
   working: ["Working…", "Procesando…", "Processando…", "En cours…"],
   retry: ["Try again", "Reintentar", "Tentar de novo", "Réessayer"],
   more: ["Show more", "Mostrar más", "Mostrar mais", "Afficher plus"],
-  changes: [
-    "{count, plural, one {# change} other {# changes}} on the ledger. Refresh",
-    "{count, plural, one {# cambio} other {# cambios}} en el libro mayor. Actualizar",
-    "{count, plural, one {# alteração} other {# alterações}} no livro-razão. Atualizar",
-    "{count, plural, one {# modification} other {# modifications}} dans le registre. Actualiser",
+  outdatedList: [
+    "This list may be out of date.",
+    "Esta lista puede estar desactualizada.",
+    "Esta lista pode estar desatualizada.",
+    "Cette liste peut être périmée.",
   ],
+  outdatedPage: [
+    "This page may be out of date.",
+    "Esta página puede estar desactualizada.",
+    "Esta página pode estar desatualizada.",
+    "Cette page peut être périmée.",
+  ],
+  interrupted: [
+    "Live updates are interrupted, so this page may be out of date.",
+    "La actualización automática está interrumpida, por lo que esta página puede estar desactualizada.",
+    "A atualização automática foi interrompida, e esta página pode estar desatualizada.",
+    "La mise à jour automatique est interrompue ; cette page peut être périmée.",
+  ],
+  refresh: ["Refresh", "Actualizar", "Atualizar", "Actualiser"],
   exportCsv: [
     "Export {count, plural, one {this row} other {these # rows}} (CSV)",
     "Exportar {count, plural, one {esta fila} other {estas # filas}} (CSV)",

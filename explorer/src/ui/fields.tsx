@@ -1,6 +1,7 @@
 /** Buttons and form fields. They are native controls, so that keyboards and screen readers work as users expect. */
 import { type ComponentProps, type ReactElement, type ReactNode, useId, useState } from "react";
 import { Link } from "wouter";
+import { refreshLists } from "../api/live";
 import { useText } from "../text";
 import { common } from "../text/common";
 import css from "./ui.module.css";
@@ -89,7 +90,12 @@ export function DayInput({
 }
 
 /** Takes effect on Enter or when it loses the focus, because every search is audited. */
-export function TextFilter(props: { label: string; value: string; onChange: (value: string) => void }): ReactElement {
+export function TextFilter(props: {
+  label: string;
+  placeholder?: string;
+  value: string;
+  onChange: (value: string) => void;
+}): ReactElement {
   const [typed, setTyped] = useState<string>();
   function apply(): void {
     if (typed !== undefined) props.onChange(typed.trim());
@@ -98,11 +104,16 @@ export function TextFilter(props: { label: string; value: string; onChange: (val
   return (
     <Input
       label={props.label}
+      placeholder={props.placeholder}
       enterKeyHint="search"
       value={typed ?? props.value}
       onChange={setTyped}
       onBlur={apply}
-      onKeyDown={({ key }) => key === "Enter" && apply()}
+      onKeyDown={({ key }) => {
+        if (key !== "Enter") return;
+        if ((typed?.trim() ?? props.value) === props.value) void refreshLists();
+        apply();
+      }}
     />
   );
 }

@@ -1,14 +1,13 @@
 /** Tables, and lists that follow the API's cursors. */
 import { type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
-import { queries } from "../api/client";
-import { useChanges } from "../api/live";
 import { useText } from "../text";
 import { common } from "../text/common";
 import { Empty, Loaded } from "./feedback";
 import { Button } from "./fields";
 import { type Cell, csv, download } from "./files";
 import { Actions } from "./layout";
+import { Outdated } from "./Outdated";
 import css from "./ui.module.css";
 
 export interface Column<T> {
@@ -92,20 +91,18 @@ interface ListProps<T> extends TableProps<T> {
   /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
   queryKey: QueryKey;
   load: (cursor: string | undefined) => Promise<Rows<T>>;
-  /** The contract (or `ledger`) whose events offer a refresh. */
-  contract?: string;
   /** Name of the CSV file, without its extension. */
   exportAs?: string;
 }
 
-export function List<T>({ queryKey, load, contract, exportAs, ...table }: ListProps<T>): ReactElement {
+export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): ReactElement {
   const c = useText(common);
-  const [changes, reset] = useChanges(contract);
   const query = useInfiniteQuery({
     queryKey,
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page: Rows<T>) => page.next,
     gcTime: 0,
+    meta: { list: true },
     async queryFn({ pageParam }) {
       let page = await load(pageParam);
       for (let skipped = 0; page.rows.length === 0 && page.next && skipped < MAX_EMPTY_PAGES; skipped++)
@@ -119,19 +116,9 @@ export function List<T>({ queryKey, load, contract, exportAs, ...table }: ListPr
     const lines = [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.text?.(row)))];
     download(`${exportAs}.csv`, csv(lines), "text/csv");
   }
-  function refresh(): void {
-    reset();
-    void queries.resetQueries({ queryKey });
-  }
   return (
     <div className={css.section}>
-      {changes > 0 && (
-        <Actions>
-          <Button kind="link" onClick={refresh}>
-            {c("changes", { count: changes })}
-          </Button>
-        </Actions>
-      )}
+      <Outdated list={queryKey} />
       <Loaded query={query}>{() => (rows.length > 0 || !query.hasNextPage) && <Table {...table} rows={rows} />}</Loaded>
       <Actions>
         {query.hasNextPage && (

@@ -2,12 +2,10 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
-import { useChanges } from "../../api/live";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
-import { Actions, Section, Stack } from "../../ui/layout";
+import { Section, Stack } from "../../ui/layout";
 import { Hash, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
@@ -30,38 +28,17 @@ import { messages } from "./messages";
 export function Models(): ReactElement {
   const [t, query] = [useText(messages), useQuery(MODELS)];
   return (
-    <>
-      <Refresh onRefresh={query.refetch} />
-      <Loaded query={query}>
-        {(models) => (
-          <>
-            {models.some(isRiskModel) ? <ModelTable models={models.filter(isRiskModel)} /> : <NoModels />}
-            <p>
-              <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
-            </p>
-            {models.some(isClassifier) && <Classifiers models={models.filter(isClassifier)} />}
-          </>
-        )}
-      </Loaded>
-    </>
-  );
-}
-
-/** Offers to read the cards again after a model has changed. Cards are records, so they are not refetched unasked. */
-function Refresh({ onRefresh }: { onRefresh: () => unknown }): ReactElement | false {
-  const [c, [count, reset]] = [useText(common), useChanges("models")];
-  function refresh(): void {
-    reset();
-    onRefresh();
-  }
-  return (
-    count > 0 && (
-      <Actions>
-        <Button kind="link" onClick={refresh}>
-          {c("changes", { count })}
-        </Button>
-      </Actions>
-    )
+    <Loaded query={query}>
+      {(models) => (
+        <>
+          {models.some(isRiskModel) ? <ModelTable models={models.filter(isRiskModel)} /> : <NoModels />}
+          <p>
+            <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
+          </p>
+          {models.some(isClassifier) && <Classifiers models={models.filter(isClassifier)} />}
+        </>
+      )}
+    </Loaded>
   );
 }
 

@@ -1,5 +1,6 @@
 /** The scores of a request with their reasons, and the declarations that the node refused. */
 import type { ReactElement } from "react";
+import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
@@ -9,7 +10,9 @@ import { csv, download } from "../../ui/files";
 import { Actions, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
+import { type Json, listAt, textAt } from "../controls/json";
 import { irregularities as irregularityTypes } from "../controls/text/irregularities";
+import { links } from "../controls/text/links";
 import css from "./analytics.module.css";
 import { useFigures } from "./card";
 import { messages } from "./messages";
@@ -40,20 +43,30 @@ function useReason(): (reason: Reason) => string {
       : reason.text;
 }
 
-function Reasons({ of }: { of: Reason[] }): ReactElement {
-  const [t, sentence] = [useText(messages), useReason()];
+/** Returns the address of the controls of a reason's operator, which is the first one with its role. */
+function controlsOf({ feature, controls }: Reason, declaration?: Json): string | undefined {
+  const named = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
+  if (!named || controls === 0) return undefined;
+  return `/controls?${new URLSearchParams({ operator: `${textAt(named, "/scheme")} ${textAt(named, "/value")}` })}`;
+}
+
+function Reasons({ of, declaration }: { of: Reason[]; declaration?: Json }): ReactElement {
+  const [t, l, sentence] = [useText(messages), useText(links), useReason()];
   if (of.length === 0) return <p>{t("noReasons")}</p>;
   return (
     <ul className={css.reasons}>
       {of.map((reason) => {
         const raises = reason.contribution > 0;
         const effect = t(raises ? "raises" : "lowers");
+        const href = controlsOf(reason, declaration);
         return (
           <li key={reason.feature} data-tone={raises ? "ended" : "valid"}>
             <span role="img" aria-label={effect} title={effect}>
               {raises ? "▲" : "▼"}
             </span>
-            {sentence(reason)}
+            <div>
+              {sentence(reason)} {href && <Link href={href}>{l("ofOperator")}</Link>}
+            </div>
           </li>
         );
       })}
@@ -63,9 +76,11 @@ function Reasons({ of }: { of: Reason[] }): ReactElement {
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "nearest" });
 
-export function Scores({ of }: { of: Schemas["ScoresAnswer"] }): ReactElement {
+export function Scores({ of, declarations }: { of: Schemas["ScoresAnswer"]; declarations: Json[] }): ReactElement {
   const [t, c, { decimal }, sentence] = [useText(messages), useText(common), useFigures(), useReason()];
-  const scored = of.scores.flatMap(({ score, ...it }) => (typeof score === "number" ? [{ ...it, score }] : []));
+  const scored = of.scores.flatMap(({ score, ...it }, at) =>
+    typeof score === "number" ? [{ ...it, score, declaration: declarations[at] }] : [],
+  );
   scored.sort((a, b) => b.score - a.score);
   const faults = of.scores.flatMap((it, at) => it.faults?.map((fault) => ({ ...fault, position: at + 1 })) ?? []);
   const only = of.scores.length === 1 ? scored[0] : undefined;
@@ -115,7 +130,7 @@ export function Scores({ of }: { of: Schemas["ScoresAnswer"] }): ReactElement {
             {only ? (
               <>
                 {only.line !== 1 && <p>{t("lineIs", { line: only.line ?? 1 })}</p>}
-                <Reasons of={only.reasons} />
+                <Reasons of={only.reasons} declaration={only.declaration} />
               </>
             ) : (
               <Table
@@ -134,7 +149,7 @@ export function Scores({ of }: { of: Schemas["ScoresAnswer"] }): ReactElement {
                   },
                   { title: t("score"), numeric: true, text: (it) => decimal(it.score) },
                   { title: t("line"), numeric: true, text: (it) => it.line },
-                  { title: t("reasons"), cell: (it) => <Reasons of={it.reasons} /> },
+                  { title: t("reasons"), cell: (it) => <Reasons of={it.reasons} declaration={it.declaration} /> },
                 ]}
               />
             )}

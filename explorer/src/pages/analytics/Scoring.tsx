@@ -7,6 +7,7 @@ import { Loaded } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
+import type { Json } from "../controls/json";
 import css from "./analytics.module.css";
 import { isRiskModel, type Model, MODELS } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
@@ -30,7 +31,7 @@ export function Scoring(): ReactElement {
 function Scorer({ models }: { models: Model[] }): ReactElement {
   const t = useText(messages);
   const filters = useFilters("model", "input");
-  const [scores, setScores] = useState<Schemas["ScoresAnswer"]>();
+  const [scores, setScores] = useState<{ of: Schemas["ScoresAnswer"]; declarations: Json[] }>();
   const chosen =
     models.find((it) => it.card.reference === filters.value.model) ??
     models.find((it) => it.status === "active") ??
@@ -42,7 +43,8 @@ function Scorer({ models }: { models: Model[] }): ReactElement {
     // Earlier scores must not appear beside the error of a later input.
     setScores(undefined);
     const body = { declarations: (await read()) as never[] };
-    setScores(await ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body })));
+    const of = await ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body }));
+    setScores({ of, ...body });
   }
   return (
     <>
@@ -71,7 +73,7 @@ function Scorer({ models }: { models: Model[] }): ReactElement {
           <small>{t("notStored")}</small>
         </Stack>
       </div>
-      {scores && <Scores of={scores} />}
+      {scores && <Scores {...scores} />}
     </>
   );
 }

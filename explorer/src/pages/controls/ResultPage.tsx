@@ -17,13 +17,14 @@ import { type JsonObject, listAt, textAt } from "./json";
 import { messages } from "./messages";
 import { OwnerActions } from "./OwnerActions";
 import { documentOf, factsOf, type Id, type Result, RESULTS, toneOf, type, useResult } from "./records";
+import { SameConsignment } from "./SameConsignment";
 import { fieldsOf, isRequired } from "./schema";
 import { useWords } from "./words";
 
 export function ResultPage(id: Id): ReactElement {
   const [t, format, { member }] = [useText(messages), useFormat(), useSession()];
   const version = Number(useFilters("version").value.version) || undefined;
-  const query = useResult(id, version);
+  const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
   const [reference, controlled] = [textAt(document, "/reference"), textAt(document, "/controlled")];
   const when = query.data && (controlled ? format.day(controlled) : format.month(factsOf(query.data).month));
@@ -42,6 +43,7 @@ export function ResultPage(id: Id): ReactElement {
               {id.member === member && <OwnerActions result={result} current={!version} />}
             </Stack>
             {document && <Shared document={document} result={result} />}
+            <SameConsignment type="reference-data" identifiers={listAt(document, "/identifiers")} at={controlled} />
             {(version || result.version > 1) && (
               <Versions subject={RESULTS} record={result} change={(it) => <Changes of={it} />} />
             )}

@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
 import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
 import { Button, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions } from "../../ui/layout";
 import { Day, Member, Status, useMembers } from "../../ui/marks";
@@ -13,13 +14,15 @@ import css from "./controls.module.css";
 import { messages } from "./messages";
 import { factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
 import { CATEGORIES } from "./schema";
+import { links } from "./text/links";
 import { useWords } from "./words";
 
-const FILTERS = ["text", "identifier", "hs", "member", "finding", "category", "from", "until"] as const;
+const FILTERS = ["text", "identifier", "operator", "hs", "member", "finding", "category", "from", "until"] as const;
 const PAGE = 50;
 
 /** Adds the scheme that an identifier's shape implies. */
 function withScheme(typed: string): string {
+  if (/^(container|mrn|ucr|parcel)[ :]/i.test(typed)) return typed;
   const value = typed.replace(/[\s./-]/g, "").toUpperCase();
   const shapes = {
     container: /^[A-Z]{3}[UJZ]\d{7}$/,
@@ -30,23 +33,23 @@ function withScheme(typed: string): string {
 }
 
 export function Results(): ReactElement {
-  const [t, c, members, words] = [useText(messages), useText(common), useMembers(), useWords()];
+  const [t, c, l, members] = [useText(messages), useText(common), useText(links), useMembers()];
   const filters = useFilters(...FILTERS);
-  const { identifier, hs } = filters.value;
-  const query = { ...filters.value, identifier: identifier && withScheme(identifier), hs: hs?.replace(/[\s.]/g, "") };
+  const { identifier, operator, hs, ...others } = filters.value;
+  const query = {
+    ...others,
+    identifier: operator ?? (identifier && withScheme(identifier)),
+    hs: hs?.replace(/[\s.]/g, ""),
+  };
   const filtered = Object.keys(filters.value).length > 0;
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
-  const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
-  const categories = (it: Result): string =>
-    factsOf(it)
-      .categories.map((code) => t.code("category", code))
-      .join(", ");
   return (
     <>
       <div className={css.filters} role="search" aria-label={t("title")}>
         <TextFilter label={t("words")} {...filters.bind("text")} />
         <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
+        <TextFilter label={l("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
         <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
         <Select
           label={c("administration")}
@@ -76,39 +79,61 @@ export function Results(): ReactElement {
           </Button>
         </Actions>
       )}
-      <List<Result>
-        label={t("results")}
-        queryKey={["controls", "list", query]}
-        contract="control-results"
-        exportAs="control-results"
-        empty={t(filtered ? "noMatches" : "noResults")}
-        load={async (cursor) => {
-          const params = { path: { type }, query: { ...query, cursor, limit: PAGE, outline: true } };
-          const page = await ok(api.GET("/v1/records/{type}", { params }));
-          return { rows: page.records, next: page.next };
-        }}
-        columns={[
-          {
-            title: t("field.reference"),
-            text: (it) => it.reference ?? it.id,
-            cell: (it) => (
-              <Link className={css.reference} href={pathOf(it)}>
-                {it.reference ?? `${it.id.slice(0, 8)}…`}
-              </Link>
-            ),
-          },
-          { title: t("day"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
-          { title: c("administration"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
-          { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
-          { title: t("category"), text: categories },
-          {
-            title: t("hsChapter"),
-            text: (it) => factsOf(it).chapter || undefined,
-            cell: (it) =>
-              factsOf(it).chapter > 0 && <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>,
-          },
-        ]}
-      />
+      {identifier && operator ? (
+        <Note tone="ended">{l("notBoth")}</Note>
+      ) : (
+        <ResultList query={query} empty={t(filtered ? "noMatches" : "noResults")} />
+      )}
+      {operator && <small>{l("anyRole")}</small>}
     </>
+  );
+}
+
+export function ResultList({
+  query,
+  empty,
+}: {
+  query: { identifier?: string; limit?: number };
+  empty: string;
+}): ReactElement {
+  const [t, c, words] = [useText(messages), useText(common), useWords()];
+  const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
+  const categories = (it: Result): string =>
+    factsOf(it)
+      .categories.map((code) => t.code("category", code))
+      .join(", ");
+  return (
+    <List<Result>
+      label={t("results")}
+      queryKey={["controls", "list", query]}
+      exportAs="control-results"
+      empty={empty}
+      load={async (cursor) => {
+        const params = { path: { type }, query: { limit: PAGE, ...query, cursor, outline: true } };
+        const page = await ok(api.GET("/v1/records/{type}", { params }));
+        return { rows: page.records, next: page.next };
+      }}
+      columns={[
+        {
+          title: t("field.reference"),
+          text: (it) => it.reference ?? it.id,
+          cell: (it) => (
+            <Link className={css.reference} href={pathOf(it)}>
+              {it.reference ?? `${it.id.slice(0, 8)}…`}
+            </Link>
+          ),
+        },
+        { title: t("day"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
+        { title: c("administration"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
+        { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
+        { title: t("category"), text: categories },
+        {
+          title: t("hsChapter"),
+          text: (it) => factsOf(it).chapter || undefined,
+          cell: (it) =>
+            factsOf(it).chapter > 0 && <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>,
+        },
+      ]}
+    />
   );
 }

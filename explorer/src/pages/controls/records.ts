@@ -22,13 +22,19 @@ const TONES: Record<string, Tone> = { conforming: "valid", minor: "suspended", d
 export const toneOf = (result: Result): Tone =>
   (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
 
-/** Reads one version, by default the newest. Each read is reported to the owner, so ledger events do not repeat it. */
-export function useResult({ member, id }: Id, version?: number): UseQueryResult<Result> {
+const [ARRIVAL_MS, MAX_READS] = [2_000, 10];
+
+/** Reads one version, by default the newest. With `follows`, a change of this result repeats the read. */
+export function useResult({ member, id }: Id, version?: number, follows = false): UseQueryResult<Result> {
   return useQuery({
     queryKey: ["controls", "result", member, id, version],
     queryFn: () =>
       ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } })),
     gcTime: 0,
+    meta: { follows },
+    // A partner's new version arrives shortly after its event. A response without content is not reported as a read.
+    refetchInterval: ({ state: { data, dataUpdateCount } }) =>
+      Boolean(data && !data.record && !data.withdrawn && dataUpdateCount < MAX_READS) && ARRIVAL_MS,
   });
 }
 

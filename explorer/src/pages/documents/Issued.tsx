@@ -41,7 +41,6 @@ export function Issued(): ReactElement {
       <List<Schemas["DocumentView"]>
         label={t("document")}
         queryKey={["issued-documents", query]}
-        contract="documents"
         exportAs="documents"
         empty={t("none")}
         load={async (cursor) => {

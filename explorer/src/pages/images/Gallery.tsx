@@ -3,13 +3,13 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
-import { useChanges } from "../../api/live";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Button, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions, Stack } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
+import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import css from "./images.module.css";
 import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
@@ -23,9 +23,10 @@ export function Gallery(): ReactElement {
   const [t, c] = [useText(messages), useText(common)];
   const filters = useFilters(...FILTERS, "cursor");
   const { cursor, ...selection } = filters.value;
-  const [changes, reset] = useChanges("reference-data");
+  const queryKey = ["library", "scans", filters.value];
   const query = useQuery({
-    queryKey: ["library", "scans", filters.value],
+    queryKey,
+    meta: { list: true },
     // The node checks the values, which come from the address.
     queryFn: () =>
       ok(api.GET("/v1/library/scans", { params: { query: { ...(filters.value as object), limit: PAGE } } })),
@@ -33,10 +34,6 @@ export function Gallery(): ReactElement {
     gcTime: 0,
   });
   useEffect(() => void scrollTo(0, 0), [cursor]);
-  function refresh(): void {
-    reset();
-    void query.refetch();
-  }
   const filtered = Object.keys(selection).length > 0;
   return (
     <Stack>
@@ -47,12 +44,8 @@ export function Gallery(): ReactElement {
         </p>
         <small>{t("viewsReported")}</small>
         {filtered && <Link href="/images">{t("clearFilters")}</Link>}
-        {changes > 0 && (
-          <Button kind="link" onClick={refresh}>
-            {c("changes", { count: changes })}
-          </Button>
-        )}
       </Actions>
+      <Outdated list={queryKey} />
       <Loaded query={query}>
         {({ scans, indexing }) => (
           <>

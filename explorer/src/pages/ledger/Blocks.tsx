@@ -38,7 +38,6 @@ export function Blocks(): ReactElement {
     <List<Summary>
       label={t("blocks")}
       queryKey={["blocks"]}
-      contract="ledger"
       empty={t("noBlocks")}
       load={loadBlocks}
       columns={[

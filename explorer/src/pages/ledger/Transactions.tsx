@@ -55,7 +55,6 @@ export function Transactions(): ReactElement {
       <List<Listed>
         label={t("transactions")}
         queryKey={["transactions", query]}
-        contract="ledger"
         exportAs="transactions"
         empty={t("noTransactions")}
         load={async (cursor) => {

@@ -45,14 +45,13 @@ export function AuthorizationList({ filters, empty }: { filters: Filters; empty:
     <List<Schemas["StandingAnswer"]>
       label={t("authorizations")}
       queryKey={["authorizations", filters]}
-      contract="aeo"
       exportAs="authorizations"
       empty={empty}
       load={async (cursor) => {
         const page = await ok(
-          api.GET("/v1/aeo/authorizations", { params: { query: { ...filters, names: true, cursor } } }),
+          api.GET("/v1/aeo/authorizations", { params: { query: { ...filters, names: true, changes: true, cursor } } }),
         );
-        return { rows: page.authorizations, next: page.next };
+        return { rows: page.authorizations, next: page.next, changes_ms: page.changes_ms };
       }}
       columns={[
         {

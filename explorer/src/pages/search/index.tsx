@@ -9,6 +9,7 @@ import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Page, Section } from "../../ui/layout";
 import { Member } from "../../ui/marks";
+import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { messages as operatorMessages } from "../operators/messages";
@@ -22,9 +23,16 @@ export default function Search(): ReactElement {
   const t = useText(messages);
   const { q = "" } = useFilters("q").value;
   const enabled = /^(\d|.{2,})$/s.test(q);
-  const query = useQuery({ queryKey: ["search", q], queryFn: () => search(q), enabled, gcTime: 0 });
+  const query = useQuery({
+    queryKey: ["search", q],
+    queryFn: () => search(q),
+    enabled,
+    gcTime: 0,
+    meta: { list: true },
+  });
   return (
     <Page key={q} title={t("title", { q })}>
+      <Outdated list={["search", q]} />
       {enabled ? <Loaded query={query}>{(found) => <Results found={found} />}</Loaded> : <Empty>{t("short")}</Empty>}
     </Page>
   );
@@ -46,7 +54,7 @@ function Results({ found }: { found: Found }): ReactElement {
   return (
     <>
       {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
-      {found.operators.length + others.length === 0 && <Empty>{t("nothing")}</Empty>}
+      {found.operators.length + others.length === 0 && !found.indexing && <Empty>{t("nothing")}</Empty>}
       {found.operators.length > 0 && (
         <Section title={t("operators")}>
           <Table

@@ -29,7 +29,6 @@ function Overview(): ReactElement {
       <List<Schemas["TableView"]>
         label={t("title")}
         queryKey={["table-list"]}
-        contract="reference-tables"
         empty={t("none")}
         load={async (cursor) => {
           const page = await ok(api.GET("/v1/tables", { params: { query: { cursor } } }));

@@ -43,7 +43,6 @@ export function Latest(): ReactElement {
       <List<Change>
         label={c("transaction")}
         queryKey={["latest"]}
-        contract="ledger"
         empty={t("noChanges")}
         load={load}
         columns={[

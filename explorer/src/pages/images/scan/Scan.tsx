@@ -7,6 +7,7 @@ import { Button } from "../../../ui/fields";
 import { Columns, Page, Stack } from "../../../ui/layout";
 import { useMembers, Verdict } from "../../../ui/marks";
 import { useFilters } from "../../../ui/state";
+import { SameConsignment } from "../../controls/SameConsignment";
 import { Holders, Versions } from "../../records/History";
 import { Notices } from "../../records/Notices";
 import { Provenance } from "../../records/Provenance";
@@ -155,6 +156,11 @@ function Register({ scan, children }: { scan: ScanData; children?: ReactNode }):
     <Columns margin={<Provenance {...shown} limits={t("proofLimits")} author={scan.content?.author} />}>
       {children}
       <Details scan={scan} />
+      <SameConsignment
+        type="control-result"
+        identifiers={scan.content?.identifiers ?? []}
+        at={scan.content?.captured}
+      />
       {(!scan.review || scan.record.version > 1) && <Versions {...shown} change={change} />}
       {scan.record.member === member && <Holders {...shown} />}
     </Columns>

@@ -45,7 +45,7 @@ export interface Content {
   place?: string;
   images?: View[];
   device?: { maker?: string; model?: string };
-  identifiers?: { value?: string }[];
+  identifiers?: { scheme?: string; value?: string }[];
   goods?: { declared?: Goods; found?: Goods; irregularities?: string[]; concealment?: string; confirmed?: string };
   taxonomy?: { table: string; version: string };
   annotations?: Annotation[];

@@ -1,0 +1,95 @@
+/**
+ * What makes a query out of date, by the start of its key. A key that is not listed gets the safe default: after any
+ * event, the page says that it is out of date.
+ */
+import type { Query } from "@tanstack/react-query";
+import type { Schemas } from "./client";
+
+export type LedgerEvent = Schemas["EventData"];
+type Concerns = (event: LedgerEvent, query: Query) => boolean;
+
+export interface Source {
+  concerns: Concerns;
+  /** Whether the query is refetched unasked. Not for a list whose rows would move, or for reads of many records. */
+  follows?: boolean;
+}
+
+const any: Concerns = () => true;
+
+/** A proposal can remove a member, which ends its arrangements and agreements. */
+const events =
+  (...contracts: string[]): Concerns =>
+  ({ contract, topic }) =>
+    contracts.includes(contract) || topic === "governance.proposal";
+
+const changesSharing = ({ contract, topic }: LedgerEvent): boolean =>
+  contract === "agreements" && !/\.(proposed|initialled|destroyed)$/.test(topic);
+
+/** Private records also depend on the agreements. A key with a record's id ignores other records. */
+const records =
+  (...contracts: string[]): Concerns =>
+  (event, query) => {
+    const id = query.queryKey.find((it) => typeof it === "string" && /^[0-9a-f]{32}$/.test(it));
+    if (id && event.record) return id === event.record.id;
+    return events(...contracts)(event, query) || changesSharing(event);
+  };
+
+/** An operator's name depends on its record and on its consent. */
+const details: Concerns = (event, query) => {
+  const shown = (query.state.data as Schemas["NumberAnswer"] | undefined)?.authorization;
+  if (event.member !== (shown?.member ?? event.member)) return changesSharing(event);
+  if (event.record?.type === "aeo") return !shown?.details || shown.details.record === event.record.id;
+  const changed = event.transition?.authorization;
+  return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
+};
+
+const SOURCES: Record<string, Source> = {
+  aeo: { concerns: events("aeo"), follows: true },
+  agreements: { concerns: events("agreements"), follows: true },
+  documents: { concerns: events("documents"), follows: true },
+  governance: { concerns: events("governance"), follows: true },
+  grants: { concerns: events(), follows: true },
+  "reference-tables": { concerns: events("reference-tables"), follows: true },
+  "label-tables": { concerns: events("reference-tables") },
+  "tables/labels": { concerns: events("reference-tables"), follows: true },
+  "control-results": { concerns: records("control-results"), follows: true },
+  "reference-data": { concerns: records("reference-data"), follows: true },
+  "controls/holders": { concerns: records("agreements"), follows: true },
+  "library/holders": { concerns: records("agreements"), follows: true },
+  "controls/versions": { concerns: records(), follows: true },
+  candidates: { concerns: events("models"), follows: true },
+  authorizations: { concerns: records("aeo", "aeo-details") },
+  cards: { concerns: events("models") },
+  controls: { concerns: records("control-results") },
+  details: { concerns: details },
+  "issued-documents": { concerns: records("documents", "document-details") },
+  library: { concerns: records("reference-data") },
+  "table-list": { concerns: events("reference-tables") },
+};
+
+/** Queries that poll, or whose results never change or are not on the ledger. */
+const UNRELATED = new Set([
+  ...["connection", "exchange", "nodes", "webhooks"],
+  ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
+  ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
+  ...["controls/has-proposals", "library/has-proposals", "library/choices"],
+]);
+
+export function sourceOf({ queryKey: [first, second] }: Query): Source | undefined {
+  const [short, long] = [String(first), `${String(first)}/${String(second)}`];
+  if (UNRELATED.has(short) || UNRELATED.has(long)) return undefined;
+  return SOURCES[long] ?? SOURCES[short] ?? { concerns: any };
+}
+
+const DEADLINE = /^(changes|effective|expires|not_before|valid_from|\w*until)_ms$/;
+
+/** Returns the first time from `since` on at which a response says that something starts or ends. */
+export function nextDeadline(data: unknown, since: number): number {
+  if (typeof data !== "object" || !data || ArrayBuffer.isView(data)) return Infinity;
+  return Object.entries(data).reduce((first, [name, value]: [string, unknown]) => {
+    // Beside `known_ms`, `effective_ms` is the time of the query itself.
+    const ahead = typeof value === "number" && value >= since && DEADLINE.test(name);
+    const counts = ahead && !(name === "effective_ms" && "known_ms" in data);
+    return Math.min(first, counts ? value : nextDeadline(value, since));
+  }, Infinity);
+}

@@ -1,0 +1,38 @@
+/** The control results that name an operator by any of its identifiers. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { useSession } from "../../api/session";
+import { recordPath } from "../../shell/sections";
+import { useText } from "../../text";
+import { Empty } from "../../ui/feedback";
+import { Section } from "../../ui/layout";
+import { type } from "./records";
+import { ResultList } from "./Results";
+import { links } from "./text/links";
+
+export function OperatorResults({
+  of,
+}: {
+  of: ({ scheme: string; value: string } | null | undefined)[];
+}): ReactElement | null {
+  const [t, session] = [useText(links), useSession()];
+  if (!recordPath(session, { type, member: "", id: "" })) return null;
+  const operator = [...new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])))].join(",");
+  return (
+    <Section title={t("ofOperator")}>
+      {operator ? (
+        <>
+          <ResultList query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
+          <small>
+            {t("anyRole")}{" "}
+            <Link href={`/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`}>
+              {t("discrepancies")}
+            </Link>
+          </small>
+        </>
+      ) : (
+        <Empty>{t("unidentified")}</Empty>
+      )}
+    </Section>
+  );
+}
