@@ -7,9 +7,10 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     aeo::Date,
+    cbor,
     documents::{
-        Document, DocumentKind, Issue, ItemQuantity, Move, Moved, Movement, Stock,
-        carnet::ON_ITS_WAY,
+        CancelMovement, Document, DocumentKind, Issue, ItemQuantity, Move, MoveWithVoucher, Moved,
+        Movement, MovementNote, Stock, carnet::ON_ITS_WAY,
     },
     hash::Hash,
 };
@@ -59,7 +60,7 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Re
 
 /// `move`: goods crossed the border of the author's member.
 pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let args: Move = decode_args(args)?;
+    let (args, voucher) = decode_args::<MoveWithVoucher>(args)?.into_parts();
     let member = author(&host.context())?.member.clone();
     let carnet = record::existing(host, &args.carnet)?;
     check(&carnet, &args, Date::of_ms(host.context().time_ms))?;
@@ -71,15 +72,124 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         );
         return Err(Rejection::new(code::WRONG_COUNTRY, message));
     }
-    match args.movement {
-        Movement::Export | Movement::ReExport => take(host, &member, ON_ITS_WAY, &args)?,
-        Movement::Import | Movement::ReImport => take(host, ON_ITS_WAY, &member, &args)?,
-    }
-    let log = keys::movements(&args.carnet);
     let moved = Moved { member, movement: args };
-    host.append(&log, &moved);
+    check_repetition(host, &carnet, &moved, voucher)?;
+    let (from, to) = route(&moved);
+    take(host, from, to, &moved.movement, contradiction)?;
+    let number = host.append(&keys::movements(&carnet.digest), &moved);
+    if let Some(voucher) = voucher {
+        host.append(&keys::notes(&carnet.digest), &MovementNote::Voucher(number, voucher));
+    }
+    if carnet.valid_until.is_some_and(|last| moved.movement.day > last) {
+        host.append(&keys::notes(&carnet.digest), &MovementNote::Late(number));
+    }
     host.publish("documents.moved", &moved);
     encode_result(&())
+}
+
+/// `cancel-movement`: returns the goods of a movement of the author's member, as of that movement's day.
+pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let CancelMovement { carnet, number, .. } = decode_args(args)?;
+    let mut newest = record::existing(host, &carnet)?;
+    let moved = recorded(host, &carnet, number)?;
+    if moved.member != author(&host.context())?.member {
+        let message =
+            format!("only {}, which recorded movement {number}, may cancel it", moved.member);
+        return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
+    }
+    if notes(host, &carnet)?.contains(&MovementNote::Cancelled(number)) {
+        let message = format!("movement {number} is already cancelled");
+        return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
+    }
+    // Each replacement took the goods over.
+    while let Some(next) = newest.replaced_by {
+        newest = record::existing(host, &next)?;
+    }
+    let (from, to) = route(&moved);
+    let goods = Move { carnet: newest.digest, ..moved.movement.clone() };
+    take(host, to, from, &goods, |_, item, pieces, present| {
+        let gone = pieces - present;
+        let message =
+            format!("item {item}: later movements depend on {gone} of the {pieces} piece(s)");
+        Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message)
+    })?;
+    host.append(&keys::notes(&carnet), &MovementNote::Cancelled(number));
+    host.publish("documents.movement-cancelled", &moved);
+    encode_result(&())
+}
+
+/// The source and the destination of a movement.
+fn route(moved: &Moved) -> (&str, &str) {
+    match moved.movement.movement {
+        Movement::Export | Movement::ReExport => (&moved.member, ON_ITS_WAY),
+        Movement::Import | Movement::ReImport => (ON_ITS_WAY, &moved.member),
+    }
+}
+
+fn recorded(host: &dyn Host, carnet: &Hash, number: u64) -> Result<Moved> {
+    let entry =
+        number.checked_sub(1).and_then(|index| host.log_read(&keys::movements(carnet), index));
+    let entry = entry.ok_or_else(|| {
+        Rejection::new(code::UNKNOWN_MOVEMENT, format!("the document has no movement {number}"))
+    })?;
+    decode_stored(&entry.payload)
+}
+
+fn notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
+    let log = scan::log_page(host, &keys::notes(carnet), 0, u32::MAX);
+    log.iter().map(|entry| decode_stored(&entry.payload)).collect()
+}
+
+/// Refuses a voucher that the member has used for this kind of movement, and a crossing that equals an
+/// earlier one unless it names another voucher. Cancelled movements do not count.
+fn check_repetition(
+    host: &dyn Host,
+    carnet: &Document,
+    new: &Moved,
+    voucher: Option<u32>,
+) -> Result<()> {
+    let Move { movement, day, .. } = new.movement;
+    if let Some(voucher) = voucher {
+        let notes = notes(host, &carnet.digest)?;
+        for note in &notes {
+            let &MovementNote::Voucher(number, used) = note else { continue };
+            if used != voucher || notes.contains(&MovementNote::Cancelled(number)) {
+                continue;
+            }
+            let old = recorded(host, &carnet.digest, number)?;
+            if old.member == new.member && old.movement.movement == movement {
+                let message = format!(
+                    "{movement} voucher {voucher} is already recorded as movement {number}"
+                );
+                return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
+            }
+        }
+    }
+    // A member's first crossing of a day repeats nothing, so it costs no pass over the logs.
+    if host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
+        return Ok(());
+    }
+    let (mut same, mut next) = (new.clone(), Some(carnet.digest));
+    while let Some(digest) = next {
+        same.movement.carnet = digest;
+        let (payload, notes) = (cbor::encode(&same), notes(host, &digest)?);
+        for (number, entry) in
+            (1..).zip(scan::log_page(host, &keys::movements(&digest), 0, u32::MAX))
+        {
+            if entry.payload == payload
+                && voucher.is_none_or(|it| notes.contains(&MovementNote::Voucher(number, it)))
+                && !notes.contains(&MovementNote::Cancelled(number))
+            {
+                let of = if digest == carnet.digest { "" } else { " of a replaced carnet" };
+                let message = format!(
+                    "the same {movement} on {day} is already recorded as movement {number}{of}"
+                );
+                return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
+            }
+        }
+        next = record::existing(host, &digest)?.replaces;
+    }
+    Ok(())
 }
 
 /// Whether anything may move under the carnet on that day; `today` is that of ledger time.
@@ -94,7 +204,8 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
         return Err(bad_argument("day", "must not be in the future"));
     }
     let last = carnet.valid_until.unwrap_or(Date::LAST);
-    if !(carnet.valid_from..=last).contains(&args.day) {
+    let returns = matches!(args.movement, Movement::ReExport | Movement::ReImport);
+    if args.day < carnet.valid_from || (args.day > last && !returns) {
         let message = format!("day: the carnet is valid from {} to {last}", carnet.valid_from);
         return Err(Rejection::new(code::OUTSIDE_VALIDITY, message));
     }
@@ -108,8 +219,15 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     Ok(())
 }
 
-/// Takes goods from one place to another.
-fn take(host: &mut dyn Host, from: &str, to: &str, args: &Move) -> Result<()> {
+/// Takes goods from one place to another. `shortage` builds the refusal from the item, the pieces to
+/// take and the pieces present.
+fn take(
+    host: &mut dyn Host,
+    from: &str,
+    to: &str,
+    args: &Move,
+    shortage: fn(&Move, u32, u32, u32) -> Rejection,
+) -> Result<()> {
     let key = |place: &str| keys::stock(&args.carnet, place);
     let (source, target) = (host.read::<Stock>(&key(from))?, host.read::<Stock>(&key(to))?);
     // The way is one of the two, and is kept from the carnet's issue on.
@@ -126,7 +244,7 @@ fn take(host: &mut dyn Host, from: &str, to: &str, args: &Move) -> Result<()> {
             return Err(Rejection::new(code::UNKNOWN_ITEM, message));
         };
         if pieces > free[index] {
-            return Err(contradiction(args, item, pieces, free[index]));
+            return Err(shortage(args, item, pieces, free[index]));
         }
         *there -= pieces;
         *arrived += pieces;

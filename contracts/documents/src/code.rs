@@ -29,7 +29,7 @@ pub const TITLE_OUTSTANDING: &str = "title-outstanding";
 pub const NOT_A_CARNET: &str = "not-a-carnet";
 /// The general list has no item of this number.
 pub const UNKNOWN_ITEM: &str = "unknown-item";
-/// The day of the movement is before the carnet's first or after its last.
+/// The day of the movement is before the carnet's first, or that of an export or import is after its last.
 pub const OUTSIDE_VALIDITY: &str = "outside-validity";
 /// Goods are exported and re-imported by the member that issued the carnet, imported and re-exported by
 /// the others.
@@ -49,3 +49,9 @@ pub const RE_EXPORT_EXCEEDS_IMPORT: &str = "re-export-exceeds-import";
 pub const RE_IMPORT_BEFORE_EXPORT: &str = "re-import-before-export";
 /// More is re-imported than is on its way back.
 pub const RE_IMPORT_EXCEEDS_EXPORT: &str = "re-import-exceeds-export";
+/// The member has already recorded this crossing or this voucher.
+pub const MOVEMENT_REPEATED: &str = "movement-repeated";
+/// The carnet has no movement of this number.
+pub const UNKNOWN_MOVEMENT: &str = "unknown-movement";
+/// The movement is another member's, is already cancelled, or its goods have moved on.
+pub const MOVEMENT_NOT_CANCELLABLE: &str = "movement-not-cancellable";

@@ -28,7 +28,11 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Replace { document, by } = decode_args(args)?;
     let replaced = record::own(host, &document)?;
-    if replaced.status != DocumentStatus::Surrendered {
+    // The goods of a revoked carnet can return only under another one.
+    let revoked_carnet = replaced.kind == DocumentKind::AtaCarnet
+        && replaced.status == DocumentStatus::Revoked
+        && replaced.replaced_by.is_none();
+    if replaced.status != DocumentStatus::Surrendered && !revoked_carnet {
         record::check_in_force(&replaced)?;
         if replaced.title.is_some() {
             return Err(Rejection::new(
@@ -40,8 +44,8 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if by.kind != replaced.kind {
         return Err(bad_argument("by.kind", "must be the kind of the replaced document"));
     }
-    let replaced =
-        Document { status: DocumentStatus::Replaced, replaced_by: Some(by.digest), ..replaced };
+    let status = if revoked_carnet { replaced.status } else { DocumentStatus::Replaced };
+    let replaced = Document { status, replaced_by: Some(by.digest), ..replaced };
     add(host, by, Some(replaced.digest))?;
     record::record(host, DocumentAction::Replace, replaced)
 }

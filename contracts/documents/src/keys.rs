@@ -3,7 +3,7 @@
 use precinto_contract::Key;
 use precinto_protocol::{
     aeo::Date,
-    documents::{DOCUMENT, Document, HELD, HISTORY, ISSUED, MOVEMENTS, STOCK},
+    documents::{DOCUMENT, Document, HELD, HISTORY, ISSUED, MOVEMENTS, NOTES, STOCK},
     hash::Hash,
 };
 
@@ -63,4 +63,9 @@ pub(crate) fn change(carnet: &Hash, place: &str, day: Date) -> Key {
 /// The record log of a carnet's movements.
 pub(crate) fn movements(carnet: &Hash) -> Key {
     Key::new(MOVEMENTS).with(carnet.as_bytes())
+}
+
+/// The record log of notes about a carnet's movements.
+pub(crate) fn notes(carnet: &Hash) -> Key {
+    movements(carnet).with(NOTES)
 }

@@ -15,11 +15,13 @@
 //!
 //! Two kinds have more. A *title* (a bill of lading) has a holder, a trader's key, and only that key hands
 //! it over, to one that accepts it. An *ATA carnet* has goods, each piece of which is in one place: a
-//! movement takes pieces from one place to another, and is refused where they are not.
+//! movement takes pieces from one place to another, and is refused where they are not. A revoked carnet
+//! stays revoked, but can be replaced once, so that its goods can return.
 //!
 //! Methods: `issue`, `revoke`, `replace` (of the issuer), `transfer`, `surrender` (of the holder, carried
-//! by any member), `move` (of the member whose border goods cross). Queries: `document`, `history`, `issued`,
-//! `held`, `carnet`, `movements`. Arguments and results are defined in [`precinto_protocol::documents`],
+//! by any member), `move` and `cancel-movement` (of the member whose border goods cross). Queries: `document`,
+//! `history`, `issued`, `held`, `carnet`, `movements`, `movement-notes`.
+//! Arguments and results are defined in [`precinto_protocol::documents`],
 //! reasons of refusal in [`code`].
 //!
 //! # Invariants
@@ -63,6 +65,7 @@ impl Contract for Documents {
             "transfer" => title::transfer(host, args),
             "surrender" => title::surrender(host, args),
             "move" => carnet::movement(host, args),
+            "cancel-movement" => carnet::cancel(host, args),
             other => Err(Rejection::unknown_method(other)),
         }
     }
@@ -70,11 +73,12 @@ impl Contract for Documents {
     fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "document" => queries::document(host, args),
-            "history" => queries::history(host, args),
+            "history" => queries::log(host, args, keys::history),
             "issued" => queries::issued(host, args),
             "held" => queries::held(host, args),
             "carnet" => queries::carnet(host, args),
-            "movements" => queries::movements(host, args),
+            "movements" => queries::log(host, args, keys::movements),
+            "movement-notes" => queries::log(host, args, keys::notes),
             other => Err(Rejection::unknown_method(other)),
         }
     }

@@ -49,16 +49,10 @@ fn recorded_by(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Do
     last.map(|it| Ok(decode_stored::<DocumentChange>(&it.payload)?.document)).transpose()
 }
 
-/// `history`: what happened to a document, oldest first.
-pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+/// `history`, `movements` and `movement-notes`: a page of one of a document's record logs, oldest first.
+pub(crate) fn log(host: &dyn Host, args: &[u8], key: fn(&Hash) -> Key) -> Result<Vec<u8>> {
     let HistoryQuery { document, from } = decode_args(args)?;
-    encode_result(&scan::log_page(host, &keys::history(&document), from, MAX_PAGE))
-}
-
-/// `movements`: what moved under an ATA carnet, oldest first.
-pub(crate) fn movements(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let HistoryQuery { document, from } = decode_args(args)?;
-    encode_result(&scan::log_page(host, &keys::movements(&document), from, MAX_PAGE))
+    encode_result(&scan::log_page(host, &key(&document), from, MAX_PAGE))
 }
 
 /// `issued`: documents of one issuer, in order of issue.

@@ -55,8 +55,8 @@ pub struct Move {
     /// How they crossed.
     #[n(1)]
     pub movement: Movement,
-    /// The day on the voucher, within the carnet's validity. It may be recorded later, also after the
-    /// carnet has expired.
+    /// The day on the voucher, within the carnet's validity; a re-export or re-import may be later. It may
+    /// be recorded later, also after the carnet has expired.
     #[n(2)]
     pub day: Date,
     /// What crossed: by item, each once, not empty.
@@ -79,7 +79,7 @@ pub struct Moved {
 /// The goods of a carnet in one place.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Stock {
-    /// The first day on which any came there.
+    /// The first day on which any came there, including by a movement that was later cancelled.
     #[n(0)]
     pub since: Date,
     /// Pieces of item 1, of item 2 and so on.

@@ -15,9 +15,11 @@
 //! | ([`STOCK`], digest, place) | [`carnet::Stock`]: the goods of an ATA carnet by place |
 //! | ("c", digest, place, day u32) | by how many pieces of each item the goods in a place changed on a day |
 //! | ([`MOVEMENTS`], digest) | record log of [`carnet::Moved`] |
+//! | ([`MOVEMENTS`], digest, [`NOTES`]) | record log of [`MovementNote`]s |
 
 pub mod carnet;
 pub mod document;
+mod movements;
 pub mod query;
 pub mod title;
 
@@ -26,9 +28,10 @@ pub use document::{
     Document, DocumentAction, DocumentChange, DocumentKind, DocumentStanding, DocumentStatus,
     Issue, Replace, Revoke, RevokeReason,
 };
+pub use movements::{CancelMovement, MoveWithVoucher, MovementNote, RecordedMovement, movements};
 pub use query::{
     CarnetAnswer, CarnetQuery, DocumentAnswer, DocumentPage, DocumentQuery, HeldQuery,
-    HistoryQuery, IssuedQuery,
+    HistoryQuery, IssuedQuery, standing,
 };
 pub use title::{FirstHolder, HandOver, Surrender, Title, Transfer};
 
@@ -47,3 +50,6 @@ pub const HELD: &[u8] = b"k";
 pub const STOCK: &[u8] = b"s";
 /// First component of the keys of the record logs of [`carnet::Moved`].
 pub const MOVEMENTS: &[u8] = b"m";
+/// Last component of the keys of the record logs of [`MovementNote`]s. These keys are below those of the
+/// movements, so a proof of the movements cannot omit a cancellation.
+pub const NOTES: &[u8] = b"n";

@@ -4,11 +4,18 @@ use alloc::vec::Vec;
 
 use minicbor::{Decode, Encode};
 
-use super::{Document, DocumentStanding, Stock};
-use crate::{hash::Hash, identity::MemberId};
+use super::{Document, DocumentChange, DocumentStanding, RevokeReason, Stock};
+use crate::{
+    aeo::AsOf,
+    cbor::{self, CborError},
+    hash::Hash,
+    identity::MemberId,
+    state::RecordLogEntry,
+};
 
 /// Query `document`: what the ledger knows of a file. The result is an optional [`DocumentAnswer`]; none
-/// if it was not issued by then.
+/// if it was not issued by then. The query's one time also limits what is known: for the status on another
+/// day, pass the history to [`standing`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentQuery {
     /// SHA-256 of the file, computed by whoever asks.
@@ -36,9 +43,33 @@ pub struct DocumentAnswer {
     pub document: Document,
 }
 
-/// Queries `history` ([`super::DocumentChange`]s: every holder among them) and `movements` (of an ATA
-/// carnet, [`super::Moved`]), oldest first. The result is a CBOR array of
-/// [`crate::state::RecordLogEntry`]s, at most 100; go on with a higher `from`.
+/// Returns a document and its status at a time, from its whole history; `None` if it was not recorded by
+/// `as_of.recorded_ms`.
+///
+/// The days of validity apply even before the document was recorded. Every later change applies from the
+/// time at which it was recorded, except that a document revoked for error or fraud was never valid.
+///
+/// # Errors
+/// If an entry is not a [`DocumentChange`].
+pub fn standing(
+    history: &[RecordLogEntry],
+    as_of: AsOf,
+) -> Result<Option<DocumentAnswer>, CborError> {
+    let known = || history.iter().filter(|it| it.time_ms <= as_of.recorded_ms);
+    let (Some(first), Some(last)) = (known().next(), known().next_back()) else { return Ok(None) };
+    let read =
+        |entry: &RecordLogEntry| cbor::decode(&entry.payload).map(|it: DocumentChange| it.document);
+    let mut document = read(last)?;
+    if !matches!(document.reason, Some(RevokeReason::Error | RevokeReason::Fraud)) {
+        document = read(known().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first))?;
+    }
+    let as_of_ms = as_of.effective_ms;
+    Ok(Some(DocumentAnswer { as_of_ms, standing: document.standing(as_of_ms), document }))
+}
+
+/// Queries `history` ([`DocumentChange`]s: every holder among them), `movements` (of an ATA carnet,
+/// [`super::Moved`]) and `movement-notes` ([`super::MovementNote`]), oldest first. The result is a CBOR array of
+/// [`RecordLogEntry`]s, at most 100; go on with a higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
     /// The document.

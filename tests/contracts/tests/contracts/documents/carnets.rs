@@ -25,7 +25,7 @@ native_and_wasm![
     each_contradiction_has_its_code,
     dates_contradict_too,
     goods_that_are_in_one_country_do_not_enter_another,
-    a_movement_may_be_recorded_late_but_not_have_happened_late,
+    only_a_return_may_have_happened_late,
     goods_cross_the_border_of_whoever_records_it,
     only_what_the_list_has_moves,
     nothing_moves_under_other_or_ended_documents,
@@ -147,7 +147,7 @@ fn goods_that_are_in_one_country_do_not_enter_another(ledger: MockLedger) {
     assert_eq!(code_of(elsewhere), code::IMPORT_BEFORE_EXPORT, "under the new carnet, too");
 }
 
-fn a_movement_may_be_recorded_late_but_not_have_happened_late(ledger: MockLedger) {
+fn only_a_return_may_have_happened_late(ledger: MockLedger) {
     let mut ledger = issued(ledger);
     let (last, after) = (date("2026-12-31"), date("2027-01-01"));
     let early = moved(&mut ledger, UY, Export, date("2025-12-31"), &[(1, 1)]);
@@ -156,8 +156,10 @@ fn a_movement_may_be_recorded_late_but_not_have_happened_late(ledger: MockLedger
     assert_eq!(code_of(future), "bad-arguments");
     moved(&mut ledger, UY, Export, date("2026-01-02"), &[(1, 1)]).expect("tomorrow in the east");
     ledger.time_ms = after.end_ms();
-    let late = moved(&mut ledger, UY, ReImport, after, &[(1, 1)]);
-    assert_eq!(code_of(late), code::OUTSIDE_VALIDITY);
+    for (member, how) in [(UY, Export), (BR, Import)] {
+        let late = moved(&mut ledger, member, how, after, &[(1, 1)]);
+        assert_eq!(code_of(late), code::OUTSIDE_VALIDITY);
+    }
     moved(&mut ledger, UY, ReImport, last, &[(1, 1)]).expect("in time, written down late");
 }
 

@@ -8,7 +8,8 @@ use precinto_protocol::{
     call::{ContractInput, Signer},
     cbor,
     documents::{
-        CarnetQuery, DocumentQuery, HeldQuery, HistoryQuery, ItemQuantity, Move, Movement, Replace,
+        CarnetQuery, DocumentQuery, HeldQuery, HistoryQuery, ItemQuantity, Move, MoveWithVoucher,
+        Movement, Replace,
     },
     limits::CALL_FUEL,
 };
@@ -66,6 +67,18 @@ fn a_carnet_of_the_longest_list_that_was_everywhere_is_still_of_use() {
     let movements = query(&mut ledger, "movements", &log) / u64::from(MEMBERS);
     let page = movements * u64::from(MAX_PAGE);
     assert!(page < CALL_FUEL, "a page of the largest movements: {page}");
+}
+
+#[test]
+fn the_search_for_a_repetition_covers_hundreds_of_vouchers() {
+    let mut ledger = native();
+    ledger.call(&officer(UY), "issue", &carnet(file(1), &[PIECES; MAX_ITEMS])).expect("issued");
+    let export = |voucher| MoveWithVoucher::new(all(Movement::Export, 1), Some(voucher));
+    for voucher in 0..200 {
+        ledger.call(&officer(UY), "move", &export(voucher)).expect("out");
+    }
+    let next = call(&mut ledger, &officer(UY), "move", &export(200));
+    assert!(next < CALL_FUEL, "after 200 equal movements of all items: {next}");
 }
 
 #[test]

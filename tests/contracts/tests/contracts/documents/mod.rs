@@ -7,6 +7,7 @@ mod manifest;
 mod model;
 mod queries;
 mod titles;
+mod vouchers;
 
 use documents::Documents;
 use minicbor::{Decode, Encode};

@@ -10,9 +10,10 @@ use proptest::prelude::*;
 
 use super::{
     BR, CL, UY, ask, bill, carnet,
-    carnets::{moved, places},
-    date, document, file, key, native, officer,
+    carnets::places,
+    document, file, key, native, officer,
     titles::{surrender, transfer},
+    vouchers::cross,
     wasm,
 };
 
@@ -151,7 +152,7 @@ fn carry(
 fn check_goods(mut ledger: MockLedger, crossings: Vec<Crossing>) -> Result<(), TestCaseError> {
     ledger.call(&officer(UY), "issue", &carnet(file(1), &LISTED)).expect("issued");
     let mut pieces: Vec<Vec<&str>> = LISTED.map(|count| vec![UY; count as usize]).into();
-    for (movement, abroad, goods) in crossings {
+    for (voucher, (movement, abroad, goods)) in (1..).zip(crossings) {
         let (member, from, to, none, few) = match movement {
             Movement::Export => {
                 (UY, UY, ON_ITS_WAY, code::EXPORT_EXCEEDS_LIST, code::EXPORT_EXCEEDS_LIST)
@@ -178,7 +179,7 @@ fn check_goods(mut ledger: MockLedger, crossings: Vec<Crossing>) -> Result<(), T
             Err(0) => Some(none),
             Err(_) => Some(few),
         };
-        let result = moved(&mut ledger, member, movement, date("2026-01-01"), &goods);
+        let result = cross(&mut ledger, 1, (member, movement, "2026-01-01"), &goods, Some(voucher));
         let refusal = result.err().map(|it| it.code);
         prop_assert_eq!(refusal.as_deref(), expected);
         for (place, stock) in places(&ledger, file(1)) {
