@@ -14,4 +14,5 @@ for ((seed = first; seed < first + ${1:-10}; seed++)); do
   export PROPTEST_RNG_SEED=$seed
   cargo test --quiet --workspace --lib --test={reading,replica,execution,vm,checkpoint,commitment,core,log,state}
   cargo test --quiet --workspace --test contracts model::
+  cargo test --quiet --workspace --test cluster documents::goods_under_a_carnet
 done

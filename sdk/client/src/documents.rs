@@ -9,8 +9,8 @@ use crate::{
     client::{Client, Consistency},
     error::ClientError,
     types::{
-        DocumentAnswer, DocumentFilter, DocumentsAnswer, IssueRequest, MovementRequest,
-        TransactionAnswer, TransferRequest,
+        DetailedDocument, DocumentAnswer, DocumentFilter, DocumentsAnswer, IssueRequest,
+        MovementRequest, TransactionAnswer, TransferRequest,
     },
 };
 
@@ -20,13 +20,26 @@ impl Client {
     /// milliseconds since 1970; now if absent.
     ///
     /// # Errors
-    /// `unknown-document` if nobody had issued it by then.
+    /// `unknown-document` if no member has issued it.
     pub async fn document(
         &self,
         document: Hash,
         at: Option<&str>,
         consistency: Consistency,
     ) -> Result<DocumentAnswer, ClientError> {
+        Ok(self.detailed_document(document, at, consistency).await?.document)
+    }
+
+    /// Returns the same as [`Client::document`], with the movements of a carnet and any later status.
+    ///
+    /// # Errors
+    /// `unknown-document` if no member has issued it.
+    pub async fn detailed_document(
+        &self,
+        document: Hash,
+        at: Option<&str>,
+        consistency: Consistency,
+    ) -> Result<DetailedDocument, ClientError> {
         #[derive(Serialize)]
         struct Query<'a> {
             #[serde(skip_serializing_if = "Option::is_none")]
@@ -107,5 +120,36 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         self.post(&["v1", "documents", &carnet.to_hex(), "movements"], wait, request).await
+    }
+
+    /// Records a movement as [`Client::move_goods`] does, with the number on its voucher. A crossing with the same
+    /// kind, day and goods as an earlier one needs that number.
+    ///
+    /// # Errors
+    /// `movement-repeated` if the voucher is already recorded; `contract-outdated`.
+    pub async fn move_goods_with_voucher(
+        &self,
+        carnet: Hash,
+        request: &MovementRequest,
+        voucher: u32,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let mut body = serde_json::json!(request);
+        body["voucher"] = voucher.into();
+        self.post(&["v1", "documents", &carnet.to_hex(), "movements"], wait, &body).await
+    }
+
+    /// Cancels a movement that the node's member recorded.
+    ///
+    /// # Errors
+    /// `unknown-movement`, `movement-not-cancellable`, `contract-outdated`.
+    pub async fn cancel_movement(
+        &self,
+        carnet: Hash,
+        number: u64,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let path = ["v1", "documents", &carnet.to_hex(), "cancel-movement"];
+        self.post(&path, wait, &serde_json::json!({ "number": number })).await
     }
 }

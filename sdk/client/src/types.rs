@@ -40,8 +40,8 @@ pub use analytics::{
 };
 pub use channels::{Channel, ChannelsAnswer};
 pub use documents::{
-    DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods, IssueRequest, MovementRequest,
-    NewHolder, PlacedGoods, Title, TransferRequest,
+    CarnetMovement, DetailedDocument, DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods,
+    IssueRequest, MovementRequest, NewHolder, PlacedGoods, Title, TransferRequest,
 };
 pub use governance::{
     Ballot, FormerMember, GovernanceAnswer, Installs, NewAddresses, NewKey, NodeInstall, Parameter,

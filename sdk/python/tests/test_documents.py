@@ -30,18 +30,34 @@ def test_a_certificate_is_issued_found_and_revoked(network: Network, tmp_path: P
 
         (found,) = documents.find(text="arroz 5512", kind="certificate-of-origin")
         assert (found.document, found.in_force, found.transaction) == (digest, True, issued.id)
-        assert list(documents.find(kind="ata-carnet")) == []
+        assert list(documents.find(kind="phytosanitary")) == []
         assert list(documents.find(until=date(2020, 1, 1))) == []
         (record,) = documents.records.find(reference="CO-2026-5512")
         assert (record.kind, record.document) == ("certificate-of-origin", described)
 
-        documents.revoke(certificate, "fraud")
+        documents.revoke(certificate, "order")
         stood = eventually("it is known in Brazil", lambda: brazil.documents.verify(digest))
         assert stood.issuer == "uy-dna"
         revoked = documents.verify(certificate.read_bytes())
         assert revoked is not None
-        assert (revoked.standing, revoked.reason) == (DocumentStanding.REVOKED, "fraud")
-        assert documents.verify(certificate, at=datetime(2020, 1, 1, tzinfo=UTC)) is None
+        assert (revoked.standing, revoked.reason) == (DocumentStanding.REVOKED, "order")
+        earlier = documents.verify(certificate, at=datetime(2026, 1, 1, tzinfo=UTC))
+        assert earlier is not None
+        assert (earlier.in_force, earlier.later_status) == (True, DocumentStanding.REVOKED)
+
+
+def test_a_carnet_lists_its_movements(network: Network) -> None:
+    carnet, day = b"ATA carnet UY-0001", date(2026, 6, 1)
+    with network.client(1) as client:
+        documents = client.documents
+        documents.issue(carnet, kind="ata-carnet", valid_from=day, valid_until=day, items=[20, 1])
+        documents.move(carnet, "export", day=day, goods={2: 1, 1: 10})
+        documents.move(carnet, "re-import", day=date(2026, 6, 2), goods={1: 5}, voucher=3)
+        documents.cancel_movement(carnet, 2)
+        found = documents.verify(carnet)
+        assert found is not None
+        marks = [(it.goods[0].pieces, it.voucher, it.late, bool(it.cancelled)) for it in found.movements]
+        assert marks == [(10, None, False, False), (5, 3, True, True)]
 
 
 def test_a_table_is_read_as_of_a_day(network: Network, tmp_path: Path) -> None:

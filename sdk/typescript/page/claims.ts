@@ -114,9 +114,9 @@ function issued(
         `p.standing.${status === "valid" ? "valid" : "ended"}`,
         `Status: ${status.replaceAll("-", " ")}`,
       ),
+      ...(last.status === it.status ? [] : [element("p.standing.ended", `Later ${last.status}`)]),
       facts(
         ["SHA-256 of the file", element("code", it.digest)],
-        ["Later status", last.status === it.status ? null : last.status],
         ["Issued at", time(it.issuedMs)],
         ["Valid from", day(it.validFrom)],
         ["Valid until", it.validUntil === null ? null : day(it.validUntil)],

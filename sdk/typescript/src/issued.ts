@@ -59,8 +59,9 @@ export function documentStanding(document: IssuedDocument, timeMs: bigint): Docu
 /**
  * Returns a document as it was at `effectiveMs`, from the entries of its history; null if it was not recorded
  * by `knownMs`. The first entry applies even before its recording, and every other entry from its recording.
+ * A document revoked for error or fraud was never valid.
  *
- * @throws {Refused} if the entry that applies is not a change of a document
+ * @throws {Refused} if an entry is not a change of a document
  */
 export function documentAt(
   history: LogEntry[],
@@ -68,8 +69,11 @@ export function documentAt(
   knownMs: bigint,
 ): IssuedDocument | null {
   const known = history.filter((it) => it.timeMs <= knownMs);
-  const entry = known.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? known[0];
-  return entry ? decode(entry.payload, "a document's history", readChange) : null;
+  const read = (entry?: LogEntry): IssuedDocument | null =>
+    entry ? decode(entry.payload, "a document's history", readChange) : null;
+  const last = read(known.at(-1));
+  if (last?.reason === "error" || last?.reason === "fraud") return last;
+  return read(known.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? known[0]);
 }
 
 /**

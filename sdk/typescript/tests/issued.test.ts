@@ -111,6 +111,16 @@ test("a change applies from its recording, and the issue also before", () => {
   assert.equal(documentAt(entries, time, time - 1n), null);
 });
 
+test("a document revoked for error or fraud was never valid", () => {
+  const before = (reason: number): string | undefined => {
+    const revoked = hex(changes[4]);
+    revoked[revoked.length - 35] = reason; // only the digest in `replaces` follows
+    const entries = log(history, [hex(changes[0]), revoked])[0]?.entries ?? [];
+    return documentAt(entries, time, time + 1n)?.status;
+  };
+  assert.deepEqual([0, 1, 2, 3, 4].map(before), ["revoked", "valid", "revoked", "valid", "valid"]);
+});
+
 test("notes mark the movements of a carnet", () => {
   const [key, below] = [stateKey(DOCUMENTS, "m", hex(digest)), stateKey(DOCUMENTS, "m", hex(digest), "n")];
   const moved = encode(["br-rfb", [hex(digest), 2, day, [[1, 10]]]]);

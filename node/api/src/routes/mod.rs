@@ -182,6 +182,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
         .routes(routes!(documents::commands::revoke))
+        .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))
         .routes(routes!(agreements::show))
         .routes(routes!(agreements::change))

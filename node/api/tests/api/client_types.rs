@@ -121,7 +121,7 @@ fn the_clients_types_are_those_of_the_document() {
         check::<CheckpointsAnswer>(&document, "get", "/v1/checkpoints"),
         check::<ContractsAnswer>(&document, "get", "/v1/contracts"),
         check::<DocumentsAnswer>(&document, "get", "/v1/documents"),
-        check::<DocumentAnswer>(&document, "get", "/v1/documents/{document}"),
+        check::<DetailedDocument>(&document, "get", "/v1/documents/{document}"),
         check::<EvidenceAnswer>(&document, "get", "/v1/evidence"),
         check::<ExchangeAnswer>(&document, "get", "/v1/exchange"),
         check::<ToldReading>(&document, "get", "/v1/exchange/reading/{id}"),

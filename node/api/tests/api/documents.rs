@@ -13,12 +13,13 @@ use precinto_protocol::{
     aeo::Date,
     cbor,
     documents::{
-        self, CarnetAnswer, Document, DocumentAnswer, DocumentKind, DocumentStanding,
-        DocumentStatus, Issue, Move, Movement, Replace, Revoke, RevokeReason, Stock, Surrender,
-        Title, Transfer, carnet::ON_ITS_WAY, query::PlaceStock,
+        self, CarnetAnswer, Document, DocumentAction, DocumentAnswer, DocumentChange, DocumentKind,
+        DocumentStanding, DocumentStatus, Issue, Move, Moved, Movement, Replace, Revoke,
+        RevokeReason, Stock, Surrender, Title, Transfer, carnet::ON_ITS_WAY, query::PlaceStock,
     },
     hash::{Hash, sha256},
     identity::Role,
+    state::RecordLogEntry,
     tables::{
         self, COMMON, Edition, Publish, TableKind, TablePage, TableVersion, VersionPage, Withdraw,
     },
@@ -105,6 +106,12 @@ async fn what_is_done_with_documents_reaches_their_contract() {
     let moved: Move = last(&api, of("move"), Role::Officer);
     assert_eq!((moved.movement, moved.day), (Movement::ReExport, DAY));
     assert_eq!((moved.goods[0].item, moved.goods[0].pieces), (2, 3));
+
+    // Like a released contract, the fake has no query `movement-notes`.
+    let with_voucher = client.move_goods_with_voucher(FILE, &request, 7, WAIT).await;
+    for refused in [with_voucher, client.cancel_movement(FILE, 1, WAIT).await] {
+        assert_eq!(refused.unwrap_err().code(), Some("contract-outdated"));
+    }
     server.stop().await;
 }
 
@@ -131,6 +138,19 @@ async fn a_document_is_shown_with_its_holder_and_its_goods() {
         replaces: None,
         replaced_by: None,
     };
+    let entry = |time_ms, payload| RecordLogEntry {
+        height: HEIGHT,
+        index: 0,
+        time_ms,
+        transaction: FILE,
+        member: "uy-dna".into(),
+        payload,
+    };
+    let issued = DocumentChange { action: DocumentAction::Issue, document: document.clone() };
+    api.node.answer("history", &vec![entry(TIME_MS, cbor::encode(&issued))]);
+    let movement = Move { carnet: FILE, movement: Movement::Export, day: DAY, goods: vec![] };
+    let moved = cbor::encode(&Moved { member: "uy-dna".into(), movement });
+    api.node.answer("movements", &vec![entry(TIME_MS, moved.clone()), entry(TIME_MS + 1, moved)]);
     let standing = DocumentStanding::Expired;
     api.node.answer("document", &Some(DocumentAnswer { as_of_ms: TIME_MS, standing, document }));
     let place = |place: &str, pieces| PlaceStock {
@@ -141,8 +161,11 @@ async fn a_document_is_shown_with_its_holder_and_its_goods() {
     api.node.answer("carnet", &CarnetAnswer { places });
     // A block is committed between the two questions.
     api.node.seen().heights = vec![HEIGHT - 1];
-    let shown = client.document(FILE, Some(DAY_TEXT), Consistency::Linearizable).await.unwrap();
-    assert_eq!((shown.document, shown.standing.as_str()), (FILE, "expired"));
+    let shown =
+        client.detailed_document(FILE, Some(DAY_TEXT), Consistency::Linearizable).await.unwrap();
+    assert_eq!(shown.movements.len(), 1, "the second movement is newer than the goods");
+    let shown = shown.document;
+    assert_eq!((shown.document, shown.standing.as_str()), (FILE, "valid"));
     assert_eq!(shown.as_of.unwrap().height, HEIGHT, "the goods are of this height");
     assert_eq!(shown.title.unwrap().holder, Some("05".repeat(32)));
     let places: Vec<_> =

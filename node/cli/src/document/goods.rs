@@ -1,14 +1,14 @@
-//! `document move`.
+//! `document move`, and the text of a recorded movement.
 
 use clap::Args;
 use precinto_client::{
     Client,
-    types::{Goods, MovementRequest, TransactionAnswer},
+    types::{CarnetMovement, Goods, MovementRequest, TransactionAnswer},
 };
 use precinto_protocol::{aeo::Date, documents::Movement};
 
 use super::file::FileArg;
-use crate::{WAIT, input::day, named::Named};
+use crate::{WAIT, input::day, named::Named, output};
 
 /// `document move`.
 #[derive(Debug, Args)]
@@ -24,6 +24,9 @@ pub struct Move {
     /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of item 2
     #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = goods)]
     goods: Vec<Goods>,
+    /// Number on the voucher; required for a crossing with the same type, date and goods as an earlier one
+    #[arg(long, value_name = "NUMBER")]
+    voucher: Option<u32>,
 }
 
 fn goods(text: &str) -> Result<Goods, String> {
@@ -41,8 +44,25 @@ impl Move {
         let carnet = self.carnet.digest()?;
         let movement = self.movement.to_string();
         let request = MovementRequest { movement, day: self.day.to_string(), goods: self.goods };
-        Ok(client.move_goods(carnet, &request, Some(WAIT)).await?)
+        Ok(match self.voucher {
+            None => client.move_goods(carnet, &request, Some(WAIT)).await?,
+            Some(it) => client.move_goods_with_voucher(carnet, &request, it, Some(WAIT)).await?,
+        })
     }
+}
+
+/// Describes a movement in one line.
+pub(crate) fn describe(recorded: &CarnetMovement) -> String {
+    let CarnetMovement { number, member, movement, day, goods, .. } = recorded;
+    let goods: Vec<_> =
+        goods.iter().map(|it| format!("{} of item {}", it.pieces, it.item)).collect();
+    let parts = [
+        Some(format!("{number}. {day} {movement} at {member}: {}", goods.join(", "))),
+        recorded.voucher.map(|it| format!("voucher {it}")),
+        recorded.late.then(|| "LATE: after the carnet's last day".into()),
+        recorded.cancelled_ms.map(|it| format!("CANCELLED at {} UTC", output::time(it))),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `precinto document`: papers that are shown at a border.
 
 pub mod file;
-mod goods;
+pub(crate) mod goods;
 mod issue;
 mod list;
 mod title;
@@ -50,6 +50,14 @@ pub enum DocumentCommand {
     Key(title::KeyCommand),
     /// Record that goods under an ATA carnet crossed your member's border
     Move(goods::Move),
+    /// Cancel a movement that your member recorded under an ATA carnet
+    CancelMovement {
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        carnet: FileArg,
+        /// Number of the movement, as listed by `document verify`
+        number: u64,
+    },
 }
 
 /// Does what was asked.
@@ -69,6 +77,9 @@ pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> a
         DocumentCommand::Accept(accept) => accept.run(&client()?).await?,
         DocumentCommand::Surrender(surrender) => surrender.run(&client()?).await?,
         DocumentCommand::Move(movement) => movement.run(&client()?).await?,
+        DocumentCommand::CancelMovement { carnet, number } => {
+            client()?.cancel_movement(carnet.digest()?, number, Some(WAIT)).await?
+        }
     };
     report(&done, json)
 }

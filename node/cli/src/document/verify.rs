@@ -3,11 +3,11 @@
 use clap::Args;
 use precinto_client::{
     Client, ProofOf,
-    types::{DocumentAnswer, PlacedGoods},
+    types::{DetailedDocument, DocumentAnswer, PlacedGoods},
 };
 use precinto_protocol::{documents::DocumentStanding, hash::Hash};
 
-use super::file::FileArg;
+use super::{file::FileArg, goods::describe};
 use crate::{
     aeo::args::consistency, exit::Negative, network::print_as_of, output, proof::ProofArgs,
 };
@@ -35,26 +35,25 @@ impl Verify {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let digest = self.document.digest()?;
         let (at, consistency) = (self.date.as_deref(), consistency(self.linearizable));
-        let found = match client.document(digest, at, consistency).await {
+        let found = match client.detailed_document(digest, at, consistency).await {
             // That nobody issued it is an answer, too, and can be proven.
             Err(error) if error.code() == Some("unknown-document") => None,
             answer => Some(answer?),
         };
         match &found {
             _ if json => output::json(&found),
-            Some(document) => print(document),
+            Some(document) => print(document, at.is_some()),
             None => print_unknown(digest),
         }
         self.proof.write(client, ProofOf::Document(digest)).await?;
-        let in_force = found.is_some_and(|it| it.standing == DocumentStanding::Valid.name());
+        let in_force =
+            found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
     }
 }
 
 fn print_unknown(digest: Hash) {
-    output::line(format_args!(
-        "existence  NOT ON RECORD: no member had issued this file by that time"
-    ));
+    output::line(format_args!("existence  NOT ON RECORD: no member has issued this file"));
     output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
     output::line(format_args!("           SHA-256 {digest}"));
     output::notice(format_args!(
@@ -63,16 +62,25 @@ fn print_unknown(digest: Hash) {
     ));
 }
 
-fn print(document: &DocumentAnswer) {
+/// Prints a document. `dated`: whether its status is that of another time, unlike the location of its goods.
+fn print(found: &DetailedDocument, dated: bool) {
+    let DetailedDocument { document, later_status, movements, .. } = found;
     let (issued, transaction) = (output::time(document.issued_ms), document.transaction);
     output::line(format_args!(
         "existence  on record since {issued} UTC: transaction {transaction}"
     ));
     output::line(format_args!("integrity  unchanged since then: SHA-256 {}", document.document));
     output::line(format_args!("origin     {}", origin(document)));
+    if let Some(status) = later_status {
+        output::line(format_args!("           {} after that time", status.to_uppercase()));
+    }
     output::line(format_args!("ownership  {}", ownership(document)));
     for goods in &document.goods {
-        output::line(format_args!("goods      {}", placed(goods)));
+        let when = if dated { "now " } else { "" };
+        output::line(format_args!("goods      {when}{}", placed(goods)));
+    }
+    for movement in movements {
+        output::line(format_args!("movement   {}", describe(movement)));
     }
     document.as_of.iter().for_each(print_as_of);
 }
@@ -80,8 +88,11 @@ fn print(document: &DocumentAnswer) {
 fn origin(document: &DocumentAnswer) -> String {
     let DocumentAnswer { issuer, kind, valid_from, standing, .. } = document;
     let until = document.valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
-    let why = [&document.reason, &document.replaced_by].into_iter().flatten().next();
-    let why = why.map(|it| format!(" ({it})")).unwrap_or_default();
+    let why = match (&document.reason, &document.replaced_by) {
+        (Some(reason), Some(by)) => format!(" ({reason}), replaced by {by}"),
+        (Some(it), None) | (None, Some(it)) => format!(" ({it})"),
+        (None, None) => String::new(),
+    };
     format!("{kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}{why}")
 }
 

@@ -1,24 +1,32 @@
-//! The history of a document that is shown at a border.
+//! The history of a document that is shown at a border, and the movements of a carnet.
 
+use precinto_client::types::CarnetMovement;
 use precinto_protocol::{
     aeo::AsOf,
     cbor,
-    documents::{Document, DocumentChange, DocumentStanding, HISTORY, title::ISSUER},
+    documents::{
+        self, DocumentAnswer, DocumentChange, DocumentStanding, HISTORY, MOVEMENTS, NOTES,
+        title::ISSUER,
+    },
     proof::{Listing, RecordValue},
     state::RecordLogEntry,
 };
 use serde::Serialize;
 
-use super::super::output;
+use super::shown::Shown;
+use crate::{document::goods::describe, output};
 
 /// A document, and all that was recorded of it.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownDocument {
     /// SHA-256 of its file.
     pub(super) document: String,
-    /// How it stood; absent if nobody had issued it by then.
+    /// How it stood; absent if it was not recorded by the time of `--known`.
     #[serde(flatten)]
     stood: Option<Stood>,
+    /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    later_status: Option<&'static str>,
     /// By whom it was held, and what ended it, the oldest first; what came after the asked time, too.
     changes: Vec<ShownChange>,
 }
@@ -43,6 +51,28 @@ struct ShownChange {
     holder: Option<String>,
 }
 
+/// All movements under a carnet.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownMovements {
+    /// SHA-256 of the carnet's file.
+    document: String,
+    movements: Vec<CarnetMovement>,
+}
+
+impl ShownMovements {
+    /// Prints the movements for people.
+    pub(super) fn print(&self) {
+        let none = if self.movements.is_empty() { " none" } else { "" };
+        output::line(format_args!(
+            "Movements under the carnet with SHA-256 {}:{none}",
+            self.document
+        ));
+        for movement in &self.movements {
+            output::line(format_args!("  {}", describe(movement)));
+        }
+    }
+}
+
 impl ShownDocument {
     /// Whether it was in force.
     pub(super) fn in_force(&self) -> bool {
@@ -50,10 +80,33 @@ impl ShownDocument {
     }
 }
 
-/// What stands under a listing's prefix; `None` if it is no document's history.
-pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownDocument> {
+/// Interprets a listing; `None` if it is neither a document's history nor a carnet's movements.
+pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<Shown> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
+    match kind.as_slice() {
+        HISTORY => history(listing, digest, as_of).map(Shown::Document),
+        MOVEMENTS => movements(listing, digest, as_of).map(Shown::Movements),
+        _ => None,
+    }
+}
+
+fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
+    let (mut log, mut notes) = (&[][..], &[][..]);
+    for record in listing.records() {
+        let RecordValue::Log(entries) = &record.value else { return None };
+        match record.key.components().skip(2).collect::<Vec<_>>().as_slice() {
+            [] => log = entries.as_slice(),
+            [last] if last == NOTES => notes = entries.as_slice(),
+            _ => return None,
+        }
+    }
+    let all = documents::movements(log, notes, as_of.recorded_ms).ok()?;
+    let movements = all.into_iter().map(Into::into).collect();
+    Some(ShownMovements { document: hex::encode(digest), movements })
+}
+
+fn history(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownDocument> {
     let entries: &[RecordLogEntry] = match listing.records().first().map(|it| &it.value) {
         Some(RecordValue::Log(entries)) => entries,
         Some(RecordValue::Plain(_)) => return None,
@@ -61,11 +114,15 @@ pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownDocument> {
     };
     let change = |entry: &RecordLogEntry| cbor::decode::<DocumentChange>(&entry.payload).ok();
     let changes: Vec<DocumentChange> = entries.iter().map(change).collect::<Option<_>>()?;
-    let known = entries.iter().zip(&changes).rfind(|(it, _)| it.time_ms <= as_of.recorded_ms);
-    let stood = known.map(|(_, change)| stood(&change.document, as_of.effective_ms));
-    (kind == HISTORY).then(|| ShownDocument {
+    let then = documents::standing(entries, as_of).ok()?;
+    let statuses = then
+        .as_ref()
+        .zip(changes.last())
+        .map(|(then, last)| (then.document.status, last.document.status));
+    Some(ShownDocument {
         document: hex::encode(digest),
-        stood,
+        stood: then.map(stood),
+        later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
         changes: entries
             .iter()
             .zip(changes)
@@ -74,13 +131,13 @@ pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownDocument> {
     })
 }
 
-fn stood(document: &Document, effective_ms: u64) -> Stood {
+fn stood(DocumentAnswer { document, standing, .. }: DocumentAnswer) -> Stood {
     Stood {
         document_kind: document.kind.name(),
         issuer: document.issuer.clone(),
         valid_from: document.valid_from.to_string(),
         valid_until: document.valid_until.map(|day| day.to_string()),
-        standing: document.standing(effective_ms).name(),
+        standing: standing.name(),
     }
 }
 
@@ -96,7 +153,7 @@ fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
 
 /// Prints it for people.
 pub(super) fn print(shown: &ShownDocument) {
-    let ShownDocument { document, stood, changes } = shown;
+    let ShownDocument { document, stood, later_status, changes } = shown;
     output::line(format_args!("Document with SHA-256 {document}:"));
     match stood {
         None => output::line(format_args!("  not issued by any member at that time")),
@@ -106,6 +163,9 @@ pub(super) fn print(shown: &ShownDocument) {
                 "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"
             ));
         }
+    }
+    if let Some(status) = later_status {
+        output::line(format_args!("  {} after that time", status.to_uppercase()));
     }
     for ShownChange { action, recorded_ms, holder, .. } in changes {
         let holder = holder.as_ref().map(|key| format!(", held by {key}")).unwrap_or_default();

@@ -15,7 +15,7 @@ use serde::Serialize;
 use super::{
     aliases::{self, ShownAliases},
     benefit::{self, ShownArrangement},
-    documents::ShownDocument,
+    documents::{ShownDocument, ShownMovements},
     exported::ShownRecord,
     record::{self, ShownFields, ShownVersion},
     tables::ShownTable,
@@ -44,6 +44,8 @@ pub(super) enum Shown {
     Record(ShownRecord),
     /// A document that is shown at a border.
     Document(ShownDocument),
+    /// The movements under an ATA carnet.
+    Movements(ShownMovements),
     /// A reference table.
     Table(ShownTable),
     /// Something that this program knows no words for.
@@ -114,7 +116,7 @@ impl Shown {
             let name = contracts.iter().find(|(_, it)| **it == id)?.0;
             match name.as_str() {
                 aeo::CONTRACT => of_aeo(listing, as_of),
-                documents::CONTRACT => super::documents::shown(listing, as_of).map(Shown::Document),
+                documents::CONTRACT => super::documents::shown(listing, as_of),
                 tables::CONTRACT => super::tables::shown(listing, as_of).map(Shown::Table),
                 name => Some(Shown::Versions { versions: record::versions(listing, name)? }),
             }
@@ -254,6 +256,7 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
         }
         Shown::Authorizations(all) => print_authorizations(all, name),
         Shown::Document(document) => super::documents::print(document),
+        Shown::Movements(movements) => movements.print(),
         Shown::Table(table) => super::tables::print(table),
         Shown::Arrangement(it) | Shown::NoArrangement(it) => it.print(name),
         Shown::Aliases(it) => aliases::print(it, name),

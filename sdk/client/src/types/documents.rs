@@ -1,6 +1,6 @@
 //! Documents that are shown at a border.
 
-use precinto_protocol::{hash::Hash, transaction::TransactionId};
+use precinto_protocol::{documents::RecordedMovement, hash::Hash, transaction::TransactionId};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -68,7 +68,7 @@ pub struct MovementRequest {
 }
 
 /// Pieces of one item of a carnet's list.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Goods {
     /// The item's number, from 1.
     pub item: u32,
@@ -116,6 +116,67 @@ pub struct DocumentAnswer {
     /// When this was true; absent in lists, which say so once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub as_of: Option<AsOf>,
+}
+
+/// A document with its movements and its later status.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DetailedDocument {
+    /// The document at the requested time.
+    #[serde(flatten)]
+    pub document: DocumentAnswer,
+    /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub later_status: Option<String>,
+    /// All movements under an ATA carnet, in order of recording.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub movements: Vec<CarnetMovement>,
+}
+
+/// A border crossing under an ATA carnet.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CarnetMovement {
+    /// Position among the carnet's movements, from 1.
+    pub number: u64,
+    /// The member whose border the goods crossed.
+    pub member: String,
+    /// `export`, `import`, `re-export` or `re-import`.
+    pub movement: String,
+    /// The day on the voucher.
+    pub day: String,
+    /// The goods that crossed.
+    pub goods: Vec<Goods>,
+    /// The number on the voucher, if one was specified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub voucher: Option<u32>,
+    /// Whether the goods crossed after the carnet's last day.
+    pub late: bool,
+    /// Time of recording, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Time of the cancellation, Unix time in milliseconds. A cancelled movement does not count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cancelled_ms: Option<u64>,
+}
+
+impl From<RecordedMovement> for CarnetMovement {
+    fn from(recorded: RecordedMovement) -> CarnetMovement {
+        let RecordedMovement { number, moved, recorded_ms, voucher, late, cancelled_ms, .. } =
+            recorded;
+        let goods =
+            moved.movement.goods.iter().map(|it| Goods { item: it.item, pieces: it.pieces });
+        CarnetMovement {
+            number,
+            member: moved.member,
+            movement: moved.movement.movement.to_string(),
+            day: moved.movement.day.to_string(),
+            goods: goods.collect(),
+            voucher,
+            late,
+            recorded_ms,
+            cancelled_ms,
+        }
+    }
 }
 
 /// Which documents to list. All that is given must fit.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime
 from enum import StrEnum
@@ -71,6 +71,34 @@ class Goods:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ItemQuantity:
+    """Pieces of one item of a carnet's general list."""
+
+    item: int
+    pieces: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Movement:
+    """A border crossing under an ATA carnet."""
+
+    number: int
+    """Position among the carnet's movements, from 1."""
+    member: str
+    """The member whose border the goods crossed."""
+    movement: str
+    """`export`, `import`, `re-export` or `re-import`."""
+    day: date
+    goods: tuple[ItemQuantity, ...]
+    voucher: int | None
+    late: bool
+    """Whether the goods crossed after the carnet's last day."""
+    recorded: datetime
+    cancelled: datetime | None
+    """Time of the cancellation. A cancelled movement does not count."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Document:
     """What the ledger knows of a file."""
 
@@ -93,6 +121,10 @@ class Document:
     """Whose it is, if it can be handed over."""
     goods: tuple[Goods, ...] = ()
     """Where those of an ATA carnet are now."""
+    movements: tuple[Movement, ...] = ()
+    """All movements under an ATA carnet; only `Documents.verify` returns them."""
+    later_status: DocumentStanding | None = None
+    """Revoked, replaced or surrendered, if that happened after the requested time."""
 
     @property
     def in_force(self) -> bool:
@@ -145,7 +177,7 @@ class Documents:
         """What documents say: private records, shared under agreements."""
 
     def verify(self, document: Path | bytes | str, *, at: When | None = None) -> Document | None:
-        """How a document stands, or stood `at` a time; `None` if nobody had issued this very file."""
+        """How a document stands, or stood `at` a time; `None` if nobody has issued this very file."""
         path = (*_DOCUMENTS, digest_of(document))
         try:
             return read(Document, self._transport.get(*path, query={"at": to_parameter(at)}))
@@ -208,4 +240,32 @@ class Documents:
         """
         path = (*_DOCUMENTS, digest_of(document), "revoke")
         answer = self._transport.post(*path, form={"reason": reason}, query=wait_query(wait))
+        return read(Transaction, answer)
+
+    def move(
+        self,
+        carnet: Path | bytes | str,
+        movement: str,
+        *,
+        day: date,
+        goods: Mapping[int, int],
+        voucher: int | None = None,
+        wait: float | None = WAIT,
+    ) -> Transaction:
+        """Records an `export`, `import`, `re-export` or `re-import` at the border of the node's member.
+
+        `goods` maps item numbers to pieces. A crossing with the same kind, day and goods as an earlier one
+        needs the number on its `voucher`.
+        """
+        items = [ItemQuantity(item=item, pieces=pieces) for item, pieces in sorted(goods.items())]
+        form = to_form({"movement": movement, "day": day, "goods": items, "voucher": voucher})
+        path = (*_DOCUMENTS, digest_of(carnet), "movements")
+        return read(Transaction, self._transport.post(*path, form=form, query=wait_query(wait)))
+
+    def cancel_movement(
+        self, carnet: Path | bytes | str, number: int, *, wait: float | None = WAIT
+    ) -> Transaction:
+        """Cancels a movement of the node's member, unless later movements depend on its goods."""
+        path = (*_DOCUMENTS, digest_of(carnet), "cancel-movement")
+        answer = self._transport.post(*path, form={"number": number}, query=wait_query(wait))
         return read(Transaction, answer)

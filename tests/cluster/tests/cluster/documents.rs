@@ -3,6 +3,7 @@
 use std::fs;
 
 use precinto_cluster_tests::{NODES, Network, PATIENCE, eventually};
+use precinto_protocol::{aeo::Date, hash::sha256};
 use serde_json::{Value, json};
 
 use crate::commands::{assert_fails, json, run};
@@ -82,7 +83,7 @@ async fn goods_under_a_carnet_come_back_only_after_they_left() {
     let network = Network::start().await;
     let carnet = file(&network, "carnet.txt", "ATA carnet UY/2026/17: 3 cameras, 1 drone");
     let issue = ["document", "issue", &carnet, "--kind", "ata-carnet", "--items", "3,1"];
-    json(&network, &[&issue[..], &["--from", "2026-01-01", "--until", "2026-12-31"]].concat());
+    json(&network, &[&issue[..], &["--from", "2026-01-01", "--until", "2026-11-30"]].concat());
     let cross = |member: &'static str, movement: &'static str, day: &'static str| {
         ["--at", member, "document", "move", &carnet, movement, "--day", day, "--goods", "1:2"]
     };
@@ -90,11 +91,95 @@ async fn goods_under_a_carnet_come_back_only_after_they_left() {
     assert_fails(&network, &back, 1, &["[re-import-before-export]"]);
     json(&network, &cross("uy-dna", "export", "2026-02-01"));
     json(&network, &cross("br-rfb", "import", "2026-02-02"));
-    assert_fails(&network, &cross("br-rfb", "import", "2026-02-02"), 1, &["[import-"]);
+    assert_fails(&network, &cross("br-rfb", "import", "2026-02-02"), 1, &["[movement-repeated]"]);
 
     let known = json(&network, &["document", "verify", &carnet, "--linearizable"]);
     let abroad = known["goods"].as_array().unwrap().iter().find(|it| it["place"] == "br-rfb");
     assert_eq!(abroad.unwrap()["pieces"], serde_json::json!([2, 0]));
+
+    let late = cross("br-rfb", "re-export", "2026-12-03");
+    json(&network, &[&late[..], &["--voucher", "7"]].concat());
+    let cancelled =
+        json(&network, &["--at", "br-rfb", "document", "cancel-movement", &carnet, "3"]);
+    let proof = prove(&network, &carnet, &cancelled).await;
+    let now = json(&network, &["document", "verify", &carnet]);
+    assert_eq!(now["goods"], known["goods"]);
+    assert_eq!(json(&network, &["verify", &proof])["proves"][1]["movements"], now["movements"]);
+    let line = "3. 2026-12-03 re-export at br-rfb: 2 of item 1; voucher 7; LATE: after the carnet's last day; CANCELLED";
+    for command in [&["document", "verify", &carnet][..], &["verify", &proof]] {
+        let text = String::from_utf8(run(&network, command).stdout).unwrap();
+        assert!(text.contains(line), "{text}");
+    }
+
+    the_node_and_the_verifier_agree_on_random_histories(&network).await;
+}
+
+/// Writes a proof of a document that includes the transaction `last`, and returns its path.
+async fn prove(network: &Network, document: &str, last: &Value) -> String {
+    network.proves(1, last["id"].as_str().unwrap()).await;
+    let proof = format!("{document}.precinto");
+    json(network, &["document", "verify", document, "--proof", &proof]);
+    proof
+}
+
+/// Compares the node, the offline verifier and a model. `PROPTEST_RNG_SEED` selects other histories and times.
+async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) {
+    let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_default();
+    let mut state = sha256(&[seed.as_bytes()]);
+    let mut below = |limit: u32| {
+        state = sha256(&[state.as_bytes()]);
+        u32::from(state.0[0]) % limit
+    };
+    let today = Date::of_ms(network.status(1).await.as_of.time_ms);
+    let (holder, _) = key(network, "holder.key");
+    for case in 0..8_usize {
+        let name = format!("random-{case}");
+        let (path, next) = (file(network, &name, &name), format!("{case:064}"));
+        let from = Date(today.0 - 4 + below(6));
+        let until = Date(from.0 + below(8));
+        let (first, last) = (from.to_string(), until.to_string());
+        let terms = ["--kind", "other", "--from", &first, "--until", &last];
+        let replace = [&["issue", &next, "--replaces", &path][..], &terms].concat();
+        let mut steps =
+            vec![([&["issue", &path, "--holder-key", &holder][..], &terms].concat(), None)];
+        for _ in 0..below(3) {
+            steps.push((vec!["transfer", &path, "--key", &holder, "--to-key", &holder], None));
+        }
+        let surrender = (vec!["surrender", &path, "--key", &holder], Some("surrendered"));
+        let reason = ["error", "fraud", "lost", "request"].get(case).copied();
+        match (reason, case) {
+            (Some(it), _) => steps.push((vec!["revoke", &path, "--reason", it], Some("revoked"))),
+            (_, 4 | 5) => {}
+            (_, 6) => steps.push(surrender),
+            _ => steps.extend([surrender, (replace, Some("replaced"))]),
+        }
+        let (mut changes, mut done) = (Vec::new(), Value::Null);
+        for (command, status) in steps {
+            done = json(network, &[&["document"][..], &command].concat());
+            changes.push((done["time_ms"].as_u64().unwrap(), status));
+        }
+        let proof = prove(network, &path, &done).await;
+        let ended_by = |at| changes.iter().rfind(|(time, _)| *time <= at).and_then(|it| it.1);
+        for edge in changes.iter().map(|it| it.0).chain([from.start_ms(), until.end_ms()]) {
+            let at = edge - 1 + u64::from(below(2));
+            let expected = match ended_by(at) {
+                _ if matches!(reason, Some("error" | "fraud")) => "revoked",
+                Some(status) => status,
+                None if at < from.start_ms() => "not-yet-valid",
+                None if at >= until.end_ms() => "expired",
+                None => "valid",
+            };
+            let time = at.to_string();
+            let node = json(network, &["document", "verify", &path, "--date", &time]);
+            let offline = json(network, &["verify", &proof, "--effective", &time]);
+            let context = format!("seed {seed:?}: {first} to {last}, {changes:?}, at {at}");
+            let later = ended_by(u64::MAX).filter(|it| *it != expected);
+            for answer in [&node, &offline["proves"][0]] {
+                let found = (answer["standing"].as_str(), answer["later_status"].as_str());
+                assert_eq!(found, (Some(expected), later), "{context}: {answer}");
+            }
+        }
+    }
 }
 
 #[tokio::test]

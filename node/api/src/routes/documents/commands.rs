@@ -6,15 +6,16 @@ use axum::extract::State;
 use precinto_protocol::{
     cbor,
     documents::{
-        CONTRACT, DocumentKind, FirstHolder, Issue, ItemQuantity, Move, Movement, Replace, Revoke,
-        RevokeReason, Surrender, Transfer,
+        CONTRACT, CancelMovement, DocumentKind, FirstHolder, Issue, ItemQuantity, Move,
+        MoveWithVoucher, Movement, Replace, Revoke, RevokeReason, Surrender, Transfer,
     },
     hash::Hash,
     identity::Role,
 };
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::logs::require_notes;
 use crate::{
     auth::Caller,
     error::{ApiError, Problem},
@@ -204,16 +205,18 @@ pub(crate) struct MovementForm {
     day: String,
     /// The goods that crossed the border, with at most one entry for each item.
     goods: Vec<GoodsForm>,
+    /// Number on the voucher. Required for a crossing with the same kind, day and goods as an earlier one.
+    voucher: Option<u32>,
 }
 
 /// A quantity of one item on a carnet's list.
-#[derive(Deserialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct GoodsForm {
     /// Item number, starting at 1.
-    item: u32,
+    pub(super) item: u32,
     /// Number of pieces.
-    pieces: u32,
+    pub(super) pieces: u32,
 }
 
 /// Records that goods under an ATA carnet crossed the border of the caller's member.
@@ -243,7 +246,43 @@ pub(crate) async fn record_movement(
         day: date("day", &form.day)?,
         goods: goods.collect(),
     };
-    run(&*node, officer, &wait, call("move", &movement)).await
+    if form.voucher.is_some() {
+        require_notes(&*node, movement.carnet, "record a voucher number").await?;
+    }
+    run(&*node, officer, &wait, call("move", &MoveWithVoucher::new(movement, form.voucher))).await
+}
+
+/// A request to cancel a movement.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CancelMovementForm {
+    /// The `number` of an entry in the carnet's `movements`.
+    number: u64,
+}
+
+/// Cancels a movement that the caller's member recorded, unless later movements depend on its goods.
+///
+/// Requires the role `officer`.
+#[utoipa::path(
+    post, path = "/v1/documents/{document}/cancel-movement", operation_id = "cancel_movement", tag = "documents",
+    params(("document" = String, Path, description = "SHA-256 of the carnet's file"), WaitParams), request_body = CancelMovementForm,
+    responses(
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn cancel_movement(
+    State(node): State<Arc<dyn NodePort>>,
+    caller: Caller,
+    ApiPath(document): ApiPath<String>,
+    ApiQuery(wait): ApiQuery<WaitParams>,
+    ApiJson(form): ApiJson<CancelMovementForm>,
+) -> Answer {
+    let officer = caller.acting_as(ROLE, &node.channel())?;
+    let cancel = CancelMovement::new(read_document(&document)?, form.number);
+    require_notes(&*node, cancel.carnet, "cancel a movement").await?;
+    run(&*node, officer, &wait, call("cancel-movement", &cancel)).await
 }
 
 fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {

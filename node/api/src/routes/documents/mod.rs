@@ -2,4 +2,5 @@
 
 pub(crate) mod commands;
 pub(crate) mod list;
+mod logs;
 pub(crate) mod queries;

@@ -8,9 +8,10 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
+    aeo, cbor,
     documents::{
-        CONTRACT, CarnetAnswer, CarnetQuery, Document, DocumentAnswer, DocumentKind, DocumentQuery,
-        HISTORY, carnet::ON_ITS_WAY, title::ISSUER,
+        self, CONTRACT, CarnetAnswer, CarnetQuery, DOCUMENT, Document, DocumentAnswer,
+        DocumentKind, DocumentQuery, HISTORY, MOVEMENTS, carnet::ON_ITS_WAY, title::ISSUER,
     },
     hash::Hash,
 };
@@ -18,7 +19,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::commands::read_document;
+use super::{
+    commands::read_document,
+    logs::{self, MovementView},
+};
 use crate::{
     codes,
     error::{ApiError, Problem},
@@ -36,10 +40,12 @@ use crate::{
 #[into_params(parameter_in = Query)]
 pub(crate) struct DocumentParams {
     /// Time for which to return the document's status: a date (its last millisecond in UTC), an RFC
-    /// 3339 time or Unix time in milliseconds. Default: now.
+    /// 3339 time or Unix time in milliseconds. Default: now. The days of validity apply even before the
+    /// document was recorded; a revocation, replacement or transfer applies from its recording. A document
+    /// revoked for `error` or `fraud` is revoked at every time.
     at: Option<String>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the complete
-    /// history of the document.
+    /// history of the document, and the movements of an ATA carnet.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -59,6 +65,9 @@ pub(crate) struct DocumentView {
     /// Status of the document: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
     /// `surrendered`.
     standing: &'static str,
+    /// `revoked`, `replaced` or `surrendered`, if that happened after the time `at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    later_status: Option<&'static str>,
     /// Id of the member that issued the document.
     issuer: String,
     /// Time of issue, Unix time in milliseconds.
@@ -85,6 +94,9 @@ pub(crate) struct DocumentView {
     /// Current locations of the goods of an ATA carnet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     goods: Vec<GoodsView>,
+    /// All movements under an ATA carnet, in order of recording; absent in a list.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    movements: Vec<MovementView>,
     /// The ledger state on which the response is based; absent in a list, which has one `as_of` for all
     /// entries.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -139,45 +151,69 @@ pub(crate) async fn show(
     let asked = json!({ "document": document, "at_ms": as_of_ms });
     if let Some(ProofParam::Bundle) = params.proof {
         reading.record(asked, None, None)?;
-        let components = vec![HISTORY.to_vec(), digest.as_bytes().to_vec()];
-        let what = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
+        let what = proof_of(&*node, digest);
         return proof::bundle(&*node, &format!("document-{}", digest.short()), what).await;
     }
-    let query = DocumentQuery { digest, as_of_ms };
-    let (answer, goods, as_of) = ask(&*node, &query, params.consistency).await?;
-    reading.record(asked, as_of.height, usize::from(answer.is_some()))?;
-    let answer = answer.ok_or_else(|| {
+    let (view, height) = ask(&*node, digest, as_of_ms, params.consistency).await?;
+    reading.record(asked, height, usize::from(view.is_some()))?;
+    let view = view.ok_or_else(|| {
         ApiError::new(
             codes::UNKNOWN_DOCUMENT,
-            "no member had issued a file with this SHA-256 digest at the requested time",
+            "no member has issued a file with this SHA-256 digest",
         )
     })?;
-    Ok(Json(view(answer, goods, Some(as_of))).into_response())
+    Ok(Json(view).into_response())
 }
 
-/// A document and the goods under it, both of the same state.
-async fn ask(
-    node: &dyn NodePort,
-    query: &DocumentQuery,
-    consistency: ConsistencyParam,
-) -> Result<(Option<DocumentAnswer>, Vec<GoodsView>, AsOf), ApiError> {
-    loop {
-        let (answer, as_of): (Option<DocumentAnswer>, AsOf) =
-            ask_contract(node, (CONTRACT, "document"), query, consistency).await?;
-        let kind = answer.as_ref().map(|it| it.document.kind);
-        if kind != Some(DocumentKind::AtaCarnet) {
-            return Ok((answer, Vec::new(), as_of));
-        }
-        let (goods, height) = goods(node, query.digest).await?;
-        if height == as_of.height {
-            return Ok((answer, goods, as_of));
-        }
-        // A block was committed in between.
+/// The listings that prove a document: its history and, for a carnet, its movements with their notes.
+fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
+    let listing = |kind: &[u8]| ProofOf::Records {
+        contract: CONTRACT.into(),
+        components: vec![kind.to_vec(), digest.as_bytes().to_vec()],
+    };
+    let stored = node.state_value(CONTRACT, &[DOCUMENT, digest.as_bytes()]);
+    match stored.and_then(|it| cbor::decode::<Document>(&it.value).ok()).map(|it| it.kind) {
+        Some(DocumentKind::AtaCarnet) => vec![listing(HISTORY), listing(MOVEMENTS)],
+        _ => vec![listing(HISTORY)],
     }
 }
 
-/// Where the goods of a carnet are, and at which height. This node's state is as new as the answer about the carnet.
-async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, u64), ApiError> {
+/// Returns a document as of `at_ms` with its goods and movements, all of one state, and that state's height.
+async fn ask(
+    node: &dyn NodePort,
+    digest: Hash,
+    at_ms: Option<u64>,
+    consistency: ConsistencyParam,
+) -> Result<(Option<DocumentView>, u64), ApiError> {
+    let query = DocumentQuery { digest, as_of_ms: None };
+    let (current, mut as_of): (Option<DocumentAnswer>, AsOf) =
+        ask_contract(node, (CONTRACT, "document"), &query, consistency).await?;
+    let Some(current) = current else { return Ok((None, as_of.height)) };
+    let (mut places, mut movements) = (Vec::new(), Vec::new());
+    if current.document.kind == DocumentKind::AtaCarnet {
+        (places, as_of) = goods(node, digest).await?;
+        movements = logs::movements(node, digest, as_of.time_ms).await?;
+    } else if at_ms.is_none() {
+        let height = as_of.height;
+        return Ok((Some(view(current, places, Some(as_of))), height));
+    }
+    // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed meanwhile.
+    let (height, recorded_ms) = (as_of.height, as_of.time_ms);
+    let history = logs::read(node, "history", digest).await?;
+    let at = |effective_ms| {
+        documents::standing(&history, aeo::AsOf { effective_ms, recorded_ms })
+            .map_err(|error| ApiError::undecodable("the history of a document", error))
+    };
+    let view = at(at_ms.unwrap_or(recorded_ms))?.zip(at(recorded_ms)?).map(|(then, now)| {
+        let status = now.document.status;
+        let later_status = (status != then.document.status).then(|| status.name());
+        DocumentView { later_status, movements, ..view(then, places, Some(as_of)) }
+    });
+    Ok((view, height))
+}
+
+/// Where the goods of a carnet are, and in which state. This node's state is as new as the answer about the carnet.
+async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
     let query = CarnetQuery { carnet };
     let (answer, as_of): (CarnetAnswer, AsOf) =
         ask_contract(node, (CONTRACT, "carnet"), &query, ConsistencyParam::Local).await?;
@@ -185,7 +221,7 @@ async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, u64
         place: Some(it.place).filter(|place| place != ON_ITS_WAY),
         pieces: it.stock.pieces,
     });
-    Ok((goods.collect(), as_of.height))
+    Ok((goods.collect(), as_of))
 }
 
 pub(super) fn view(
@@ -214,6 +250,8 @@ pub(super) fn view(
         replaced_by: answer.document.replaced_by.map(|it| it.to_hex()),
         title,
         goods,
+        movements: Vec::new(),
+        later_status: None,
         as_of,
     }
 }

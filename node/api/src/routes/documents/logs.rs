@@ -1,0 +1,122 @@
+//! Reads a document's record logs: its history, and the movements of a carnet.
+
+use precinto_protocol::{
+    documents::{self, CONTRACT, HistoryQuery, RecordedMovement},
+    hash::Hash,
+    outcome::code::UNKNOWN_METHOD,
+    state::RecordLogEntry,
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::commands::GoodsForm;
+use crate::{
+    codes,
+    error::ApiError,
+    model::{AsOf, ConsistencyParam},
+    port::NodePort,
+    routes::aeo::queries::ask_contract,
+};
+
+/// Entries in a full page of the contract.
+const PAGE: usize = 100;
+/// Most entries that one request reads from a log.
+const MAX_ENTRIES: usize = 100 * PAGE;
+
+/// A border crossing under an ATA carnet.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct MovementView {
+    /// Position among the carnet's movements, starting at 1.
+    number: u64,
+    /// Id of the member whose border the goods crossed.
+    member: String,
+    /// Kind of movement: `export`, `import`, `re-export` or `re-import`.
+    movement: &'static str,
+    /// Date on the voucher.
+    #[schema(format = Date)]
+    day: String,
+    /// The goods that crossed the border.
+    goods: Vec<GoodsForm>,
+    /// Number on the voucher, if one was specified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    voucher: Option<u32>,
+    /// Whether the goods crossed after the carnet's last day.
+    late: bool,
+    /// Time of recording, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// Time of the cancellation, Unix time in milliseconds. A cancelled movement does not count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cancelled_ms: Option<u64>,
+}
+
+/// Returns all entries of the log that the query `method` pages through.
+pub(super) async fn read(
+    node: &dyn NodePort,
+    method: &str,
+    document: Hash,
+) -> Result<Vec<RecordLogEntry>, ApiError> {
+    let mut entries = Vec::new();
+    while entries.len() < MAX_ENTRIES {
+        let query = HistoryQuery { document, from: entries.len() as u64 };
+        let (page, _): (Vec<RecordLogEntry>, AsOf) =
+            ask_contract(node, (CONTRACT, method), &query, ConsistencyParam::Local).await?;
+        let is_last = page.len() < PAGE;
+        entries.extend(page);
+        if is_last {
+            return Ok(entries);
+        }
+    }
+    let message = format!("the document's log `{method}` has {MAX_ENTRIES} entries or more");
+    Err(ApiError::new("too-many-changes", message)
+        .with_hint("Request a proof, and verify it offline."))
+}
+
+/// Returns a carnet's notes; `None` if the channel's contract is too old to store any.
+async fn notes(node: &dyn NodePort, carnet: Hash) -> Result<Option<Vec<RecordLogEntry>>, ApiError> {
+    match read(node, "movement-notes", carnet).await {
+        Err(error) if error.problem().code == UNKNOWN_METHOD => Ok(None),
+        notes => notes.map(Some),
+    }
+}
+
+/// Refuses an `action` that needs notes, if the channel's contract is too old to store any.
+pub(super) async fn require_notes(
+    node: &dyn NodePort,
+    carnet: Hash,
+    action: &str,
+) -> Result<(), ApiError> {
+    notes(node, carnet).await?.map(drop).ok_or_else(|| {
+        let message = format!("this channel's version of the contract `documents` cannot {action}");
+        ApiError::new(codes::CONTRACT_OUTDATED, message)
+    })
+}
+
+/// Returns a carnet's movements as recorded by `known_ms`.
+pub(super) async fn movements(
+    node: &dyn NodePort,
+    carnet: Hash,
+    known_ms: u64,
+) -> Result<Vec<MovementView>, ApiError> {
+    let log = read(node, "movements", carnet).await?;
+    let notes = notes(node, carnet).await?.unwrap_or_default();
+    let all = documents::movements(&log, &notes, known_ms)
+        .map_err(|error| ApiError::undecodable("the movements of a carnet", error))?;
+    Ok(all.into_iter().map(view).collect())
+}
+
+fn view(recorded: RecordedMovement) -> MovementView {
+    let RecordedMovement { number, moved, recorded_ms, voucher, late, cancelled_ms, .. } = recorded;
+    let goods =
+        moved.movement.goods.iter().map(|it| GoodsForm { item: it.item, pieces: it.pieces });
+    MovementView {
+        number,
+        member: moved.member,
+        movement: moved.movement.movement.name(),
+        day: moved.movement.day.to_string(),
+        goods: goods.collect(),
+        voucher,
+        late,
+        recorded_ms,
+        cancelled_ms,
+    }
+}
