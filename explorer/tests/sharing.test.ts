@@ -157,6 +157,22 @@ story("members share under an agreement, check documents and read tables", async
     await inspect(peru, "document");
   });
 
+  await step("the page and its proof list a carnet's movements", async () => {
+    const expired = createHash("sha256").update(`expired ${id}`).digest("hex");
+    const document = (command: string) => cli("--at", "cl-sna", "document", ...command.split(" "));
+    await document(`issue ${expired} --kind ata-carnet --from 2026-01-01 --until 2026-06-30 --items 20`);
+    await document(`move ${expired} export --day 2026-06-10 --goods 1:10`);
+    await document(`move ${expired} re-import --day 2026-07-03 --goods 1:10 --voucher 47`);
+    const page = await open("pe-sunat", "officer", `/documents/${expired}`);
+    const row = page.getByRole("row", { name: /Re-import, Chile 10 of item 1 47/ });
+    await see(row, "Late");
+    await document(`cancel-movement ${expired} 2`);
+    await see(row, "Cancelled on");
+    await see(page, VERIFIED);
+    await inspect(page, "document-movements");
+    await refusesChange(page, `/v1/documents/${expired}`, { movements: undefined });
+  });
+
   await step("a revocation reaches the partner, its proof and the list", async () => {
     await press(officer, "Revoke");
     await officer.getByLabel("Reason for revocation").selectOption({ label: "Lost or stolen" });

@@ -14,6 +14,7 @@ import { Day, Hash, Member, Time, TransactionId, useMembers, Verdict } from "../
 import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
 import { messages } from "./messages";
+import { Movements, provesMovements } from "./Movements";
 import { openedFile, toneOf } from "./parts";
 
 type View = Schemas["DocumentView"];
@@ -46,6 +47,7 @@ export function Document({ digest }: { digest: string }): ReactElement {
                 <Answer found={found} checked={Boolean(file)} />
                 <Details found={found} />
                 {found.goods && <Goods goods={found.goods} />}
+                {found.movements && <Movements movements={found.movements} />}
               </>
             ) : (
               <Stack>
@@ -134,10 +136,13 @@ function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
 }
 
 /** Whether the proof has this document as the page shows it or, for an unknown file, shows that there is none. */
-function supports({ claims }: Proven, digest: string, shown: View | null): boolean {
-  const listed = claims.map((it) => (it.kind === "listing" ? it.documents : null)).find((it) => it?.digest === digest);
+function supports(proof: Proven, digest: string, shown: View | null): boolean {
+  const listed = proof.claims
+    .map((it) => (it.kind === "listing" ? it.documents : null))
+    .find((it) => it?.digest === digest);
   const proven = listed?.found[0];
   if (!proven || !shown?.as_of) return listed?.found.length === 0 && shown === null;
+  if (proven.kind === "ata-carnet" && !provesMovements(proof, digest, shown.movements ?? [])) return false;
   const day = (days: number | null): string | null => (days === null ? null : isoDay(days * DAY_MS));
   const pairs = [
     [proven.digest, shown.document],
@@ -164,7 +169,7 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
   return (
     <>
       <Seal
-        queryKey={[digest, found?.standing, found?.title?.number]}
+        queryKey={[digest, found?.standing, found?.title?.number, found?.replaced_by, found?.movements]}
         name={`document-${digest.slice(0, 8)}`}
         limits={found?.goods && t("proofLimits")}
         load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
