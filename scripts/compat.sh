@@ -25,4 +25,6 @@ for kit in tests/compat/*/; do
 done
 echo "compat: enabling governance on the first release's network"
 "$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
+echo "compat: upgrading the contracts of the second release's network"
+"$venv/bin/python" tests/compat/upgrade.py tests/compat/f60a54c1 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
 exit $status

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""Upgrades the contracts of a stored network by a proposal, and checks their behaviour before and after.
+
+    upgrade.py KIT_DIR PRECINTO_BINARY CONTRACTS
+
+The exit code is 0 only if all steps succeed.
+"""
+
+import argparse
+import signal
+import sys
+from pathlib import Path
+
+from check import Network, unpacked
+from govern import ADMIN, MEMBERS, UY, audit, expect, refused
+
+UPGRADED = ("aeo", "documents")
+CARNET, REPLACEMENT = "c1" * 32, "c2" * 32
+TERMS = "--kind ata-carnet --from 2026-01-01 --until 2026-06-30"
+EXPORT = "export --day 2026-06-10 --goods 1:10"
+LATE_RETURN = "re-import --day 2026-07-03 --goods 1:10"
+DOCUMENT = f"{UY} document"
+REPLACE = f"{DOCUMENT} issue {REPLACEMENT} {TERMS} --replaces {CARNET}"
+
+
+def documents_before(network: Network) -> None:
+    """The old module counts a repeated export, and cannot close the carnet. Queries need no upgrade."""
+    network.do(f"{DOCUMENT} issue {CARNET} {TERMS} --items 30")
+    for _ in range(2):
+        network.do(f"{DOCUMENT} move {CARNET} {EXPORT}")
+    refused(network, f"{DOCUMENT} move {CARNET} {EXPORT} --voucher 2", "contract-outdated")
+    refused(network, f"{DOCUMENT} cancel-movement {CARNET} 2", "contract-outdated")
+    refused(network, f"{DOCUMENT} move {CARNET} {LATE_RETURN}", "outside-validity")
+    network.do(f"{DOCUMENT} revoke {CARNET} --reason lost")
+    refused(network, REPLACE, "document-revoked")
+    then = {"standing": "valid", "later_status": "revoked", "movements": [{"number": 1}, {"number": 2}]}
+    network.await_answer(f"{DOCUMENT} verify {CARNET} --date 2026-06-10", then)
+
+
+def documents_after(network: Network) -> None:
+    """The new module corrects and closes the carnets that the old one stored."""
+    network.do(f"{DOCUMENT} cancel-movement {CARNET} 2")
+    network.do(REPLACE)
+    refused(network, f"{DOCUMENT} move {REPLACEMENT} {EXPORT}", "movement-repeated")
+    network.do(f"{DOCUMENT} move {REPLACEMENT} {LATE_RETURN} --voucher 1")
+    closed = {"goods": [{"pieces": [0]}, {"pieces": [30]}], "movements": [{"late": True, "voucher": 1}]}
+    network.await_answer(f"--at br-rfb document verify {REPLACEMENT}", closed)
+    network.do(f"{DOCUMENT} cancel-movement carnet.txt 1")
+    network.await_answer(f"{DOCUMENT} verify carnet.txt", {"goods": [{"pieces": [0, 0]}, {"pieces": [3, 1]}]})
+
+
+def upgrade(network: Network, contracts: Path) -> None:
+    """Installs the current modules by one proposal."""
+    (network.folder / "contracts").symlink_to(contracts)
+    modules = " ".join(f"--install contracts/{name}.wasm" for name in UPGRADED)
+    proposal = network.do(f"{ADMIN} proposal new --reason upgrade {modules}")["id"]
+    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
+    for member in MEMBERS[:3]:
+        network.do(f"--at {member} --account admin proposal vote {proposal} yes")
+    expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
+
+
+def main() -> int:
+    """Runs the steps on a copy of the stored network."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name in ("kit", "binary", "contracts"):
+        parser.add_argument(name, type=lambda text: Path(text).resolve())
+    given = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    with unpacked(given.kit, given.binary) as network, network.running():
+        documents_before(network)
+        upgrade(network, given.contracts)
+        documents_after(network)
+        audit(network, "out/audit")
+    print("contracts upgraded, audit clean")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
