@@ -9,6 +9,7 @@ The exit code is 0 only if all steps succeed.
 import argparse
 import signal
 import sys
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from check import Network, unpacked
@@ -21,6 +22,29 @@ EXPORT = "export --day 2026-06-10 --goods 1:10"
 LATE_RETURN = "re-import --day 2026-07-03 --goods 1:10"
 DOCUMENT = f"{UY} document"
 REPLACE = f"{DOCUMENT} issue {REPLACEMENT} {TERMS} --replaces {CARNET}"
+AEO = f"{UY} aeo"
+SOON = f"--effective {datetime.now(UTC).date() + timedelta(days=9)}"
+SUSPEND = f"{AEO} suspend UP-1 --reason security"
+
+
+def aeo_before(network: Network) -> None:
+    """The node protects and cancels scheduled changes, but the old module cannot advance one."""
+    network.do(f"{AEO} certify eori UY990001 UP-1 --types AEOS --roles exporter --from 2026-01-01")
+    network.do(f"{AEO} amend UP-1 --until 2099-12-31 {SOON}")
+    refused(network, f"{AEO} amend UP-1 --consent true", "later-amendment")
+    refused(network, f"{SUSPEND} --follows 1", "not-newest")
+    network.do(f"{SUSPEND} {SOON}")
+    network.do(f"{AEO} cancel UP-1 3")
+    network.await_answer(f"{AEO} show UP-1 {SOON}", {"authorizations": [{"standing": "valid"}]})
+    network.do(f"{SUSPEND} {SOON}")
+    refused(network, SUSPEND, "contract-outdated")
+
+
+def aeo_after(network: Network) -> None:
+    """The new module advances the suspension that the old one scheduled, and the amendment stays."""
+    network.do(f"{SUSPEND} --follows 5")
+    shown = {"authorizations": [{"standing": "suspended"}], "schedules": [{"scheduled": [{"version": 2}]}]}
+    network.await_answer("--at br-rfb aeo show UP-1", shown)
 
 
 def documents_before(network: Network) -> None:
@@ -68,8 +92,10 @@ def main() -> int:
     given = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
     with unpacked(given.kit, given.binary) as network, network.running():
+        aeo_before(network)
         documents_before(network)
         upgrade(network, given.contracts)
+        aeo_after(network)
         documents_after(network)
         audit(network, "out/audit")
     print("contracts upgraded, audit clean")
