@@ -164,15 +164,16 @@ impl Names {
         }
         self.to_amend.sort_unstable_by_key(|it| it.line);
         wanted.sort_unstable_by_key(|(row, _)| row.line);
-        self.skip_earlier(client, &mut wanted).await?;
+        self.skip_earlier(client, &mut wanted, options.restore).await?;
         Ok(wanted)
     }
 
-    /// Removes the rows whose name, as the node finds, a later version of the record has replaced.
+    /// Removes the rows whose name, as the node finds, a later version of the record has replaced, unless `restore` is set.
     async fn skip_earlier(
         &mut self,
         client: &Client,
         wanted: &mut Vec<Wanted<'_>>,
+        restore: bool,
     ) -> Result<(), ClientError> {
         let (check, mut skipped) =
             (FilingOptions::new(BatchMode::Check, Vec::new()), BTreeSet::new());
@@ -181,9 +182,9 @@ impl Names {
             let results = client.file_records_with(AEO, &documents, &check, None).await?;
             for ((row, _), ComparedFiling { comparison, .. }) in batch.iter().zip(results) {
                 self.node_compares |= comparison.is_some();
-                if comparison.is_some_and(|it| it.verdict == "earlier") {
+                if comparison.is_some_and(|it| it.follows(restore).is_none()) {
                     let reason = "the name may undo a later change of the operator's record";
-                    let hint = "update the list, or restore the name with `precinto record file aeo --restore`";
+                    let hint = "update the list, or restore the name with --restore";
                     self.skip(row, reason, reason, hint);
                     skipped.insert(row.line);
                 }

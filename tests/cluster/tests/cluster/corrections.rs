@@ -61,21 +61,22 @@ pub(crate) async fn only_one_of_two_concurrent_writes_succeeds(network: &Network
 
 pub(crate) async fn an_old_list_does_not_undo_a_new_name(network: &Network) {
     let client = network.client(1);
-    let list = "number,types,roles,consent,publish,scheme,identifier,valid_from,name,city,country\n\
-                UY-NAME-1,AEOF,exporter,yes,no,uy-rut,214033020011,2026-01-01,Lanas SA,Salto,UY\n";
+    let list = "number,types,roles,consent,publish,scheme,identifier,valid_from,valid_until,name,city,country\n\
+                UY-NAME-1,AEOF,exporter,yes,no,uy-rut,214033020011,2026-01-01,,Lanas SA,Salto,UY\n";
     let list = documents::file(network, "names.csv", list);
-    let import = async || {
-        let output = run(network, &["aeo", "import", &list]);
+    let import = async |options: &[&str]| {
+        let output = run(network, &[&["aeo", "import", list.as_str()], options].concat());
         assert!(output.status.success(), "{output:?}");
         let found = client.find_records("aeo", &Default::default(), None, None).await.unwrap();
         serde_json::from_str::<Value>(found.records[0].record.as_ref().unwrap().get()).unwrap()
     };
-    let mut record = import().await;
+    let mut record = import(&[]).await;
     record["names"][0]["name"] = "Lanas del Este SA".into();
     record["addresses"][0]["city"] = "Rocha".into();
     let renamed = [to_raw_value(&record).unwrap()];
     client.file_records("aeo", &renamed, BatchMode::Strict, Some(WAIT)).await.unwrap();
-    assert_eq!(import().await, record);
+    assert_eq!(import(&[]).await, record);
+    assert_eq!(import(&["--restore"]).await["names"][0]["name"], "Lanas SA");
 }
 
 /// Nodes 1 and 6 belong to one member, and only node 6 requires approval.
