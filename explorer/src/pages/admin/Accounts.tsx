@@ -116,7 +116,13 @@ export function CreateAccount({ onClose }: { onClose: () => void }): ReactElemen
     announce(t("saved"));
   }
   return (
-    <FormDialog title={t("createAccount")} submit={t("createAccount")} onSubmit={submit} onClose={onClose}>
+    <FormDialog
+      title={t("createAccount")}
+      submit={t("createAccount")}
+      draft={draft}
+      onSubmit={submit}
+      onClose={onClose}
+    >
       <Input label={t("accountName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
       <RolesField {...draft.bind("roles")} />
       <Check label={t("forApplication")} checked={application} onChange={(it) => draft.set({ application: it })} />

@@ -6,7 +6,7 @@ import { useText } from "../../text";
 import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
-import { Dialog, Form, FormDialog } from "../../ui/forms";
+import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
 import { Day, Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
@@ -90,8 +90,8 @@ export function CreateToken({ onClose }: { onClose: () => void }): ReactElement 
   }
   if (secret) return <Secret title={t("tokenCreated")} use={t("tokenUse")} secret={secret} onClose={onClose} />;
   return (
-    <Dialog title={t("createToken")} onClose={onClose}>
-      <Form submit={t("createToken")} onSubmit={submit} onCancel={onClose}>
+    <Dialog title={t("createToken")} onClose={discarding(draft, onClose)}>
+      <Form submit={t("createToken")} draft={draft} onSubmit={submit} onCancel={onClose}>
         <Input label={t("tokenName")} hint={t("nameHint")} {...NAME} {...draft.bind("name")} />
         <Select
           label={t("account")}

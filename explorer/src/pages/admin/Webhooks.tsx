@@ -6,7 +6,7 @@ import { useText } from "../../text";
 import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
-import { Dialog, Form, FormDialog } from "../../ui/forms";
+import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
 import { Facts } from "../../ui/layout";
 import { Status, Time } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
@@ -118,8 +118,8 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
   }
   if (secret) return <Secret title={t("webhookAdded")} use={t("webhookUse")} secret={secret} onClose={onClose} />;
   return (
-    <Dialog title={t("addWebhook")} onClose={onClose}>
-      <Form submit={t("addWebhook")} onSubmit={submit} onCancel={onClose}>
+    <Dialog title={t("addWebhook")} onClose={discarding(draft, onClose)}>
+      <Form submit={t("addWebhook")} draft={draft} onSubmit={submit} onCancel={onClose}>
         <Input type="url" label={t("url")} hint={t("urlHint")} required maxLength={2048} {...draft.bind("url")} />
         <Select
           label={t("events")}

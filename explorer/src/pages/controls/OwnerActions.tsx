@@ -54,7 +54,7 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
     draft.clear();
   }
   return (
-    <FormDialog title={t("disclose")} submit={t("download")} onSubmit={submit} onClose={props.onClose}>
+    <FormDialog title={t("disclose")} submit={t("download")} draft={draft} onSubmit={submit} onClose={props.onClose}>
       <p>{t("discloseHint")}</p>
       {groups.map(
         ({ title, options }) =>

@@ -32,7 +32,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
     openFile(file);
   }
   return (
-    <FormDialog title={t("issue")} submit={t("issue")} onSubmit={submit} onClose={onClose}>
+    <FormDialog title={t("issue")} submit={t("issue")} draft={draft} onSubmit={submit} onClose={onClose}>
       <FileDigest label={t("file")} {...draft.bind("file")} />
       <Select label={t("kind")} options={t.options("kind")} required {...draft.bind("kind")} />
       {kind === "bill-of-lading" && <Note tone="suspended">{t("noHolder")}</Note>}
@@ -72,7 +72,7 @@ export function Revoke({ digest, onClose }: { digest: string; onClose: () => voi
     await refresh("documents");
   }
   return (
-    <FormDialog title={t("revokeTitle")} submit={t("revoke")} danger onSubmit={submit} onClose={onClose}>
+    <FormDialog title={t("revokeTitle")} submit={t("revoke")} draft={draft} danger onSubmit={submit} onClose={onClose}>
       <p>{t("revokeEffect")}</p>
       <Select label={t("reason")} options={t.options("reason")} required {...draft.bind("reason")} />
     </FormDialog>

@@ -78,7 +78,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   }
   return (
     <>
-      <Form submit={t("preview")} onSubmit={preview} onCancel={() => navigate("/governance")}>
+      <Form submit={t("preview")} draft={draft} onSubmit={preview} onCancel={() => navigate("/governance")}>
         {actions.map((action, at) => (
           <div key={at} className={css.action} role="group" aria-label={t("action", { number: at + 1 })}>
             <h2>{t("action", { number: at + 1 })}</h2>

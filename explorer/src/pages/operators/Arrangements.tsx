@@ -170,7 +170,7 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
     await refresh("aeo");
   }
   return (
-    <FormDialog title={t("mra.propose")} submit={t("mra.propose")} onSubmit={submit} onClose={onClose}>
+    <FormDialog title={t("mra.propose")} submit={t("mra.propose")} draft={draft} onSubmit={submit} onClose={onClose}>
       <Input label={t("mraId")} hint={t("mraIdHint")} required pattern="[a-z0-9\-]+" {...draft.bind("id")} />
       <Checks
         label={t("partners")}

@@ -100,6 +100,7 @@ function Proposal(): ReactElement {
     <Form
       submit={t(twoPersons ? "proposeInitial" : "proposeSign")}
       onSubmit={submit}
+      draft={draft}
       onCancel={() => navigate("/sharing/agreements")}
     >
       <Input label={t("id")} hint={t("idHint")} required pattern="[a-z0-9\-]+" maxLength={32} {...draft.bind("id")} />
