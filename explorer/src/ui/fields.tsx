@@ -1,9 +1,18 @@
 /** Buttons and form fields. They are native controls, so that keyboards and screen readers work as users expect. */
-import { type ComponentProps, type ReactElement, type ReactNode, useId, useState } from "react";
+import {
+  type ComponentProps,
+  type ReactElement,
+  type ReactNode,
+  useId,
+  useLayoutEffect,
+  useRef,
+  useState,
+} from "react";
 import { Link } from "wouter";
 import { refreshLists } from "../api/live";
-import { useText } from "../text";
+import { useLanguage, useText } from "../text";
 import { common } from "../text/common";
+import { numbers, readNumber, writeNumber } from "../text/numbers";
 import css from "./ui.module.css";
 
 /** A view has at most one filled button: `primary`, or `danger` for what cannot be undone. */
@@ -52,7 +61,67 @@ export function Field(props: FieldProps & { children: (control: Control) => Reac
   );
 }
 
-export function Input({ label, hint, error, optional, onChange, ...props }: Props<"input">): ReactElement {
+/** With `type="number"`, the value is a plain decimal. Only `step="any"` allows a fraction. */
+export function Input(props: Props<"input">): ReactElement {
+  return props.type === "number" ? <NumberInput {...props} /> : <TextInput {...props} />;
+}
+
+/** Starts a value whose text is no number yet. A draft thus keeps the text, and the node never accepts it. */
+const UNREAD = "?";
+
+/** Replaces the browser's number field, which reads by the browser's language and guesses. */
+function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
+  const [t, language, input] = [useText(numbers), useLanguage(), useRef<HTMLInputElement>(null)];
+  const [typed, setTyped] = useState<{ text: string; value: string }>();
+  const fits = (number: string): boolean => step === "any" || !number.includes(".");
+  // A form that stores a JavaScript number returns NaN for an unread text.
+  const current = value === "NaN" ? (typed?.value ?? "") : value;
+  const unread = current.startsWith(UNREAD) ? current.slice(UNREAD.length) : undefined;
+  const choices = readNumber(unread ?? "").filter(fits);
+  function change(text: string): void {
+    const [number, other] = readNumber(text, language).filter(fits);
+    const value = number && !other ? number : text.trim() && UNREAD + text;
+    setTyped({ text, value });
+    onChange(value);
+  }
+  function problem(): string {
+    if (unread) return t(choices.length > 0 ? "ambiguous" : step === "any" ? "notDecimal" : "notWhole");
+    if (current && Number(current) < Number(min)) return t("tooSmall", { min });
+    return Number(current) > Number(max) ? t("tooLarge", { max }) : "";
+  }
+  useLayoutEffect(() => input.current?.setCustomValidity(problem()));
+  // A text such as "62," is on its way to a number.
+  const isUnfinished = typed && /^[\d.,\s]*[.,\s]$/.test(typed.text) && document.activeElement === input.current;
+  return (
+    <div>
+      <TextInput
+        {...props}
+        ref={input}
+        type="text"
+        inputMode={step === "any" ? "decimal" : "numeric"}
+        error={(!isUnfinished && problem()) || props.error}
+        value={unread ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
+        onChange={change}
+        onBlur={() => setTyped(unread ? { text: unread, value: current } : undefined)}
+      />
+      {choices.map((choice) => (
+        <div key={choice}>
+          <Button
+            kind="link"
+            onClick={() => {
+              onChange(choice);
+              input.current?.focus();
+            }}
+          >
+            {t(choice.includes(".") ? "fractional" : "whole", { value: writeNumber(choice, language) })}
+          </Button>
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"input">): ReactElement {
   return (
     <Field {...{ label, hint, error, optional }}>
       {(control) => <input autoComplete="off" {...control} {...props} onChange={(it) => onChange(it.target.value)} />}

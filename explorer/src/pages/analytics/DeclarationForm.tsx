@@ -28,7 +28,6 @@ const EMPTY = {
 
 function declarationOf(form: typeof EMPTY): unknown {
   const country = (code: string): string | undefined => code.toUpperCase() || undefined;
-  const decimal = (amount: string): string | undefined => (amount ? String(Number(amount)) : undefined);
   return {
     // The schema requires these three fields, but no feature depends on them.
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
@@ -48,8 +47,8 @@ function declarationOf(form: typeof EMPTY): unknown {
         line: 1,
         hs: form.hs.replace(/\D/g, ""),
         origin: country(form.origin),
-        net_mass: decimal(form.mass),
-        value: form.value ? { amount: decimal(form.value), currency: form.currency.toUpperCase() } : undefined,
+        net_mass: form.mass || undefined,
+        value: form.value ? { amount: form.value, currency: form.currency.toUpperCase() } : undefined,
       },
     ],
   };

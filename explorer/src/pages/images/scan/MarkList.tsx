@@ -1,6 +1,7 @@
 /** The user's shapes as a list, which the keyboard alone can edit. */
 import { type ComponentProps, type ReactElement, useRef, useState } from "react";
-import { useText } from "../../../text";
+import { useLanguage, useText } from "../../../text";
+import { readNumber, writeNumber } from "../../../text/numbers";
 import { Empty } from "../../../ui/feedback";
 import { Button, Input, Select } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
@@ -62,6 +63,7 @@ function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: 
   const problem = view ? problemOf(shape, view) : "outside";
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });
   const name = t("shapeNo", { number: at + 1 });
+  const language = useLanguage();
   const label = {
     label: t("label"),
     required: true,
@@ -93,8 +95,11 @@ function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: 
               label={t(`box.${side}`)}
               inputMode="decimal"
               shape={shape}
-              print={(it) => it.box?.[side] ?? ""}
-              parse={(text) => (DECIMAL.test(text) ? { box: { ...shape.box, [side]: text } } : undefined)}
+              print={(it) => writeNumber(it.box?.[side] ?? "", language)}
+              parse={(text) => {
+                const [number = "", other] = readNumber(text, language);
+                return DECIMAL.test(number) && !other ? { box: { ...shape.box, [side]: number } } : undefined;
+              }}
               unreadable={t("notDecimal")}
               problem={error}
               onShape={(shape) => marks.update(at, { shape }, `${at} ${side}`)}
@@ -134,7 +139,7 @@ function Parsed({ shape, print, parse, unreadable, problem, onShape, ...field }:
   // The typed text is shown until something else changes the value.
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const text = typed?.value === print(shape) ? typed.text : print(shape);
-  const error = parse(text) ? undefined : unreadable;
+  const error = text === print(shape) || parse(text) ? undefined : unreadable;
   function change(text: string): void {
     const parsed = parse(text);
     setTyped({ text, value: print(parsed ?? shape) });

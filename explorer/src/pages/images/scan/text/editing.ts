@@ -77,9 +77,9 @@ export const editing = {
   corners: ["Corners (x,y)", "Vértices (x,y)", "Vértices (x,y)", "Sommets (x,y)"],
   notDecimal: [
     "Write pixels as 120 or 120.5.",
-    "Escriba los píxeles como 120 o 120.5.",
-    "Escreva os pixels como 120 ou 120.5.",
-    "Écrivez les pixels ainsi : 120 ou 120.5.",
+    "Escriba los píxeles como 120 o 120,5.",
+    "Escreva os pixels como 120 ou 120,5.",
+    "Écrivez les pixels ainsi : 120 ou 120,5.",
   ],
   notCorners: [
     "Write 3 to 1000 corners, such as 10,20 80,20 45,70.",
