@@ -74,7 +74,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
       ["Type", "DD"],
       ["Severity", "S"],
       ["Quantity", "62.4"],
-      ["Unit", "kgm"],
+      ["Unit", "K"],
       ["Drug", "K"],
       ["Remarks", MARKUP],
     ])
@@ -144,6 +144,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await uruguay.getByLabel("Reference").fill(reference);
     for (const label of ["Reason for selection", "Result", "Based on"])
       await uruguay.getByLabel(label, { exact: true }).selectOption({ index: 1 });
+    await uruguay.getByLabel("Physical control").check();
     await press(uruguay, "File the result");
     await see(uruguay, "A result with this reference is already on record.");
   });

@@ -171,7 +171,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await inspector.getByLabel(/^Source of .*Net mass/).selectOption({ label: "Kilos" });
     await inspect(inspector, "import-columns-results");
     await press(inspector, "Show the preview");
-    await see(inspector, "2 of 3 rows can be imported: 1 control result.");
+    await see(inspector, "2 of 3 rows can be imported: 1 new.");
     for (const text of ["4 Mar 2026, 14:30 UTC", "0901.11 · Colombia · 24,000 kg", "1801.00 · Ecuador · 310.5 kg"])
       await see(inspector, text);
     for (const text of ["Dictamen", "En trámite", "has no translation"]) await see(rowOf(inspector, 4), text);

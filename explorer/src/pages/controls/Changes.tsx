@@ -7,7 +7,7 @@ import type { Json } from "./json";
 import { messages } from "./messages";
 import { useWords } from "./words";
 
-export function Changes({ of }: { of: Version }): ReactElement {
+export function Changes({ of }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
   const [t, words] = [useText(messages), useWords()];
   // The row already has the time and the author.
   const changes = of.changes?.filter((it) => it.pointer !== "/entered" && it.pointer !== "/author/pseudonym") ?? [];

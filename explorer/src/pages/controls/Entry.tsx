@@ -9,12 +9,14 @@ import { announce, Loaded, Note } from "../../ui/feedback";
 import { Form, FormDialog } from "../../ui/forms";
 import { Page } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
+import { Conflict } from "./Conflict";
 import css from "./controls.module.css";
-import { now, tidy, withRows } from "./draft";
+import { type Edit, now, rebased, tidy, withRows } from "./draft";
 import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
-import { isWithin, type Json, type JsonObject, put, textAt } from "./json";
+import { get, isEqual, isWithin, type Json, type JsonObject, put, textAt } from "./json";
 import { messages } from "./messages";
+import { isProposed } from "./proposals";
 import { documentOf, type Id, pathOf, reload, type, useResult } from "./records";
 import { ruleAt } from "./schema";
 import { useWords } from "./words";
@@ -44,7 +46,14 @@ export function Correction(id: Id): ReactElement {
       <Loaded query={query}>
         {({ version }) =>
           document ? (
-            <EntryForm key={version} name={`control:${id.id}:${version}`} initial={document} corrects={id} />
+            <EntryForm
+              key={id.id}
+              name={`control:${id.id}`}
+              initial={document}
+              version={version}
+              corrects={id}
+              readNewest={async () => (await query.refetch()).data?.version ?? version}
+            />
           ) : (
             <Note>{t("notCorrectable")}</Note>
           )
@@ -58,28 +67,41 @@ interface EntryProps {
   /** Name of the draft. */
   name: string;
   initial: JsonObject;
+  /** The version that `initial` is, in a correction. */
+  version?: number;
   corrects?: Id;
+  /** Reads the result again, and returns the number of its newest version. */
+  readNewest?: () => Promise<number>;
   onFiled?: (document: JsonObject) => void;
 }
 
-function EntryForm({ name, initial, corrects, onFiled }: EntryProps): ReactElement {
+function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }: EntryProps): ReactElement {
   const [t, { member }, [, navigate]] = [useText(messages), useSession(), useLocation()];
-  const draft = useDraft(name, { document: withRows(initial) });
-  const { document } = draft.value;
+  const [began] = useState(version);
+  const draft = useDraft<Edit>(name, {
+    document: withRows(initial),
+    follows: version,
+    base: initial,
+    began,
+    clashes: [],
+  });
+  const edit = rebased(draft.value, version, initial);
+  const { document, follows } = edit;
+  const clashes = edit.clashes.filter((it) => !isEqual(get(tidy(document), it), get(edit.base, it)));
   const [faults, setFaults] = useState<Fault[]>([]);
   const [discarding, setDiscarding] = useState(false);
   const frame = useRef<HTMLDivElement>(null);
 
-  function change(pointer: string, value: Json): void {
+  function change(pointer: string, value: Json | undefined): void {
     const changed = put(document, pointer, value);
-    draft.set({ document: pointer === "/result" ? withRows(changed) : changed });
+    draft.set({ ...edit, document: pointer === "/result" ? withRows(changed) : changed });
     setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
   }
 
   function refuse(sent: JsonObject, found: Fault[]): void {
     flushSync(() => {
       // The faults point into the document that was sent, which has no blank entries.
-      draft.set({ document: withRows(sent) });
+      draft.set({ ...edit, document: withRows(sent) });
       setFaults(found);
     });
     const first = "[aria-invalid=true], [data-invalid=true] :is(input, select, button)";
@@ -90,15 +112,22 @@ function EntryForm({ name, initial, corrects, onFiled }: EntryProps): ReactEleme
 
   async function submit(): Promise<void> {
     const sent = tidy(document);
-    if (corrects && JSON.stringify(sent) === JSON.stringify(tidy(initial))) throw new Error(t("unchanged"));
-    if (!corrects && (await exists(member, textAt(sent, "/reference"))))
-      return refuse(sent, [{ pointer: "/reference", code: "exists", hint: "" }]);
+    const refuseReference = (code: string): void => refuse(sent, [{ pointer: "/reference", code, hint: "" }]);
+    if (corrects && isEqual(sent, tidy(initial))) throw new Error(t("unchanged"));
+    if (!corrects && (await isProposed(type, textAt(sent, "/reference")))) return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
     const record = put(put(sent, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
-    const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body: { records: [record as never] } })))
-      .results;
+    const body = { records: [record as never], follows: [follows] };
+    const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
     if (answer?.faults?.length) return refuse(sent, answer.faults);
+    if (answer?.error?.code === "not-newest" || answer?.error?.code === "record-withdrawn") {
+      if (!readNewest) return refuseReference("exists");
+      if ((await readNewest()) > follows) {
+        frame.current?.focus();
+        return frame.current?.scrollIntoView();
+      }
+    }
     const { outcome, id } = filed(answer);
     onFiled?.(sent);
     draft.clear();
@@ -114,13 +143,14 @@ function EntryForm({ name, initial, corrects, onFiled }: EntryProps): ReactEleme
 
   return (
     <div ref={frame} className={css.form} tabIndex={-1} onKeyDown={submitOnControlEnter}>
-      <EditorContext value={{ document, faults, change }}>
+      <EditorContext value={{ document, faults, clashes, change }}>
         <Form
           submit={t(corrects ? "fileCorrection" : "file")}
           onSubmit={submit}
           cancel={t("discard")}
           onCancel={() => setDiscarding(true)}
         >
+          {corrects && follows > edit.began && <Conflict key={follows} id={corrects.id} edit={edit} />}
           {faults.length > 0 && <Summary faults={faults} />}
           <EntryFields correcting={Boolean(corrects)} />
         </Form>
@@ -138,13 +168,6 @@ function EntryForm({ name, initial, corrects, onFiled }: EntryProps): ReactEleme
       )}
     </div>
   );
-}
-
-/** Filing a known reference would replace that result with a new version, which a new entry must not do. */
-async function exists(member: string, reference: string): Promise<boolean> {
-  if (!reference) return false;
-  const params = { path: { type }, query: { member, reference, outline: true } };
-  return (await ok(api.GET("/v1/records/{type}", { params }))).records.length > 0;
 }
 
 function submitOnControlEnter(event: KeyboardEvent<HTMLElement>): void {

@@ -1,5 +1,6 @@
 /** The draft of a result is the document itself, so a correction retains every field. Drafts may have blank values. */
 import { isObject, type Json, type JsonObject, listAt, put, textAt } from "./json";
+import { merge } from "./merge";
 
 /** The results that require at least one irregularity. */
 const IRREGULAR = ["A4", "A5", "B1", "B3"];
@@ -45,6 +46,26 @@ function prune(name: string, value: Json | undefined): Json | undefined {
 export function tidy(draft: JsonObject): JsonObject {
   const document = prune("", draft) as JsonObject;
   return { ...document, controls: document.controls ?? [] };
+}
+
+/** The stored state of the entry form. */
+export interface Edit {
+  document: JsonObject;
+  /** The version on which `document` is based, 0 for a new result, and the content of that version. */
+  follows: number;
+  base: JsonObject;
+  /** The version that the user began to edit. */
+  began: number;
+  /** The fields that a colleague has changed too. */
+  clashes: string[];
+}
+
+/** Moves an edit onto the newest version. */
+export function rebased(edit: Edit, version: number, newest: JsonObject): Edit {
+  if (version <= edit.follows) return edit;
+  const merged = merge(tidy(edit.base), tidy(edit.document), tidy(newest));
+  const clashes = [...new Set([...edit.clashes, ...merged.clashes])];
+  return { ...edit, document: withRows(merged.document), follows: version, base: newest, clashes };
 }
 
 /** The browser's offset from UTC at a time, such as "-03:00". */

@@ -1,14 +1,23 @@
 /** Form controls that edit the draft at a pointer. The schema decides their kind and their choices. */
-import { createContext, type ReactElement, type ReactNode, useContext, useRef, useState } from "react";
+import {
+  createContext,
+  type ComponentProps,
+  type ReactElement,
+  type ReactNode,
+  useContext,
+  useRef,
+  useState,
+} from "react";
 import { flushSync } from "react-dom";
 import type { Schemas } from "../../api/client";
-import { useFormat, useText } from "../../text";
+import { useFormat, useLanguage, useText } from "../../text";
+import { writeNumber } from "../../text/numbers";
 import { Button, Checks, Input, Select, TextArea } from "../../ui/fields";
 import css from "./controls.module.css";
 import { newEntry, zoneAt } from "./draft";
 import { isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
 import { messages } from "./messages";
-import { isRequired, ruleAt } from "./schema";
+import { DECIMALS, isRequired, ruleAt } from "./schema";
 import { useWords } from "./words";
 
 export type Fault = Schemas["FaultAnswer"];
@@ -16,10 +25,12 @@ export type Fault = Schemas["FaultAnswer"];
 interface Editor {
   document: JsonObject;
   faults: Fault[];
-  change: (pointer: string, value: Json) => void;
+  /** The fields in which the user's value would replace a colleague's change. */
+  clashes: string[];
+  change: (pointer: string, value: Json | undefined) => void;
 }
 
-export const EditorContext = createContext<Editor>({ document: {}, faults: [], change: () => undefined });
+export const EditorContext = createContext<Editor>({ document: {}, faults: [], clashes: [], change: () => undefined });
 export const useEditor = (): Editor => useContext(EditorContext);
 
 export function useFaultText(): (fault: Fault) => string {
@@ -29,7 +40,7 @@ export function useFaultText(): (fault: Fault) => string {
 
 /** Rewrites a code as the schema expects it, while the user types. */
 function normalize(kind: string, text: string): string {
-  if (["country", "place", "currency", "unit"].includes(kind)) return text.toUpperCase().replaceAll(" ", "");
+  if (["country", "place", "currency"].includes(kind)) return text.toUpperCase().replaceAll(" ", "");
   return kind === "hs" || kind === "national_code" ? text.replace(/[\s.]/g, "") : text;
 }
 
@@ -47,13 +58,13 @@ interface ItemProps {
 }
 
 export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): ReactElement | null {
-  const [{ document, faults, change }, words, format, faultText] = [
+  const [{ document, faults, clashes, change }, words, format, faultText] = [
     useEditor(),
     useWords(),
     useFormat(),
     useFaultText(),
   ];
-  const t = useText(messages);
+  const [t, language] = [useText(messages), useLanguage()];
   const [focused, setFocused] = useState(false);
   const [value, { kind = "", examples }, options] = [textAt(document, at), ruleAt(at), words.options(at)];
   // The fault of an object, such as a missing drug, appears at the object's required fields.
@@ -62,7 +73,7 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
   const field = {
     ...props,
     label: props.label ?? words.label(at),
-    error: fault && faultText(fault),
+    error: fault ? faultText(fault) : clashes.some((it) => isWithin(at, it)) ? t("bothChanged") : undefined,
     // The node's hint for a missing field only repeats the title.
     hint: (fault?.code !== "missing" && fault?.hint) || props.hint,
     value,
@@ -70,6 +81,12 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
   };
   function control(): ReactElement {
     if (options) return <Select {...field} options={options} />;
+    if (kind === "unit") return <UnitSelect {...field} />;
+    if (kind === "line") return <Input {...field} type="number" />;
+    if (DECIMALS.includes(kind)) {
+      const example = t("example", { value: writeNumber(examples?.[0] ?? "", language) });
+      return <Input {...field} type="number" step="any" placeholder={example} />;
+    }
     if (kind === "note") return <TextArea {...field} rows={2} />;
     if (kind === "time") {
       // The written zone stays unless the day changes.
@@ -94,6 +111,29 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
     <div className={wide ? css.wide : undefined} onFocus={() => setFocused(true)} onBlur={() => setFocused(false)}>
       {control()}
     </div>
+  );
+}
+
+/** The usual units by name. Any other code of UN/ECE Recommendation 20 has a field of its own. */
+function UnitSelect(
+  field: Pick<ComponentProps<typeof Input>, "label" | "hint" | "error" | "value" | "onChange">,
+): ReactElement {
+  const [t, [chosen, setChosen]] = [useText(messages), useState(false)];
+  const isOther = chosen || (field.value !== "" && !(`units.${field.value}` in messages));
+  function change(code: string, other: boolean): void {
+    setChosen(other);
+    field.onChange(code.toUpperCase().replaceAll(" ", ""));
+  }
+  return (
+    <>
+      <Select
+        {...field}
+        options={[...t.options("units"), ["other", t("otherUnit")]]}
+        value={isOther ? "other" : field.value}
+        onChange={(it) => change(it === "other" ? "" : it, it === "other")}
+      />
+      {isOther && <Input label={t("unitCode")} value={field.value} onChange={(it) => change(it, true)} />}
+    </>
   );
 }
 

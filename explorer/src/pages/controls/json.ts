@@ -43,3 +43,11 @@ export function put(document: JsonObject, pointer: string, value: Json | undefin
   }
   return into(document, steps(pointer)) as JsonObject;
 }
+
+/** Whether two values are equal, in any order of their fields. */
+export function isEqual(one: Json | undefined, other: Json | undefined): boolean {
+  if (Array.isArray(one) && Array.isArray(other))
+    return one.length === other.length && one.every((it, at) => isEqual(it, other[at]));
+  if (!isObject(one) || !isObject(other)) return one === other;
+  return Object.keys({ ...one, ...other }).every((name) => isEqual(one[name], other[name]));
+}

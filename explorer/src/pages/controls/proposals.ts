@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { api, ok, type Schemas } from "../../api/client";
 import { type Role, useSession } from "../../api/session";
+import { allPages } from "../../ui/tables";
 
 /** The records of one section. */
 export interface Subject {
@@ -14,6 +15,14 @@ export interface Subject {
 
 export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
   ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
+
+/** Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend. */
+export async function isProposed(type: string, reference: string): Promise<boolean> {
+  const proposals = await allPages((cursor) =>
+    pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })),
+  );
+  return proposals.some((it) => it.record?.reference === reference);
+}
 
 /** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */
 export function useHasProposals({ type, section, authors }: Subject): boolean {

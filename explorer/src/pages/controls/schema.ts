@@ -33,6 +33,9 @@ export const CODE_LISTS: Record<string, { code: string; text: string; category?:
   "transport-modes": modes.codes,
 };
 
+/** The kinds of fields that hold a decimal number as text. */
+export const DECIMALS = ["decimal", "percentage", "share"];
+
 export const CATEGORIES = [...new Set(irregularities.codes.map((it) => it.category))];
 export const categoryOf = (type: string): string | undefined =>
   irregularities.codes.find((it) => it.code === type)?.category;

@@ -5,7 +5,7 @@ import { useFormat, useLanguage, useText } from "../../text";
 import type { Options } from "../../ui/fields";
 import { get, isIndex, isObject, type Json, nameOf, names, steps, textAt } from "./json";
 import { messages } from "./messages";
-import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "./schema";
+import { choicesAt, CODE_LISTS, DECIMALS, fieldsOf, ruleAt } from "./schema";
 
 export interface Words {
   /** The title of a field, or of an entry of a list. */
@@ -52,14 +52,15 @@ export function useWords(): Words {
   }
 
   function scalar(pointer: string, text: string): string {
-    const [choices, { kind }] = [choicesAt(pointer), ruleAt(pointer)];
+    const [choices, { kind = "" }] = [choicesAt(pointer), ruleAt(pointer)];
     if (choices) return choice(choices.prefix, text);
     if (kind === "country") return format.country(text);
     if (kind === "time") return format.time(text);
     if (kind === "pseudonym") return person(text) ?? `${text.slice(0, 8)}…`;
     if (kind === "hs") return text.replace(/^(\d{4})(\d\d)$/, "$1.$2");
-    if (kind === "unit" && text === "KGM") return "kg";
-    return kind === "decimal" || kind === "percentage" || kind === "share" ? decimal(text) : text;
+    if (kind === "unit" && `units.${text}` in messages)
+      return text === "KGM" ? "kg" : t.code("units", text).toLowerCase();
+    return DECIMALS.includes(kind) ? decimal(text) : text;
   }
 
   function value(pointer: string, json: Json | undefined): string {

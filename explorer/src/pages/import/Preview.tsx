@@ -6,7 +6,8 @@ import { Note } from "../../ui/feedback";
 import { Button, Check } from "../../ui/fields";
 import { Dialog, Form } from "../../ui/forms";
 import { Actions, Facts } from "../../ui/layout";
-import { Day, Status, Verdict } from "../../ui/marks";
+import { Day, Status, type Tone, Verdict } from "../../ui/marks";
+import { Changes } from "../controls/Changes";
 import { get, type JsonObject, listAt, textAt } from "../controls/json";
 import { fieldsOf } from "../controls/schema";
 import { useWords } from "../controls/words";
@@ -15,43 +16,64 @@ import css from "./import.module.css";
 import { messages } from "./messages";
 import { DownloadErrors, Errors, Rows } from "./parts";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
-import { isOpen } from "./writing";
+import { isEarlier, isOpen, plan } from "./writing";
 
 interface Props {
   kind: RowKind;
   reading: Reading;
   onBack: () => void;
-  onImport: () => void;
+  onImport: (restore: boolean) => void;
 }
 
-/** A row whose authorization is unchanged may still bring a name. */
-const changeOf = (row: ReadRow): string =>
-  row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? "record");
+function changeOf(row: ReadRow): string {
+  if (isEarlier(row)) return "earlier";
+  // A row whose authorization is unchanged may still bring a name.
+  return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
+}
+
+const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
 export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: Props): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
   const [skip, setSkip] = useState(false);
-  const { bad, good, total, changes, writes } = useMemo(() => {
+  const [restore, setRestore] = useState(false);
+  const tasks = useMemo(() => plan(rows, restore), [rows, restore]);
+  const writes = countRows(tasks.filter(isOpen));
+  const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
+  const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
+  const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
+  const { bad, good, total, changes } = useMemo(() => {
     const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
-    const changes = (["new", "amend", "name", "unchanged", "record"] as const)
+    const changes = (["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"] as const)
       .map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const)
       .filter(([, count]) => count > 0);
-    return { bad, good: countRows(good), total: countRows(rows), changes, writes: countRows(good.filter(isOpen)) };
+    return { bad, good: countRows(good), total: countRows(rows), changes };
   }, [rows]);
   const list = changes.map(([name, count]) => t(`count.${name}`, { count })).join(", ");
   const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
   const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
   return (
     <>
-      <Verdict tone={good === 0 ? "ended" : good < total ? "suspended" : "valid"}>
-        {good === 0 ? t("noneGood") : t("summary", { good, total, list })}
+      <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
+        {good === 0 ? t("noneGood") : t("summary", { good: good - omitted, total, list })}
       </Verdict>
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
+      {[...warnings].map((it) => (
+        <Note key={it} tone="suspended">
+          {t("warning")} <span lang="en">{it}</span>
+        </Note>
+      ))}
+      {earlier > 0 && (
+        <Note tone="suspended">
+          <p>{t("earlierRows", { count: earlier })}</p>
+          <Check label={t("restore")} checked={restore} onChange={setRestore} />
+        </Note>
+      )}
       {writes > 0 ? (
         <Form
           submit={t("import", { count: writes })}
-          onSubmit={async () => onImport()}
+          onSubmit={async () => onImport(restore)}
           cancel={t("back")}
           onCancel={onBack}
         >
@@ -62,7 +84,7 @@ export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: P
       ) : (
         <Actions>
           <Button onClick={onBack}>{t("back")}</Button>
-          {good > 0 && t("nothingToImport")}
+          {good > 0 && omitted === 0 && t("nothingToImport")}
         </Actions>
       )}
       <ReadRows rows={rows} bad={bad} columns={columns} />
@@ -79,11 +101,14 @@ export interface Understood {
 export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
   const [t, c] = [useText(messages), useText(common)];
   const [onlyBad, setOnlyBad] = useState(false);
+  const [onlyChanged, setOnlyChanged] = useState(false);
+  const changed = props.rows.filter((it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)));
+  const filtered = [...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])];
   const status = (row: ReadRow): ReactElement =>
     isBad(row) ? (
       <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
     ) : (
-      <Status tone={changeOf(row) === "unchanged" ? "neutral" : "valid"}>{t.code("row", changeOf(row))}</Status>
+      <Status tone={TONES[changeOf(row)] ?? "valid"}>{t.code("row", changeOf(row))}</Status>
     );
   return (
     <>
@@ -93,10 +118,11 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
           <DownloadErrors rows={props.bad} />
         </Actions>
       )}
+      {changed.length > 0 && <Check label={t("onlyChanged")} checked={onlyChanged} onChange={setOnlyChanged} />}
       <Rows<ReadRow>
-        key={String(onlyBad)}
+        key={`${onlyBad} ${onlyChanged}`}
         label={t("step.preview")}
-        rows={onlyBad ? props.bad : props.rows}
+        rows={onlyBad || onlyChanged ? filtered : props.rows}
         columns={[{ title: c("status"), cell: status }, ...props.columns]}
         span={{ from: 2, cell: (row) => isBad(row) && <Errors {...row} /> }}
       />
@@ -173,6 +199,7 @@ function useRecordColumns(): Understood[] {
   return [
     ...["/reference", "/controlled", "/result"].map(field),
     { title: words.label("/lines"), cell: goods },
+    { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes of={comparison} /> },
     { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
   ];
 }

@@ -32,6 +32,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const { mapping } = draft.value;
   // This option turns a check off, so it does not carry over to another file.
   const [irregular, setIrregular] = useState(false);
+  const [restore, setRestore] = useState(false);
   const [file, setFile] = useState<Upload>();
   const [last, setLast] = useState<Read>();
   const [step, setStep] = useState<Step>("file");
@@ -132,13 +133,17 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
           kind={kind}
           reading={last.reading}
           onBack={() => setStep("columns")}
-          onImport={() => setStep("write")}
+          onImport={(restore) => {
+            setRestore(restore);
+            setStep("write");
+          }}
         />
       )}
       {step === "write" && last && (
         <Run
           kind={kind}
           reading={last.reading}
+          restore={restore}
           readAgain={() => read(kind, last.file, settings)}
           list={list}
           onRestart={() => choose(undefined)}

@@ -15,6 +15,8 @@ import { compare, isOpen, plan, type Task, write } from "./writing";
 interface Props {
   kind: RowKind;
   reading: Reading;
+  /** Whether rows that repeat an earlier version are imported. */
+  restore: boolean;
   /** Compares the file with the ledger again. */
   readAgain: () => Promise<Reading>;
   /** The page that lists what was imported. */
@@ -34,10 +36,10 @@ const isUnconfirmed = (error: Error): boolean =>
   error instanceof ApiError && ["unreachable", "still-pending"].includes(error.code);
 
 /** Starts the import when it appears, and stops after the current batch when it disappears. */
-export function Run({ kind, reading, readAgain, list, onRestart }: Props): ReactElement {
+export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
   const t = useText(messages);
   const [[tasks, total]] = useState(() => {
-    const tasks = plan(reading.rows);
+    const tasks = plan(reading.rows, restore);
     return [tasks, countRows(tasks.filter(isOpen))] as const;
   });
   const [{ open, running, error }, setState] = useState<State>({ open: total, running: true });
@@ -96,7 +98,7 @@ export function Run({ kind, reading, readAgain, list, onRestart }: Props): React
   return (
     <>
       <Verdict
-        tone={count("refused") + nameless > 0 ? "suspended" : "valid"}
+        tone={count("refused") + nameless > 0 || tasks.some((it) => it.omitted) ? "suspended" : "valid"}
         then={others.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
       >
         {t("result.imported", { count: count("imported") })}
@@ -117,11 +119,14 @@ export function Run({ kind, reading, readAgain, list, onRestart }: Props): React
 function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
   const [t, c] = [useText(messages), useText(common)];
   const rows = tasks
-    .filter((it) => it.errors.length > 0)
+    .filter((it) => it.errors.length > 0 || it.omitted)
     .toSorted((a, b) => Number(a.outcome === "skipped") - Number(b.outcome === "skipped"));
   return (
     rows.length > 0 && (
-      <Section title={t("failures")} actions={<DownloadErrors rows={rows} />}>
+      <Section
+        title={t("failures")}
+        actions={rows.some((it) => it.errors.length > 0) && <DownloadErrors rows={rows} />}
+      >
         <Rows<Task>
           label={t("failures")}
           rows={rows}
@@ -129,10 +134,15 @@ function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
             {
               title: c("status"),
               cell: (it) => (
-                <Status tone={it.outcome === "refused" ? "ended" : "suspended"}>{t.code("failure", it.outcome)}</Status>
+                <Status tone={it.outcome === "refused" ? "ended" : "suspended"}>
+                  {t.code("failure", it.errors.length > 0 ? it.outcome : "skipped")}
+                </Status>
               ),
             },
-            { title: t("cause"), cell: (it) => <Errors {...it} /> },
+            {
+              title: t("cause"),
+              cell: (it) => (it.omitted && it.errors.length === 0 ? t(`omitted.${it.omitted}`) : <Errors {...it} />),
+            },
           ]}
         />
       </Section>

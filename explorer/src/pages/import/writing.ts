@@ -7,6 +7,10 @@ export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipp
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
 export interface Task extends Pick<ReadRow, "lines" | "errors" | "request" | "document"> {
   outcome: Outcome;
+  /** The version of the record with which the preview compared `document`. */
+  follows?: number;
+  /** The reason why a valid row is left out, in whole or in part. */
+  omitted?: "earlier" | "withdrawn";
   /** Whether the request was sent without a final result, so that the ledger may have the change. */
   doubtful?: boolean;
 }
@@ -22,15 +26,31 @@ const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
 
 export const isOpen = (task: Pick<Task, "request" | "document">): boolean => Boolean(task.request ?? task.document);
 
-export const plan = (rows: ReadRow[]): Task[] =>
+/** Whether the row would undo a later change. */
+export const isEarlier = (row: ReadRow): boolean => row.verdict === "earlier" || row.comparison?.verdict === "earlier";
+
+/** `restore` is the user's consent to rows that repeat an earlier version. */
+export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
-    const { lines, errors, request, document } = row;
-    return isBad(row)
-      ? { lines, errors, outcome: "skipped" }
-      : { lines, errors, request, document, outcome: "unchanged" };
+    const { lines, errors, comparison } = row;
+    if (isBad(row)) return { lines, errors, outcome: "skipped" };
+    const isLeftOut = (verdict?: string | null): verdict is Task["omitted"] & string =>
+      verdict === "withdrawn" || (verdict === "earlier" && !restore);
+    const request = isLeftOut(row.verdict) ? undefined : row.request;
+    const document = isLeftOut(comparison?.verdict) || comparison?.verdict === "unchanged" ? undefined : row.document;
+    const omitted = [row.verdict, comparison?.verdict].find(isLeftOut);
+    return {
+      lines,
+      errors,
+      request,
+      document,
+      follows: comparison?.newest,
+      omitted,
+      outcome: omitted ? "skipped" : "unchanged",
+    };
   });
 
-/** Replaces the open requests by those of a new comparison with the ledger. */
+/** Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version. */
 export function compare(tasks: Task[], { rows, problem }: Reading): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
   for (const [at, task] of tasks.entries()) {
@@ -40,7 +60,7 @@ export function compare(tasks: Task[], { rows, problem }: Reading): void {
     if (isBad(row)) refuse(task, row.errors);
     else {
       if (task.doubtful && !row.request) task.outcome = "imported";
-      Object.assign(task, { request: row.request, doubtful: false });
+      Object.assign(task, { request: row.request && task.request, doubtful: false });
     }
   }
 }
@@ -81,7 +101,11 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
   if (tasks.length === 0) return;
   const [type, complete] = kind === "authorizations" ? ["aeo", undefined] : [kind, true];
   const params = { path: { type }, query: { ...WAIT.query, complete } };
-  const body = { mode: "skip-bad" as const, records: tasks.map((it) => it.document as never) };
+  const body = {
+    mode: "skip-bad" as const,
+    records: tasks.map((it) => it.document as never),
+    follows: tasks.map((it) => it.follows ?? null),
+  };
   for (const task of tasks) task.doubtful = true;
   const { results } = await ok(api.POST("/v1/records/{type}", { params, body }));
   tasks.forEach((task, at) => {

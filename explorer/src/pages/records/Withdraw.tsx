@@ -14,13 +14,17 @@ import { reload, type Shown } from "./record";
 const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 
 export function Withdraw({ subject, record }: Shown): ReactElement {
-  const [t, { can }, [open, setOpen]] = [useText(messages), useSession(), useState(false)];
+  const [t, { can }] = [useText(messages), useSession()];
+  // The version that the page showed when the dialog opened.
+  const [follows, setFollows] = useState<number>();
   // A withdrawn record can only be withdrawn again for erasure.
   const [reasons, action] = record.withdrawn ? [["rights"], t("erase")] : [REASONS, t("withdraw")];
-  const draft = useDraft(`withdraw:${record.id}:${record.version}`, { reason: "" });
+  const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { type: subject.type, id: record.id } };
-    const { outcome } = filed(await ok(api.POST("/v1/records/{type}/{id}/withdraw", { params, body: draft.value })));
+    const sent = api.POST("/v1/records/{type}/{id}/withdraw", { params, body: { ...draft.value, follows } });
+    if ((await sent.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
+    const { outcome } = filed(await ok(sent));
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "withdrew"));
     await reload(subject);
@@ -28,9 +32,11 @@ export function Withdraw({ subject, record }: Shown): ReactElement {
   const title = `${action}: ${textAt(record.record as Json, "/reference") || `${record.id.slice(0, 8)}…`}`;
   return (
     <>
-      {record.withdrawn !== "rights" && can("supervisor") && <Button onClick={() => setOpen(true)}>{action}</Button>}
-      {open && (
-        <FormDialog title={title} submit={action} danger onSubmit={submit} onClose={() => setOpen(false)}>
+      {record.withdrawn !== "rights" && can("supervisor") && (
+        <Button onClick={() => setFollows(record.version)}>{action}</Button>
+      )}
+      {follows !== undefined && (
+        <FormDialog title={title} submit={action} danger onSubmit={submit} onClose={() => setFollows(undefined)}>
           <p>{t("withdrawHint")}</p>
           <Select
             label={t("reason")}

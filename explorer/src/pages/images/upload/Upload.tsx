@@ -11,10 +11,9 @@ import { Button, Input, type Options, Select } from "../../../ui/fields";
 import { Form } from "../../../ui/forms";
 import { Actions, Section } from "../../../ui/layout";
 import { useDraft } from "../../../ui/state";
-import { allPages } from "../../../ui/tables";
 import { zoneAt } from "../../controls/draft";
 import { isWithin } from "../../controls/json";
-import { pending } from "../../controls/proposals";
+import { isProposed } from "../../controls/proposals";
 import css from "../images.module.css";
 import { scanPath, SCANS, type } from "../library";
 import { BLANK, documentOf, type Entry, type Field, type View } from "./document";
@@ -24,20 +23,17 @@ import { Views } from "./Views";
 /** `href` leads to the scan or proposal that has the reference already. */
 type Fault = Schemas["FaultAnswer"] & { href?: string };
 
-/** Filing a known reference would replace that scan or proposal, which a new scan must not do. */
+/** Finds the scan or proposal that has the reference, so that the user need not upload the files in vain. */
 async function conflicts(member: string, reference: string): Promise<Fault[]> {
   const params = { path: { type }, query: { member, reference, outline: true } };
   const [known] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
   if (known) return [{ pointer: "/reference", code: "exists", hint: "", href: scanPath(known) }];
-  const proposals = await allPages((cursor) =>
-    pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })),
-  );
-  const proposed = proposals.some((it) => it.record?.reference === reference);
+  const proposed = await isProposed(type, reference);
   return proposed ? [{ pointer: "/reference", code: "proposed", hint: "", href: "/images/approvals" }] : [];
 }
 
 async function send(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
-  const body = { records: [record as never], mode };
+  const body = { records: [record as never], follows: [0], mode };
   return (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))).results[0];
 }
 
@@ -77,10 +73,10 @@ export default function Upload(): ReactElement {
       await upload(file, sha256, (sent) => setProgress({ done: before + sent, total }), signal);
       before += file.size;
     }
-    // An upload can take long enough for a colleague to use the reference.
-    if (refused(await conflicts(member, reference)) || signal.aborted) return;
+    if (signal.aborted) return;
     const answer = await send(record);
-    if (refused(answer?.faults)) return;
+    // An upload can take long enough for a colleague to use the reference.
+    if (refused(answer?.error ? await conflicts(member, reference) : answer?.faults)) return;
     const { outcome, id } = filed(answer);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));

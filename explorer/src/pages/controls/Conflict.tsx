@@ -1,0 +1,63 @@
+/** What colleagues changed in a result while the user was correcting it. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { Loaded, Note } from "../../ui/feedback";
+import { Button, Check } from "../../ui/fields";
+import { Stack } from "../../ui/layout";
+import { allPages } from "../../ui/tables";
+import { Changes } from "./Changes";
+import type { Edit } from "./draft";
+import { useEditor } from "./inputs";
+import { get, type Json, type JsonObject } from "./json";
+import { messages } from "./messages";
+import { type } from "./records";
+import { useWords } from "./words";
+
+export function Conflict({ id, edit: { began, follows, base } }: { id: string; edit: Edit }): ReactElement {
+  const [t, words, format, { document, clashes, change }] = [useText(messages), useWords(), useFormat(), useEditor()];
+  const [confirmed, setConfirmed] = useState(false);
+  const versions = useQuery({
+    queryKey: ["controls", "conflict", id, began, follows],
+    queryFn: () =>
+      allPages(async (cursor) => {
+        const params = { path: { type, id }, query: { from: Number(cursor ?? began + 1) } };
+        const page = await ok(api.GET("/v1/records/{type}/{id}/versions", { params }));
+        return { rows: page.versions.filter((it) => it.version <= follows), next: page.next?.toString() };
+      }),
+    gcTime: 0,
+  });
+  const shown = (of: JsonObject, pointer: string): string => words.value(pointer, get(of, pointer)) || "–";
+  return (
+    <div role="alert">
+      <Note tone="suspended">
+        <Stack>
+          <p>{t("conflict", { version: follows })}</p>
+          <Loaded query={versions}>
+            {(all) =>
+              all.map((it) => (
+                <div key={it.version}>
+                  <strong>
+                    {words.value("/author/pseudonym", get(it.author as Json, "/pseudonym"))},{" "}
+                    {format.time(it.recorded_ms)}
+                  </strong>
+                  <Changes of={it} />
+                </div>
+              ))
+            }
+          </Loaded>
+          {clashes.map((it) => (
+            <p key={it}>
+              {t("clash", { field: words.path(it), mine: shown(document, it), theirs: shown(base, it) })}{" "}
+              <Button kind="link" onClick={() => change(it, get(base, it))}>
+                {t("takeTheirs")}
+              </Button>
+            </p>
+          ))}
+          {clashes.length > 0 && <Check required label={t("keepMine")} checked={confirmed} onChange={setConfirmed} />}
+        </Stack>
+      </Note>
+    </div>
+  );
+}
