@@ -142,8 +142,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await uruguay.goto("/controls/new");
     assert.equal(await uruguay.getByLabel("Place").inputValue(), "UYMVD");
     await uruguay.getByLabel("Reference").fill(reference);
-    for (const label of ["Reason for selection", "Result", "Based on"])
-      await uruguay.getByLabel(label, { exact: true }).selectOption({ index: 1 });
+    for (const [label, code] of Object.entries({ "Reason for selection": "random", Result: "A1", "Based on": "goods" }))
+      await uruguay.getByLabel(label, { exact: true }).selectOption(code);
     await uruguay.getByLabel("Physical control").check();
     await press(uruguay, "File the result");
     await see(uruguay, "A result with this reference is already on record.");

@@ -27,18 +27,16 @@ const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
 export const isOpen = (task: Pick<Task, "request" | "document">): boolean => Boolean(task.request ?? task.document);
 
 /** Whether the row would undo a later change. */
-export const isEarlier = (row: ReadRow): boolean => row.verdict === "earlier" || row.comparison?.verdict === "earlier";
+export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
 
 /** `restore` is the user's consent to rows that repeat an earlier version. */
 export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
-    const { lines, errors, comparison } = row;
+    const { lines, errors, request, comparison } = row;
     if (isBad(row)) return { lines, errors, outcome: "skipped" };
-    const isLeftOut = (verdict?: string | null): verdict is Task["omitted"] & string =>
-      verdict === "withdrawn" || (verdict === "earlier" && !restore);
-    const request = isLeftOut(row.verdict) ? undefined : row.request;
-    const document = isLeftOut(comparison?.verdict) || comparison?.verdict === "unchanged" ? undefined : row.document;
-    const omitted = [row.verdict, comparison?.verdict].find(isLeftOut);
+    const verdict = comparison?.verdict;
+    const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
+    const document = omitted || verdict === "unchanged" ? undefined : row.document;
     return {
       lines,
       errors,
