@@ -90,8 +90,8 @@ pub use proof::{ProofPort, StateValue};
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
     Holder, KeptRecord, LabelTable, Opened, OutstandingErasures, Partner, Pending, PendingPage,
-    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, Told, UnerasedRecord,
-    Unfiled,
+    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, TableObstacle,
+    TableReceivers, Told, UnerasedRecord, Unfiled,
 };
 pub use routes::{openapi, read_time, router};
 pub use search::{

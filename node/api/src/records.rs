@@ -9,6 +9,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId, Role},
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
+    tables::Publish,
     transaction::TransactionId,
 };
 use precinto_records::{Facts, Problem, RecordType, Terms};
@@ -129,6 +130,16 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn published_chunk(&self, file: Hash, published_ms: u64, index: u32)
     -> PortFuture<'_, Vec<u8>>;
 
+    /// Returns the other members that can fetch a file as a common table, or as a table of the node's member.
+    fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
+
+    /// Files the `reference-table` record of a version whose file the node has.
+    fn describe_table(
+        &self,
+        officer: OnBehalf,
+        version: Publish,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
+
     /// Notes that somebody of these roles has read records, each once. Owners other than the node's member are told.
     fn note_reads(
         &self,
@@ -222,8 +233,8 @@ pub struct ExchangeStatus {
     pub erasures: Vec<OutstandingErasures>,
 }
 
-/// The records that this node delivered to a partner, that were then withdrawn for the reason `rights`,
-/// and whose erasure a node of the partner has not declared.
+/// The records that this node delivered to a partner, that were then withdrawn for the reason `rights` or
+/// lost a needed consent, and whose erasure a node of the partner has not declared.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct OutstandingErasures {
     /// Id of the partner member.
@@ -242,7 +253,7 @@ pub struct UnerasedRecord {
     pub record_type: &'static str,
     /// Id of the record.
     pub id: String,
-    /// Time of the withdrawal, Unix time in milliseconds.
+    /// Time of the withdrawal of the record or the consent, Unix time in milliseconds.
     pub since_ms: u64,
 }
 
@@ -311,6 +322,29 @@ pub struct Told {
 
 /// The comparison of a document with its record, or the reason why the document is refused.
 pub type Checked = Result<Comparison, Unfiled>;
+
+/// The members that can fetch a table's file, or the reason why none can.
+pub type TableReceivers = Result<Vec<MemberId>, TableObstacle>;
+
+/// The reason why no other member can fetch a table's file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum TableObstacle {
+    /// The file belongs to a private record.
+    PrivateFile,
+    /// The node does not have the file.
+    NoFile,
+    /// The network does not have the contract `table-details`.
+    NoContract,
+    /// No record describes the file.
+    NoRecord,
+    /// The describing record awaits four-eyes approval.
+    AwaitsApproval,
+    /// The describing record was withdrawn.
+    RecordWithdrawn,
+    /// No agreement in force shares the files of `reference-table` records.
+    NoAgreement,
+}
 
 /// A change that was taken.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -27,6 +27,8 @@ impl Coded {
                 if let Some(refusal) = tables.refusal(list, code) {
                     let hint = format!("{} {refusal}", quoted(code));
                     problems.add(way.pointer(), Fault::UnknownCode, hint);
+                } else if let Some(hint) = tables.missing(list) {
+                    problems.add(way.pointer(), Fault::TableMissing, hint);
                 }
             });
         }

@@ -91,6 +91,8 @@ faults! {
     TooEarly = "too-early";
     /// It does not go together with another field.
     Contradiction = "contradiction";
+    /// The node lacks the file of the published table that validates this code.
+    TableMissing = "table-missing";
 }
 
 /// Problems by place, while they are being found.

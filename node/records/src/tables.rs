@@ -16,8 +16,11 @@ use crate::{Code, CodeList};
 /// day are not checked.
 #[derive(Debug, Clone)]
 pub struct Tables {
-    lists: BTreeMap<String, BTreeMap<Date, Codes>>,
+    /// `None` for a version whose file is missing.
+    lists: BTreeMap<String, BTreeMap<Date, Option<Codes>>>,
     taxonomies: BTreeMap<String, Taxonomy>,
+    /// Name and version of the taxonomies whose file is missing.
+    missing_taxonomies: BTreeSet<(String, String)>,
 }
 
 type Codes = Arc<BTreeSet<String>>;
@@ -37,7 +40,11 @@ impl Default for Tables {
             let codes = CodeList::named(name).codes;
             tables.with(name, ALWAYS, codes.into_iter().map(|code| code.code))
         };
-        let none = Tables { lists: BTreeMap::new(), taxonomies: BTreeMap::new() };
+        let none = Tables {
+            lists: BTreeMap::new(),
+            taxonomies: BTreeMap::new(),
+            missing_taxonomies: BTreeSet::new(),
+        };
         CodeList::NAMES.iter().fold(none, list)
     }
 }
@@ -55,8 +62,22 @@ impl Tables {
     #[must_use]
     pub fn with(mut self, name: &str, from: Date, codes: impl IntoIterator<Item = String>) -> Self {
         let codes = Arc::new(codes.into_iter().collect());
-        self.lists.entry(name.into()).or_default().insert(from, codes);
+        self.lists.entry(name.into()).or_default().insert(from, Some(codes));
         self
+    }
+
+    /// Adds a version of a table whose file is missing. No code passes while that version is in force.
+    #[must_use]
+    pub fn with_missing(mut self, name: &str, from: Date) -> Self {
+        self.lists.entry(name.into()).or_default().insert(from, None);
+        self
+    }
+
+    /// Adds a version of a taxonomy whose file is missing. No label of that version passes.
+    #[must_use]
+    pub fn with_missing_taxonomy(mut self, name: &str, version: &str) -> Self {
+        self.missing_taxonomies.insert((name.into(), version.into()));
+        self.with_taxonomy(name, version, None::<Vec<String>>)
     }
 
     /// With a version more of a taxonomy. Records that name another one are refused, and so are other labels, if they
@@ -83,12 +104,34 @@ impl Tables {
     }
 }
 
+/// Returns the hint of [`crate::Fault::TableMissing`].
+fn missing_hint(table: &str) -> String {
+    format!(
+        "cannot be validated, because this node has not received the table {table}: try again later, or upload the table's file with `precinto record attach`"
+    )
+}
+
 impl InForce<'_> {
+    fn version(&self, list: &str) -> Option<&Option<Codes>> {
+        Some(self.tables.lists.get(list)?.range(..=self.day).next_back()?.1)
+    }
+
+    /// Returns a hint if the file of a list is missing.
+    pub(crate) fn missing(&self, list: &str) -> Option<String> {
+        self.version(list)?.is_none().then(|| missing_hint(list))
+    }
+
+    /// Returns a hint if the file of a taxonomy's version is missing.
+    pub(crate) fn missing_taxonomy(&self, name: &str, version: &str) -> Option<String> {
+        let is_missing = self.tables.missing_taxonomies.contains(&(name.into(), version.into()));
+        is_missing.then(|| missing_hint(name))
+    }
+
     /// Why a code is not in a list; `None` if it is, or if there is no such table.
     pub(crate) fn refusal(&self, list: &str, code: &str) -> Option<String> {
         /// A list that is longer is no help in a hint.
         const MAX_SHOWN: usize = 20;
-        let (_, known) = self.tables.lists.get(list)?.range(..=self.day).next_back()?;
+        let known = self.version(list)?.as_ref()?;
         if known.contains(code) {
             return None;
         }

@@ -10,13 +10,17 @@ use crate::{
     CHUNK_BYTES,
     client::{Client, accepted},
     error::ClientError,
-    types::{PublishRequest, TableVersion, TableVersionsAnswer, TablesAnswer, TransactionAnswer},
+    types::{
+        PublishRequest, TableReceivers, TableVersion, TableVersionsAnswer, TablesAnswer,
+        TransactionAnswer,
+    },
 };
 
 /// `owner` is a member's id, or `common` for tables of all members.
 impl Client {
     /// Publishes a version of a table of the node's member (role `officer`), or of a common one (role
-    /// `supervisor`, and the endorsements that the method's policy asks for).
+    /// `supervisor`, and the endorsements that the method's policy asks for). Upload the file first
+    /// ([`Client::add_chunk`]): the node then shares the file with [`Client::table_receivers`].
     ///
     /// # Errors
     /// `already-published`; `kind-differs` from the versions before.
@@ -26,6 +30,19 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         self.post(&["v1", "tables"], wait, request).await
+    }
+
+    /// Returns the members that receive the file of a table that the node's member publishes, as its own or as a
+    /// `common` table.
+    ///
+    /// # Errors
+    /// `unknown-path` from a node of an earlier release.
+    pub async fn table_receivers(
+        &self,
+        digest: &Hash,
+        common: bool,
+    ) -> Result<TableReceivers, ClientError> {
+        self.get(&["v1", "table-files", &digest.to_hex(), "receivers"], &[("common", common)]).await
     }
 
     /// Withdraws a version that was published by mistake: the one before it counts again. Roles as for

@@ -64,7 +64,9 @@ pub use search::{
     Eligibility, EligibilityAnswer, ExchangeStatus, OperatorDetails, OperatorHit,
     OutstandingErasures, RecordHit, SearchAnswer, UnerasedRecord,
 };
-pub use tables::{PublishRequest, Table, TableVersion, TableVersionsAnswer, TablesAnswer};
+pub use tables::{
+    PublishRequest, Table, TableReceivers, TableVersion, TableVersionsAnswer, TablesAnswer,
+};
 pub use users::{
     AuditAnswer, AuditEntry, AuditFilter, NewTokenAnswer, SessionAnswer, User, UserToken,
     UsersAnswer, WhoAnswer,

@@ -23,7 +23,7 @@ use crate::{
 pub(crate) struct ExchangeAnswer {
     /// One entry for each partner, sorted by member.
     partners: Vec<Partner>,
-    /// One entry for each partner that has yet to declare the erasure of a withdrawn record; absent if
+    /// One entry for each partner that has yet to declare the erasure of a record; absent if
     /// there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     erasures: Vec<OutstandingErasures>,

@@ -52,7 +52,7 @@ pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
 }
 
 /// Refuses a caller who files no images, documents or models and publishes no tables.
-fn check_author(caller: &Caller) -> Result<(), ApiError> {
+pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
     match [Role::Officer, Role::Supervisor, Role::Analyst]
         .iter()
         .any(|role| caller.roles().contains(role))

@@ -27,6 +27,7 @@ mod records;
 mod search;
 mod session;
 mod sso;
+mod table_sharing;
 mod tables;
 mod tlog;
 mod topics;
@@ -196,6 +197,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(tables::in_force))
         .routes(routes!(tables::versions))
         .routes(routes!(tables::read))
+        .routes(routes!(table_sharing::receivers))
         .routes(routes!(records::filing::withdraw))
         .routes(routes!(records::approving::approve))
         .routes(routes!(records::agreeing::agree))

@@ -74,6 +74,11 @@ pub(crate) struct PublishForm {
 ///
 /// A table of the caller's member requires the role `officer`. A table that is common to all members
 /// requires the role `supervisor`.
+///
+/// Upload the file first. Every node fetches a common table. For a member's table, the node waits for the
+/// commit and then files the `reference-table` record that agreements share, unless the file already has
+/// one. If the response is 202, repeat the request: it files a missing record even when it fails with
+/// `already-published`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
     responses(
@@ -84,6 +89,7 @@ pub(crate) struct PublishForm {
 )]
 pub(crate) async fn publish(
     State(node): State<Arc<dyn NodePort>>,
+    State(keeper): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<PublishForm>,
@@ -100,7 +106,9 @@ pub(crate) async fn publish(
             source: form.source,
         },
     };
-    run(&*node, officer, &wait, call("publish", form.common, &publish)).await
+    let call = call("publish", form.common, &publish);
+    super::table_sharing::publish((&*node, &*keeper), officer, &wait, (publish, form.common), call)
+        .await
 }
 
 /// A version that was published by mistake.
@@ -252,8 +260,9 @@ pub(crate) async fn in_force(
 /// Downloads one chunk of the file of a published table version.
 ///
 /// A chunk has 262,144 bytes; the last chunk has the remaining bytes, and a chunk after the last is
-/// empty. If the node does not have the data, the node fetches the data from the owner of a record that
-/// describes the table, and you must request the chunks in order. Verify the complete file against its
+/// empty. If the node does not have the data, the node fetches a common table from other nodes, and a
+/// member's table from the owner of a record that describes the table;
+/// you must request the chunks in order. Verify the complete file against its
 /// digest.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", operation_id = "read_table", tag = "tables",

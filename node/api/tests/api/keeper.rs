@@ -263,6 +263,18 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async move { Ok(vec![index as u8]) })
     }
 
+    fn table_receivers(&self, _: Hash, _: bool) -> PortFuture<'_, precinto_api::TableReceivers> {
+        Box::pin(async { Ok(Err(precinto_api::TableObstacle::NoFile)) })
+    }
+
+    fn describe_table(
+        &self,
+        _: OnBehalf,
+        _: precinto_protocol::tables::Publish,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        unreachable!("a table without a file is not described")
+    }
+
     fn note_reads(
         &self,
         _: Vec<Role>,

@@ -40,7 +40,7 @@ const DUTIES: [(&str, i32, &str); 2] = [
 pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
-        // A node validates labels only if it has the table's file.
+        // The sample scans follow immediately, and a busy node may not have fetched the table by then.
         upload(&mut Cursor::new(LABELS), officer, true).await?;
         for (label, from, file) in DUTIES {
             upload(&mut Cursor::new(file), officer, true).await?;

@@ -1,9 +1,9 @@
-//! `table publish`: checks a table's file, stores it at the node and notarizes its digest.
+//! `table publish`: checks a table's file, stores it at the node, notarizes its digest and names its receivers.
 
 use std::{io::Cursor, path::PathBuf};
 
 use clap::Args;
-use precinto_client::types::PublishRequest;
+use precinto_client::types::{PublishRequest, TableReceivers};
 use precinto_import::{
     RowError,
     tables::{self, List, Table},
@@ -92,7 +92,18 @@ impl Publish {
             source: self.source,
             common: self.common,
         };
-        report(&client.publish_table(&request, Some(WAIT)).await?, json)
+        let published = client.publish_table(&request, Some(WAIT)).await;
+        let is_repeated =
+            published.as_ref().is_err_and(|it| it.code() == Some("already-published"));
+        let names_receivers = !json && (published.is_ok() || is_repeated);
+        let reported = published.map_err(anyhow::Error::from).and_then(|it| report(&it, json));
+        // A node of an earlier release does not have this route.
+        if names_receivers
+            && let Ok(receivers) = client.table_receivers(&digest, request.common).await
+        {
+            print_receivers(&receivers);
+        }
+        reported
     }
 
     /// Prints the result of a dry run.
@@ -139,6 +150,27 @@ impl Publish {
         }
         output::line(format_args!("Dry run: nothing was uploaded or published."));
     }
+}
+
+fn print_receivers(receivers: &TableReceivers) {
+    let reason = match receivers.obstacle.as_deref() {
+        None if receivers.members.is_empty() => return,
+        None => {
+            return output::notice(format_args!("Shared with {}.", receivers.members.join(", ")));
+        }
+        Some("no-agreement") => {
+            "no agreement in force shares `reference-table` records with their files"
+        }
+        Some("awaits-approval") => {
+            "the table's record awaits approval; see `precinto record pending reference-table`"
+        }
+        Some("no-record") => "the table's record is not on the ledger yet; run this command again",
+        Some("record-withdrawn") => "the record that describes this file was withdrawn",
+        Some("private-file") => "the file belongs to a private record",
+        Some("no-contract") => "the network does not have the contract `table-details`",
+        Some(other) => other,
+    };
+    output::notice(format_args!("Not shared: {reason}."));
 }
 
 /// Prints the lines that are ignored, and the first errors.

@@ -28,6 +28,9 @@ pub const CHUNK_BYTES: usize = 256 * 1024;
 /// The largest file, in bytes: a tomography of a container.
 pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
+/// In the default table, before a digest: this node received the file as a common table.
+const COMMON: &[u8] = b"common/";
+
 /// A file that a record has the digest of, and the record's commitment.
 pub type Reference = (Hash, Hash);
 
@@ -208,6 +211,22 @@ impl Vault {
             self.add_chunk(digest, bytes, index, content)?;
         }
         Ok(())
+    }
+
+    /// Records that another node delivered the whole file as a common table, so that this node may pass the file on.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn mark_common(&self, digest: &Hash) -> Result<(), VaultError> {
+        Ok(self.db.put_opt([COMMON, digest.as_bytes()].concat(), [], Synced)?)
+    }
+
+    /// Whether [`Vault::mark_common`] was called for a file.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn is_common(&self, digest: &Hash) -> Result<bool, VaultError> {
+        Ok(self.db.get([COMMON, digest.as_bytes()].concat())?.is_some())
     }
 
     /// Whether any record but these refers to a file.

@@ -175,6 +175,14 @@ impl Vault {
         self.noted(DESTROYED, &[], usize::MAX)
     }
 
+    /// Whether a record was erased, and the erasure is not declared yet.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn is_undeclared(&self, record: &RecordRef) -> Result<bool, VaultError> {
+        Ok(self.db.get_pinned_cf(self.table(DESTROYED), cbor::encode(record))?.is_some())
+    }
+
     /// Forgets a destroyed record: it is declared.
     ///
     /// # Errors

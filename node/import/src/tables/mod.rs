@@ -6,6 +6,7 @@
 //! published tables without checking their codes.
 
 mod correlation;
+mod description;
 mod hs;
 mod list;
 mod loading;
@@ -15,6 +16,7 @@ mod tests;
 use std::{collections::BTreeSet, io::Cursor};
 
 pub use correlation::{Correlation, codes_of_line};
+pub use description::describe;
 pub use hs::edition;
 pub use list::List;
 pub use loading::{Loaded, load};

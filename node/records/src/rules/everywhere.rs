@@ -98,5 +98,7 @@ fn check_hs(
     if refusal.is_some() {
         let hint = format!("{} is not in the Harmonized System of {edition}", quoted(code));
         problems.add(pointer, Fault::UnknownCode, hint);
+    } else if let Some(hint) = tables.missing(&table) {
+        problems.add(pointer, Fault::TableMissing, hint);
     }
 }

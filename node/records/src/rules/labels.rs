@@ -26,6 +26,11 @@ pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Pro
         let hint = format!("is not a known version of {table}; known versions: {known}");
         return problems.add(taxonomy.at("version"), Fault::UnknownCode, hint);
     };
+    if let Some(hint) = tables.missing_taxonomy(table, version)
+        && record.entries("annotations").next().is_some()
+    {
+        return problems.add(taxonomy.at("version"), Fault::TableMissing, hint);
+    }
     let Some(labels) = labels else { return };
     let known: Vec<&str> = labels.iter().map(String::as_str).collect();
     let written = record.entries("annotations").filter_map(|it| Some((it.text("label")?, it)));

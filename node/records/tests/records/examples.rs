@@ -62,6 +62,8 @@ fn of_bad_examples_all_is_reported_and_nothing_else() {
     assert!(differing.is_empty(), "{}", differing.join("\n"));
     // Too large for an example.
     seen.insert(Fault::TooLarge);
+    // Depends on the node, not on the document.
+    seen.insert(Fault::TableMissing);
     let unseen: Vec<_> = Fault::ALL.iter().filter(|fault| !seen.contains(fault)).collect();
     assert!(unseen.is_empty(), "no example has {unseen:?}");
 }

@@ -131,3 +131,28 @@ fn codes_of_absent_tables_are_not_checked() {
     let places: Vec<&str> = problems.iter().map(|it| it.pointer.as_str()).collect();
     assert_eq!(places, ["/destinations/0", "/parties/1/country"]);
 }
+
+#[test]
+fn no_code_passes_while_the_file_of_its_table_is_missing() {
+    let check = |tables, record_type, text: &[u8]| {
+        let checked =
+            Checker::new(tables).check(Schema::newest(record_type), text, crate::now_ms());
+        let problems = checked.err().unwrap_or_default();
+        assert!(problems.iter().all(|it| it.code == Fault::TableMissing), "{problems:?}");
+        problems.into_iter().map(|it| it.pointer).collect::<Vec<_>>()
+    };
+    let rice = include_bytes!(
+        "../../../../schemas/records/control-result/examples/good/rice-as-declared.json"
+    );
+    let without = |name, from| {
+        check(Tables::default().with_missing(name, from), RecordType::ControlResult, rice)
+    };
+    assert_eq!(without("countries", ALWAYS), ["/lines/0/origin"]);
+    assert_eq!(without("hs-2022", ALWAYS), ["/lines/0/hs"]);
+    assert!(without("hs-2017", ALWAYS).is_empty());
+    assert!(without("countries", precinto_protocol::aeo::Date(30_000)).is_empty());
+    let scan =
+        include_bytes!("../../../../schemas/records/reference-data/examples/good/adjudicated.json");
+    let tables = Tables::default().with_missing_taxonomy("cargo-labels", "2026-1");
+    assert_eq!(check(tables, RecordType::ReferenceData, scan), ["/taxonomy/version"]);
+}

@@ -1,6 +1,6 @@
 //! Keeps an in-memory value current with the ledger and the vault.
 //!
-//! A record is reconsidered when the ledger has a new version of it, when its document arrives, and
+//! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization changes, and
 //! at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and
 //! at midnight UTC, when agreements begin and end. The work is done in short steps, so that a node can
 //! stop while it reads a large vault.
@@ -23,7 +23,7 @@ use tokio::{
 use super::{
     clock::wall_clock_ms,
     cursor::RecordKey,
-    exchange::{Agreed, Exchange, vault_error},
+    exchange::{Agreed, DetailsIndex, Exchange, vault_error},
     owner,
     port::internal,
 };
@@ -122,6 +122,7 @@ pub(super) struct Follower<T> {
     due: BTreeSet<(u64, RecordRef)>,
     /// Records to reconsider [`Again::OnDelivery`].
     awaited: BTreeSet<RecordRef>,
+    details: DetailsIndex,
     /// Signals every delivery to this node.
     deliveries: watch::Receiver<u64>,
     /// See [`Exchange::touched`].
@@ -139,6 +140,7 @@ impl<T: Tracker> Follower<T> {
             tracker: T::default(),
             due: BTreeSet::new(),
             awaited: BTreeSet::new(),
+            details: DetailsIndex::default(),
             deliveries: exchange.arrived.subscribe(),
             touched: T::FOLLOWS_DELIVERIES.then(|| exchange.touched.subscribe()),
             pass: None,
@@ -255,15 +257,13 @@ impl<T: Tracker> Follower<T> {
         if self.day.is_none() || block.is_none() {
             (self.pass, self.next_event) = (Some(Pass::default()), end);
         }
-        let Some(news) = exchange.events.read(view, self.next_event)? else {
+        let Some(news) = exchange.events.read(view, self.next_event, &self.details)? else {
             self.next_event = end;
             return Ok(true);
         };
         self.next_event = Position { height: news.last.height, index: news.last.index + 1 };
-        let scope_changed = news.authorizations_amended
-            && T::TYPES.contains(&RecordType::Aeo)
-            && agreed.depends_on_authorizations();
-        if news.agreements_changed || scope_changed {
+        self.mark(news.details);
+        if news.agreements_changed {
             self.pass = Some(Pass::default());
         }
         let versions = news.versions.iter();
@@ -286,6 +286,7 @@ impl<T: Tracker> Follower<T> {
         version: &Version<Facts>,
     ) -> Result<(), NodeError> {
         let record = || RecordKey::of(version).with(record_type);
+        self.due.extend(self.details.watch(agreed, version)?.map(|time_ms| (time_ms, record())));
         match self.tracker.reconsider(exchange, agreed, (record_type, version))? {
             Again::Never => {}
             Again::At(time_ms) => self.due.extend([(time_ms, record())]),

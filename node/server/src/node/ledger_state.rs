@@ -1,8 +1,12 @@
 //! What the ledger has of records and agreements, all in one state.
 
+mod grants;
+
+pub(super) use grants::is_for_recognition;
+
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, PoisonError},
+    sync::{Mutex, OnceLock, PoisonError},
 };
 
 use minicbor::{Decode, Encode};
@@ -12,25 +16,24 @@ use precinto_execution::{Registry, StateView};
 use precinto_protocol::{
     aeo::{self, AUTHORIZATION, Authorization, NUMBER},
     agreements::{
-        self, AGREEMENT, Agreement, Asked, DESTROYED, Destruction, Grant, Obstacle, READING,
-        Reading, RecordRef, covering, granted, reading::PERIOD_MS,
+        self, AGREEMENT, Agreement, DESTROYED, Destruction, READING, Reading, RecordRef,
+        reading::PERIOD_MS,
     },
     cbor,
     governance::{Change, ProposalStatus, Subject},
     hash::Hash,
-    identity::NodeId,
+    identity::{MemberId, NodeId},
     outcome::code,
     records::{HISTORY, RECORD, RecordId, Version, model},
     registry::parameter,
     state::{RecordLogEntry, StateKey},
-    tables::{self, Table, TableKind, TableVersion},
+    tables::{self, Table, TableVersion},
     transaction::TransactionId,
 };
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
 use super::{
-    clock::wall_clock_ms,
     cursor::{RecordKey, bad_cursor},
     port::internal,
 };
@@ -46,6 +49,8 @@ pub(super) struct Notarized {
     state: StatePort,
     /// Ids of the contracts that were looked up in this state, by name.
     contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
+    /// All mutual recognition arrangements, once they were needed.
+    arrangements: OnceLock<Vec<aeo::Mra>>,
 }
 
 impl Notarized {
@@ -56,7 +61,11 @@ impl Notarized {
 
     /// As of the state of a view.
     pub(super) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
-        Ok(Notarized { state: StatePort(view), contracts: Mutex::default() })
+        Ok(Notarized {
+            state: StatePort(view),
+            contracts: Mutex::default(),
+            arrangements: OnceLock::new(),
+        })
     }
 
     /// All that the ledger has in this state.
@@ -130,11 +139,18 @@ impl Notarized {
         self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
     }
 
-    /// Names of an owner's tables of a kind. None, if the network does not have the contract of tables.
-    pub(super) fn tables(&self, owner: &str, kind: TableKind) -> Result<Vec<String>, NodeError> {
+    /// Returns an owner's tables; none if the network does not have the contract of tables.
+    pub(super) fn tables(&self, owner: &str) -> Result<Vec<Table>, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
-        let tables: Vec<Table> = self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))?;
-        Ok(tables.into_iter().filter(|it| it.kind == kind).map(|it| it.name).collect())
+        self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
+    }
+
+    /// Returns the member that published a version of a table.
+    pub(super) fn publisher(&self, version: &TableVersion) -> Result<MemberId, NodeError> {
+        let (owner, name) = (version.owner.as_bytes(), version.name.as_bytes());
+        let log = key(self.contract(tables::CONTRACT)?, &[tables::HISTORY, owner, name]);
+        let bytes = read(self.state.record_log_entry(&log, version.number))?.unwrap_or_default();
+        Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
     }
 
     /// Hands the versions of a table that were not withdrawn to `see`, the latest first day first, until it says that it has
@@ -229,47 +245,6 @@ impl Notarized {
             Ok(true)
         })?;
         Ok(signed)
-    }
-
-    /// Under which agreement a version of a record goes from its owner to another member now, or why it does not.
-    pub(super) fn grant<'a>(
-        &self,
-        agreements: &'a [Agreement],
-        receiver: &str,
-        record_type: RecordType,
-        version: &Version<Facts>,
-    ) -> Result<Result<Grant<'a>, Obstacle>, NodeError> {
-        self.decide(receiver, record_type, version, |it| granted(agreements, it, wall_clock_ms()))
-    }
-
-    /// Returns all agreements that cover a version of a record for another member now.
-    pub(super) fn grants<'a>(
-        &self,
-        agreements: &'a [Agreement],
-        receiver: &str,
-        record_type: RecordType,
-        version: &Version<Facts>,
-    ) -> Result<Vec<Grant<'a>>, NodeError> {
-        self.decide(receiver, record_type, version, |it| covering(agreements, it, wall_clock_ms()))
-    }
-
-    fn decide<T>(
-        &self,
-        receiver: &str,
-        record_type: RecordType,
-        version: &Version<Facts>,
-        rule: impl FnOnce(&Asked<'_>) -> T,
-    ) -> Result<T, NodeError> {
-        let authorization = match &version.facts {
-            Facts::Details(details) => self.authorization(&version.member, &details.number)?,
-            _ => None,
-        };
-        let mut facts = version.facts.scope(version.recorded_ms);
-        if let Some(Authorization { terms, .. }) = &authorization {
-            (facts.aeo_types, facts.aeo_roles) = (&terms.types, &terms.roles);
-        }
-        let asked = Asked { owner: &version.member, receiver, record_type, facts: Some(facts) };
-        Ok(rule(&asked))
     }
 
     /// The authorization that a member gave this number.

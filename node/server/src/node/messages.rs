@@ -43,6 +43,19 @@ pub(super) enum PeerRequest {
     /// Requests the newest protocol version that the node executes. The reply is a number.
     #[n(8)]
     Protocol,
+    /// Requests a chunk of a published table's file. The reply is a [`precinto_exchange::GivenChunk`], or null.
+    #[n(9)]
+    Table {
+        /// SHA-256 of the file.
+        #[n(0)]
+        file: Hash,
+        /// Whether the table is a common one. Otherwise it belongs to the member of both nodes.
+        #[n(1)]
+        common: bool,
+        /// Number of the chunk, from 0.
+        #[n(2)]
+        index: u32,
+    },
 }
 
 /// Transactions to be endorsed.

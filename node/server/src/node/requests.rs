@@ -60,6 +60,12 @@ pub(super) async fn answer_requests(
                     }
                 });
             }
+            Ok(PeerRequest::Table { file, common, index }) => {
+                tokio::spawn(async move {
+                    let given = exchange.give_table(request.from, (file, common), index).await;
+                    let _ = request.respond.respond(cbor::encode(&given));
+                });
+            }
             Ok(PeerRequest::Reading(until_ms)) => {
                 if let Ok(list) = exchange.tell(request.from, until_ms) {
                     let _ = request.respond.respond(cbor::encode(&list));

@@ -80,3 +80,15 @@ pub struct Table {
     /// When it was published last.
     pub changed_ms: u64,
 }
+
+/// The members that receive a table's file.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TableReceivers {
+    /// Ids of the other members that can fetch the file.
+    pub members: Vec<String>,
+    /// The reason why no member can: `no-agreement`, `awaits-approval`, `no-record`, `record-withdrawn`, `no-file`,
+    /// `private-file` or `no-contract`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<String>,
+}

@@ -3,7 +3,7 @@
 use std::{env, fs, path::PathBuf};
 
 use precinto_client::types::PublishRequest;
-use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually};
+use precinto_cluster_tests::{LEARNER, NODES, Network, PATIENCE, WAIT, eventually};
 use precinto_protocol::hash::sha256;
 use serde_json::{Value, json};
 
@@ -135,25 +135,149 @@ async fn labels_are_those_of_the_published_taxonomy() {
 }
 
 #[tokio::test]
-async fn an_image_is_no_table_though_somebody_publishes_its_digest() {
-    let network = Network::start().await;
-    let owner = network.client(1);
-    let images = [1_u8, 2].map(|seed| vec![seed; 9]);
-    file_images(&owner, &images).await;
-    let request = PublishRequest {
-        name: "codes".into(),
+async fn tables_reach_other_members_and_private_files_do_not() {
+    let mut network = Network::start().await;
+    partners_fetch_a_table(&network).await;
+    a_digest_discloses_no_file(&network).await;
+    all_nodes_validate_by_a_common_table(&mut network).await;
+}
+
+/// Longer than one chunk, with headings that the schema of the describing record does not allow as names.
+fn offices() -> String {
+    format!("código,,Office name,Office name\n{}", "001,a,Montevideo,b\n".repeat(20_000))
+}
+
+/// Publishes a table of `uy-dna`, or a common one, and returns the command's notices.
+fn notices(network: &Network, name: &str, text: &str, options: &[&str]) -> String {
+    let path = file(network, "table.csv", text);
+    let of = ["--name", name, "--kind", "codes", "--label", "rev. 1", "--from", "2020-01-01"];
+    let output = run(network, &[&["table", "publish", &path], &of[..], options].concat());
+    String::from_utf8(output.stderr).unwrap()
+}
+
+fn request(name: &str, content: &[u8], common: bool) -> PublishRequest {
+    PublishRequest {
+        name: name.into(),
         kind: "codes".into(),
-        label: "1".into(),
-        effective: "2026-01-01".into(),
-        digest: sha256(&[&images[0]]),
+        label: "rev. 1".into(),
+        effective: "2020-01-01".into(),
+        digest: sha256(&[content]),
         rows: 1,
         source: String::new(),
-        common: false,
+        common,
+    }
+}
+
+async fn partners_fetch_a_table(network: &Network) {
+    let said = notices(network, "document", r#"{"not":"a table"}"#, &[]);
+    assert!(said.contains("Not shared: no agreement"), "{said}");
+    network.pool("reference-table", &[1, 2]).await;
+    let said = notices(network, "offices", &offices(), &[]);
+    assert!(said.contains("Shared with br-rfb."), "{said}");
+    let digest = sha256(&[offices().as_bytes()]);
+    let fetch = async |node| network.client(node).table_file("uy-dna", "offices", &digest).await;
+    let fetched = eventually("the partner's copy", PATIENCE, async || fetch(2).await.ok()).await;
+    assert!(fetched == offices().as_bytes());
+    network.reached(3, network.status(1).await.as_of.height).await;
+    assert_eq!(fetch(3).await.unwrap_err().code(), Some("file-not-here"));
+
+    // A script's own description replaces the generated one, and a later publication leaves it alone.
+    let find = ["record", "find", "reference-table", "--reference", "offices"];
+    let mut described = json(network, &find)["records"][0]["record"].clone();
+    assert_eq!(
+        (&described["rows"], &described["columns"][0]["description"]),
+        (&json!(20_000), &json!("código"))
+    );
+    described["title"] = "Customs offices".into();
+    let path = file(network, "described.json", &described.to_string());
+    json(network, &["record", "file", "reference-table", &path]);
+    assert!(notices(network, "posts", &offices(), &[]).contains("Shared with br-rfb."));
+    assert_eq!(json(network, &find)["records"][0]["record"], described);
+
+    // Publishing again shares a version that has no record. A rejected publication shares nothing.
+    let (owner, text) = (network.client(1), "code\nA\n");
+    let bare = request("bare", text.as_bytes(), false);
+    owner.publish_table(&bare, Some(WAIT)).await.unwrap();
+    let said = notices(network, "Bad Name", text, &[]);
+    let receivers = owner.table_receivers(&bare.digest, false).await.unwrap();
+    assert_eq!(receivers.obstacle.as_deref(), Some("no-record"), "{said}");
+    let said = notices(network, "bare", text, &[]);
+    assert!(said.contains("[already-published]") && said.contains("Shared with br-rfb."), "{said}");
+}
+
+async fn all_nodes_validate_by_a_common_table(network: &mut Network) {
+    let foreign = fs::read_to_string(RICE).unwrap().replace(r#""UY""#, r#""EC""#);
+    let foreign = file(network, "foreign.json", &foreign);
+    let at = |member| ["--at", member, "record", "file", "control-result", &foreign];
+    network.kill(LEARNER);
+    let said =
+        notices(network, "countries", "code\nUY\nBR\n", &["--common", "--account", "supervisor"]);
+    assert!(said.contains("Shared with br-rfb, cl-sna, pe-sunat."), "{said}");
+    let refuses = async |network: &Network, node, member, code: &str| {
+        network.reached(node, network.status(2).await.as_of.height).await;
+        eventually(code, PATIENCE, async || {
+            let output = run(network, &at(member));
+            assert!(!output.status.success(), "{member} accepts what others refuse");
+            String::from_utf8_lossy(&output.stderr).contains(code).then_some(())
+        })
+        .await;
     };
-    owner.publish_table(&request, Some(WAIT)).await.unwrap();
+    network.reached(2, network.status(1).await.as_of.height).await;
+    refuses(network, 3, "pe-sunat", "[unknown-code]").await;
+
+    // A node that was offline gets the file although the publisher is down.
+    network.kill(1);
+    network.boot(LEARNER);
+    network.ready(&[2, 3, LEARNER]).await;
+    refuses(network, LEARNER, "cl-sna", "[unknown-code]").await;
+
+    let absent = request("countries", b"code\nEC\n", true);
+    network.node(2).client("supervisor").publish_table(&absent, Some(WAIT)).await.unwrap();
+    refuses(network, 3, "pe-sunat", "[table-missing]").await;
+    network.client(2).add_chunk(&absent.digest, 8, 0, b"code\nEC\n".to_vec()).await.unwrap();
+    eventually("the late file", PATIENCE, async || {
+        run(network, &at("pe-sunat")).status.success().then_some(())
+    })
+    .await;
+}
+
+async fn a_digest_discloses_no_file(network: &Network) {
+    let owner = network.client(1);
+    let images = [1_u8, 2].map(|seed| vec![seed; 9]);
+    let publish_common = async |node, name, content: &[u8]| {
+        let chief = network.node(node).client("supervisor");
+        chief.publish_table(&request(name, content, true), Some(WAIT)).await
+    };
+    publish_common(1, "early", &images[1]).await.unwrap();
+    let mut scan: Value = serde_json::from_str(&fs::read_to_string(ANNOTATED).unwrap()).unwrap();
+    scan["reference"] = "LATE-1".into();
+    scan["images"][0]["sha256"] = sha256(&[&images[1]]).to_hex().into();
+    json(
+        network,
+        &["record", "file", "reference-data", &file(network, "late.json", &scan.to_string())],
+    );
+    file_images(&owner, &images).await;
+
+    let own = request("codes", &images[0], false);
+    owner.publish_table(&own, Some(WAIT)).await.unwrap();
     let auditor = network.node(1).client("auditor");
-    let refused = auditor.table_file("uy-dna", "codes", &request.digest).await.unwrap_err();
+    let refused = auditor.table_file("uy-dna", "codes", &own.digest).await.unwrap_err();
     assert_eq!(refused.code(), Some("unknown-file"));
+    let receivers = owner.table_receivers(&own.digest, false).await.unwrap();
+    assert_eq!(receivers.obstacle.as_deref(), Some("private-file"));
+
+    let (table, unfiled) = (offices().into_bytes(), vec![3; 9]);
+    for (node, content) in [(1, &images[0]), (2, &table)] {
+        let refused = publish_common(node, "held", content).await.unwrap_err();
+        assert_eq!(refused.code(), Some("invalid-field"));
+    }
+    owner.add_chunk(&sha256(&[&unfiled]), 9, 0, unfiled.clone()).await.unwrap();
+    for content in [&images[0], &images[1], &table, &unfiled] {
+        let height = publish_common(3, "guessed", content).await.unwrap().height.unwrap();
+        network.reached(1, height).await;
+        let fetched = network.client(3).table_file("common", "guessed", &sha256(&[content])).await;
+        assert_eq!(fetched.unwrap_err().code(), Some("file-not-here"));
+    }
 }
 
 /// The lists that members really use. `PRECINTO_DATA` names their folder.

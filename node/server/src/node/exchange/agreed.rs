@@ -10,7 +10,10 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use crate::node::{ledger_state::Notarized, port::internal};
+use crate::node::{
+    ledger_state::{Notarized, is_for_recognition},
+    port::internal,
+};
 
 /// Records and a member's agreements in one state.
 pub(in crate::node) struct Agreed {
@@ -45,10 +48,26 @@ impl Agreed {
         version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
     }
 
-    /// Whether an agreement shares operators' details only for some types or roles of authorization.
+    /// Whether an agreement shares operators' details by the types, the roles or the consent of their authorization.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
         let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
         shares.any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
+            || self.agreements.iter().any(is_for_recognition)
+    }
+
+    /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`: the operator does not consent, and
+    /// no agreement for another purpose shares all that the copy has.
+    pub(in crate::node) fn bars_copy(
+        &self,
+        receiver: &str,
+        version: &Version<Facts>,
+        withheld: &[String],
+    ) -> Result<bool, NodeError> {
+        if self.ledger.lacks_consent_since(&self.agreements, receiver, version)?.is_none() {
+            return Ok(false);
+        }
+        let grants = self.ledger.grants(&self.agreements, receiver, RecordType::Aeo, version)?;
+        Ok(!grants.iter().any(|it| it.share.withheld.iter().all(|it| withheld.contains(it))))
     }
 }
 

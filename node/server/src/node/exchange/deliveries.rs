@@ -61,7 +61,7 @@ pub(super) struct Counters {
     classes: BTreeMap<Class, Tally>,
     /// Class and recorded time of each shared record, by owner.
     records: BTreeMap<MemberId, BTreeMap<Key, (Class, u64)>>,
-    /// For each partner, the withdrawn own records that it has yet to erase, with the time of withdrawal.
+    /// For each partner, the own records that it has yet to erase, with the time since which it must.
     unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
 }
 
@@ -76,26 +76,26 @@ impl Tracker for Counters {
         (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Again, NodeError> {
         let (key, is_own) = ((record_type, version.id), version.member == exchange.member);
-        let holders = || exchange.vault.holders(record_type, &version.id).map_err(vault_error);
-        if is_own && version.withdrawn == Some(WithdrawalReason::Rights) {
+        let grants = grants(exchange, agreed, record_type, version)?;
+        let is_erasable =
+            version.withdrawn == Some(WithdrawalReason::Rights) || record_type == RecordType::Aeo;
+        let mut holders = Vec::new();
+        if is_own && (is_erasable || !grants.is_empty()) {
+            holders = exchange.vault.holders(record_type, &version.id).map_err(vault_error)?;
+        }
+        if is_erasable && !holders.is_empty() {
             let declared = agreed.ledger.destructions(&RecordKey::of(version).with(record_type))?;
-            let holders = holders()?;
+            holders.retain(|it| erased_ms(&declared, it).is_none());
             for records in self.unerased.values_mut() {
                 records.remove(&key);
             }
             // A node that refused its copy has stored nothing.
-            let has_copy = |it: &Release| state(Some(it)) != State::Refused;
-            for holder in holders.into_iter().filter(has_copy) {
-                if erased_ms(&declared, &holder).is_none() {
-                    self.unerased
-                        .entry(holder.member)
-                        .or_default()
-                        .insert(key, version.recorded_ms);
+            for holder in holders.iter().filter(|it| state(Some(it)) != State::Refused) {
+                if let Some(since_ms) = must_erase_since(agreed, version, holder)? {
+                    self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
                 }
             }
         }
-        let grants = grants(exchange, agreed, record_type, version)?;
-        let holders = if is_own && !grants.is_empty() { holders()? } else { Vec::new() };
         let mut class = Vec::new();
         for (receiver, grant) in &grants {
             let (partner, state) = if is_own {
@@ -116,6 +116,24 @@ impl Tracker for Counters {
         let periods = grants.iter().filter_map(|(_, it)| it.agreement.terms.kept_ms());
         Ok(periods.min().map_or(Again::Never, |kept_ms| Again::At(version.recorded_ms + kept_ms)))
     }
+}
+
+/// Returns the time since which the holder of a delivered copy must erase it, if it must.
+fn must_erase_since(
+    agreed: &Agreed,
+    version: &Version<Facts>,
+    holder: &Release,
+) -> Result<Option<u64>, NodeError> {
+    if version.withdrawn == Some(WithdrawalReason::Rights) {
+        return Ok(Some(version.recorded_ms));
+    }
+    let agreement = agreed.agreements.iter().filter(|it| it.id == holder.agreement);
+    let mut shares = agreement.flat_map(|it| &it.terms.shares);
+    let share = shares.find(|it| it.record_type == holder.record.record_type);
+    if !agreed.bars_copy(&holder.member, version, share.map_or(&[], |it| &it.withheld))? {
+        return Ok(None);
+    }
+    agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
 }
 
 /// Returns the receivers of an own record, or this member as the receiver of a partner's record, with their grants.

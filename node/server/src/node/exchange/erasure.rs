@@ -4,6 +4,8 @@
 //! has, the owner too, and declares it on the ledger: who has not stays visible. Each node of a member has a copy of its
 //! own, and speaks for that one alone.
 //!
+//! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent returns.
+//!
 //! A node declares a destruction only after the vault has wiped the keys and search tokens from all of its files.
 //!
 //! A vault that is restored from a backup has what was destroyed since. So a node that starts catches up with the ledger

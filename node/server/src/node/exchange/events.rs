@@ -8,6 +8,7 @@ use std::{
 use precinto_api::NodeError;
 use precinto_core::EventRecord;
 use precinto_protocol::{
+    aeo::{self, Transition},
     agreements::{self, Destruction, RecordRef},
     cbor,
     governance::{self, ProposalEvent, ProposalStatus},
@@ -17,6 +18,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
 use precinto_storage::{LedgerView, Position};
 
+use super::DetailsIndex;
 use crate::node::port::internal;
 
 /// Events of one read.
@@ -30,7 +32,8 @@ const DESTROYED: &str = "agreements.destroyed";
 pub(in crate::node) struct News {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
-    pub authorizations_amended: bool,
+    /// The follower's records of operators' details whose authorization was granted or changed.
+    pub details: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
     pub destroyed: Vec<RecordRef>,
     /// Number of events that were read, relevant or not.
@@ -43,10 +46,7 @@ pub(in crate::node) struct News {
 
 impl News {
     fn is_empty(&self) -> bool {
-        self.versions.is_empty()
-            && self.destroyed.is_empty()
-            && !self.agreements_changed
-            && !self.authorizations_amended
+        self.versions.is_empty() && self.destroyed.is_empty() && !self.agreements_changed
     }
 }
 
@@ -64,8 +64,11 @@ impl EventReader {
         &self,
         view: &LedgerView,
         from: Position,
+        details: &DetailsIndex,
     ) -> Result<Option<News>, NodeError> {
-        self.read_with(from, |start| read_page(view, start))
+        let read = |start| read_page(view, start, details);
+        // The events of authorizations are irrelevant to the other followers, so the skipped range may have some.
+        if details.is_empty() { self.read_with(from, read) } else { read(from) }
     }
 
     fn read_with(
@@ -103,10 +106,16 @@ fn changes_agreements(event: &Event) -> bool {
         let proposal = cbor::decode::<ProposalEvent>(&event.payload);
         return proposal.is_ok_and(|it| it.status == ProposalStatus::Enacted);
     }
-    event.contract == agreements::CONTRACT && event.topic != DESTROYED
+    // An arrangement decides whether operators' details need consent.
+    (event.contract == aeo::CONTRACT && event.topic.starts_with("aeo.mra-"))
+        || (event.contract == agreements::CONTRACT && event.topic != DESTROYED)
 }
 
-fn read_page(view: &LedgerView, from: Position) -> Result<Option<News>, NodeError> {
+fn read_page(
+    view: &LedgerView,
+    from: Position,
+    details: &DetailsIndex,
+) -> Result<Option<News>, NodeError> {
     let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
     let count = events.len();
@@ -116,7 +125,12 @@ fn read_page(view: &LedgerView, from: Position) -> Result<Option<News>, NodeErro
             cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
         news.agreements_changed |= changes_agreements(&event);
-        news.authorizations_amended |= event.topic == "aeo.amended";
+        if !details.is_empty()
+            && event.contract == aeo::CONTRACT
+            && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
+        {
+            news.details.extend(details.of(&authorization.member, &authorization.number));
+        }
         if event.contract == agreements::CONTRACT && event.topic == DESTROYED {
             let declared = cbor::decode::<Destruction>(&event.payload);
             news.destroyed.push(declared.map_err(|error| internal(&error.into()))?.record);

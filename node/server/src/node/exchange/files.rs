@@ -123,27 +123,38 @@ impl Exchange {
 
     /// Fetches a record that is too large for an answer. Nothing, unless all of it comes.
     pub(super) async fn in_chunks(&self, node: NodeId, record: Wanted) -> Given {
+        let request = |index| PeerRequest::Chunk(WantedChunk { record, file: None, index });
+        let Some(all) = self.download(node, MAX_GIVEN_BYTES, request).await else {
+            tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
+            return Given::Nothing(NOT_HELD.into());
+        };
+        cbor::decode(&all).unwrap_or(Given::Nothing(NOT_HELD.into()))
+    }
+
+    /// Requests all chunks of a record or a file from one node; `None` unless all of them arrive.
+    pub(super) async fn download(
+        &self,
+        node: NodeId,
+        max_bytes: u64,
+        request: impl Fn(u32) -> PeerRequest,
+    ) -> Option<Vec<u8>> {
         let mut all = Vec::new();
-        for index in 0.. {
-            let wanted = WantedChunk { record, file: None, index };
-            let Some(GivenChunk { bytes, content }) = self.ask_chunk(node, wanted).await else {
-                break;
-            };
-            let rest = bytes.saturating_sub(all.len() as u64);
-            if bytes > MAX_GIVEN_BYTES || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
-                break;
+        loop {
+            let next = request((all.len() / CHUNK_BYTES) as u32);
+            let GivenChunk { bytes, content } = self.ask_chunk(node, next).await?;
+            let rest = bytes.checked_sub(all.len() as u64)?;
+            if bytes > max_bytes || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
+                return None;
             }
             all.extend(content);
             if all.len() as u64 == bytes {
-                return cbor::decode(&all).unwrap_or(Given::Nothing(NOT_HELD.into()));
+                return Some(all);
             }
         }
-        tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
-        Given::Nothing(NOT_HELD.into())
     }
 
-    async fn ask_chunk(&self, node: NodeId, wanted: WantedChunk) -> Option<GivenChunk> {
-        let body = cbor::encode(&PeerRequest::Chunk(wanted));
+    async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<GivenChunk> {
+        let body = cbor::encode(&request);
         let answer = self.network.request(node, RequestLane::Request, body, CHUNK_WITHIN).await;
         cbor::decode(&answer.ok()?).ok()
     }
@@ -166,7 +177,9 @@ impl Exchange {
         };
         self.check_room_for(&owner)?;
         for node in self.nodes_of(&owner) {
-            let Some(given) = self.ask_chunk(node, wanted).await else { continue };
+            let Some(given) = self.ask_chunk(node, PeerRequest::Chunk(wanted)).await else {
+                continue;
+            };
             let this = self.clone();
             let kept = owner::blocking(move || {
                 let GivenChunk { bytes, content } = given;

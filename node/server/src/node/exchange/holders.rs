@@ -16,9 +16,12 @@ const CLOCKS_DIFFER_MS: u64 = 30_000;
 
 /// Returns the time at which a node declared the erasure of a delivered copy. An older declaration concerns an earlier copy.
 pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Option<u64> {
+    // An operator's details can be delivered again seconds after their erasure.
+    let tolerance_ms =
+        if release.record.record_type == RecordType::Aeo { 0 } else { CLOCKS_DIFFER_MS };
     let is_of_release = |it: &&Destruction| {
         (&it.holder, it.node) == (&release.member, release.node)
-            && it.declared_ms + CLOCKS_DIFFER_MS >= release.given_ms
+            && it.declared_ms + tolerance_ms >= release.given_ms
     };
     destructions.iter().find(is_of_release).map(|it| it.declared_ms)
 }

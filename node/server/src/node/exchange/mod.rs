@@ -9,6 +9,7 @@
 //!
 //! The files that a record has the digests of, such as images, are fetched when somebody asks for them, and copied between the
 //! nodes of one member ([`copying`]). Who reads what came is told to its owner, after it was notarized ([`reading`]).
+//! The files of common tables need no agreement ([`tables`]).
 //!
 //! What is given, taken and asked again decides `precinto-exchange`; here it gets its threads, time-outs and network.
 //!
@@ -19,6 +20,7 @@ mod agreed;
 mod arrivals;
 mod copying;
 mod deliveries;
+mod details;
 mod erasure;
 mod events;
 mod files;
@@ -30,10 +32,12 @@ mod opened;
 mod quota;
 mod reading;
 mod status;
+mod tables;
 mod taker;
 mod usage;
 
 pub(super) use agreed::Agreed;
+pub(super) use details::DetailsIndex;
 pub(super) use events::EventReader;
 pub(super) use indexing::terms_of;
 pub use inventory::{Expected, each_expected};

@@ -25,11 +25,14 @@ use tokio::{
 };
 
 use super::{
-    Exchange,
+    DetailsIndex, Exchange,
     agreed::{Agreed, undecided},
     copying, opened, vault_error,
 };
-use crate::node::{ledger_state::Notarized, messages::PeerRequest, owner, port::internal};
+use crate::node::{
+    clock::wall_clock_ms, cursor::RecordKey, ledger_state::Notarized, messages::PeerRequest, owner,
+    port::internal,
+};
 
 /// How often the whole ledger is looked through for what is lacking: news are seen at once, but what an owner could
 /// not give at the time must be asked for again.
@@ -47,6 +50,20 @@ const BUSY_FROM: usize = 8;
 
 /// Pause after a look at a busy ledger that found nothing to fetch, so that the next look covers many blocks.
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
+
+/// Interval at which scheduled records are checked while the ledger is idle.
+const TICK: Duration = Duration::from_secs(1);
+
+/// Delay of a second request after a scheduled change, in milliseconds: an owner whose clock is behind refuses the first.
+const SECOND_REQUEST_MS: u64 = 5_000;
+
+/// The partners' records of operators' details, whose sharing can change without a new version.
+#[derive(Default)]
+struct Watched {
+    details: DetailsIndex,
+    /// Records to consider again, by Unix time in milliseconds.
+    due: BTreeSet<(u64, RecordRef)>,
+}
 
 /// Missing records by owner. After a look at everything, every other member is listed.
 type Lacking = BTreeMap<MemberId, Vec<Wanted>>;
@@ -97,10 +114,12 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
         tracing::error!(%error, "failed to queue delivery acknowledgements for the owners of received records");
     }
     owner::spawn_task("files", copying::copy(exchange.clone()));
+    owner::spawn_task("tables", exchange.clone().follow_tables());
     let mut heights = exchange.heights.clone();
     let mut lines: BTreeMap<MemberId, Arc<Waiting>> = BTreeMap::new();
     let mut next = Position { height: *heights.borrow() + 1, index: 0 };
     let mut round = interval(LOOK_THROUGH_EVERY);
+    let mut watched = Watched::default();
     loop {
         let everything = tokio::select! {
             changed = heights.changed() => match changed {
@@ -108,10 +127,13 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
                 Err(_) => return,
             },
             _ = round.tick() => true,
+            () = sleep(TICK), if !watched.due.is_empty() => false,
             () = any_wants_more(&lines) => true,
         };
         let looking = exchange.clone();
-        let looked = owner::blocking(move || looking.look(next, everything)).await;
+        let looked;
+        (looked, watched) =
+            owner::blocking(move || (looking.look(next, everything, &mut watched), watched)).await;
         match looked {
             Ok(looked) => {
                 next = looked.next;
@@ -143,7 +165,12 @@ async fn any_wants_more(lines: &BTreeMap<MemberId, Arc<Waiting>>) {
 
 impl Exchange {
     /// What is lacking of what happened from `next` on, or of everything. What was taken back is destroyed on the way.
-    fn look(&self, mut next: Position, mut everything: bool) -> Result<Looked, NodeError> {
+    fn look(
+        &self,
+        mut next: Position,
+        mut everything: bool,
+        watched: &mut Watched,
+    ) -> Result<Looked, NodeError> {
         let (ledger, mut news) = (Notarized::newest(&self.ledger)?, Vec::new());
         let view = ledger.view();
         let head = view.head().map_err(|it| internal(&it.into()))?;
@@ -152,14 +179,20 @@ impl Exchange {
         everything |= next.height <= height
             && view.summary(next.height).map_err(|it| internal(&it.into()))?.is_none();
         let mut events = 0;
-        while !everything && let Some(page) = self.events.read(view, next)? {
+        while !everything && let Some(page) = self.events.read(view, next, &watched.details)? {
             next = Position { height: page.last.height, index: page.last.index + 1 };
             everything |= page.agreements_changed;
             events += page.count;
             news.extend(page.versions);
+            watched.due.extend(page.details.into_iter().map(|record| (0, record)));
             if !page.has_more {
                 break;
             }
+        }
+        while watched.due.first().is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
+            && let Some((_, record)) = watched.due.pop_first()
+        {
+            news.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
         }
         let is_busy = events >= BUSY_FROM;
         if !everything && news.is_empty() {
@@ -175,7 +208,7 @@ impl Exchange {
             members.iter().filter(askable).map(|it| (it.clone(), Vec::new())).collect();
         let mut over = Vec::new();
         let mut consider = |record_type, version: Version<Facts>| {
-            self.consider(&agreed, record_type, &version, (&mut lacking, &mut over))
+            self.consider(&agreed, record_type, &version, watched, (&mut lacking, &mut over))
         };
         if everything {
             next = next.max(Position { height: height + 1, index: 0 });
@@ -195,14 +228,54 @@ impl Exchange {
         Ok(Looked { is_busy: is_busy && lacking.is_empty(), lacking, height, next })
     }
 
+    /// Decides about a partner's record of an operator's details, and schedules the next decision.
+    fn details_due(
+        &self,
+        agreed: &Agreed,
+        version: &Version<Facts>,
+        watched: &mut Watched,
+    ) -> Result<Due, NodeError> {
+        let record = RecordKey::of(version).with(RecordType::Aeo);
+        if let Some(time_ms) = watched.details.watch(agreed, version)? {
+            let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_MS)];
+            watched.due.extend(times.map(|it| (it, record.clone())));
+        }
+        let soon = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
+        // If even a whole copy may stay, the vault need not be read.
+        if agreed.bars_copy(&self.member, version, &[])? {
+            for commitment in self.versions(&record)? {
+                let withheld = self.vault.withheld(&commitment).map_err(vault_error)?;
+                if agreed.bars_copy(&self.member, version, &withheld)? {
+                    // Another agreement may share a part of the record.
+                    watched.due.insert(soon);
+                    return Ok(Due::Destroy);
+                }
+            }
+        }
+        match self.clerk(agreed).due(RecordType::Aeo, version).map_err(undecided)? {
+            // A copy that arrives before the last erasure is declared would be erased too.
+            Due::Fetch(_) if self.vault.is_undeclared(&record).map_err(vault_error)? => {
+                watched.due.insert(soon);
+                Ok(Due::Nothing)
+            }
+            due => Ok(due),
+        }
+    }
+
     fn consider(
         &self,
         agreed: &Agreed,
         record_type: RecordType,
         version: &Version<Facts>,
+        watched: &mut Watched,
         (lacking, over): (&mut Lacking, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
-        match self.clerk(agreed).due(record_type, version).map_err(undecided)? {
+        let due = if record_type == RecordType::Aeo && version.member != self.member {
+            self.details_due(agreed, version, watched)?
+        } else {
+            self.clerk(agreed).due(record_type, version).map_err(undecided)?
+        };
+        match due {
             Due::Nothing => {}
             Due::Fetch(wanted) => {
                 if let Some(lacking) = lacking.get_mut(&version.member) {

@@ -80,6 +80,10 @@ impl Parts {
         entry: Option<Entry>,
     ) -> Result<KeptRecord, NodeError> {
         let entry = entry.filter(|_| version.withdrawn != Some(WithdrawalReason::Rights));
+        let entry = match entry {
+            Some(it) if agreed.bars_copy(&self.exchange.member, &version, &it.withheld)? => None,
+            entry => entry,
+        };
         let is_part =
             |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
         let sharing =
@@ -241,6 +245,11 @@ impl Page<'_> {
 
     /// Adds a record as far as it is shared for the purpose.
     fn add(&mut self, standing: Standing, mut entry: Option<Entry>) -> Result<(), NodeError> {
+        if let Some(entry) = &entry
+            && self.agreed.bars_copy(&self.parts.exchange.member, &standing.0, &entry.withheld)?
+        {
+            return Ok(());
+        }
         if let (Some(_), Some(entry)) = (self.purpose, &mut entry) {
             let record = (self.record_type, &standing.0);
             let Some(basis) = self.parts.exchange.basis(&self.agreed, record, self.purpose)? else {

@@ -7,6 +7,7 @@ mod approval;
 mod comparing;
 mod filing;
 mod finding;
+mod publishing;
 mod tables;
 
 pub(super) use filing::{keyed, record_id};
@@ -20,7 +21,8 @@ use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
     KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
-    Proposed, RecordQuestion, RecordsFound, RecordsPort, Submission, Told, Unfiled, codes,
+    Proposed, RecordQuestion, RecordsFound, RecordsPort, Submission, TableReceivers, Told, Unfiled,
+    codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
@@ -30,6 +32,7 @@ use precinto_protocol::{
     identity::Role,
     records::{RecordId, WithdrawalReason},
     statement::OnBehalf,
+    tables::Publish,
     transaction::TransactionId,
 };
 use precinto_records::{Checker, RecordType, Terms};
@@ -296,6 +299,9 @@ impl RecordsPort for Keeper {
                 );
                 return Err(NodeError::new(codes::UNKNOWN_FILE, message));
             }
+            if index == 0 {
+                self.0.exchange.fetch_tables(Some(file)).await?;
+            }
             let here = self.file_state(file).await?;
             if here.is_some_and(|it| it.complete) {
                 let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
@@ -322,6 +328,26 @@ impl RecordsPort for Keeper {
             }
             let message = format!("no node that this node may query has the table's file {file}");
             Err(NodeError::new(codes::FILE_NOT_HERE, message))
+        })
+    }
+
+    fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers> {
+        Box::pin(self.blocking(move |parts| parts.table_receivers(&file, common)))
+    }
+
+    fn describe_table(
+        &self,
+        officer: OnBehalf,
+        version: Publish,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async move {
+            let document = self.blocking(move |parts| parts.table_description(&version)).await?;
+            let record_type = RecordType::ReferenceTable;
+            let new = Submission::new(record_type, &document, None, Some(0));
+            self.file(officer, record_type, vec![new], true)
+                .await
+                .pop()
+                .expect("one answer for each")
         })
     }
 
@@ -390,8 +416,7 @@ impl Parts {
 
     /// Checks by the tables that are in force; if those cannot be read, by those that were before.
     fn checker(&self) -> Arc<Checker> {
-        let (member, vault) = (self.node.member(), &self.exchange.vault);
-        let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &member, vault));
+        let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
         if let Err(error) = known {
             tracing::error!(%error, "failed to read the published code tables");
         }

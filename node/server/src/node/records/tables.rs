@@ -1,8 +1,10 @@
-//! By which published tables records are checked: schemas, and codes of those whose files this node has.
+//! By which published tables records are checked: schemas and codes. A code is refused while its table's file is missing.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread::sleep,
+    time::Duration,
 };
 
 use precinto_api::{LabelTable, NodeError};
@@ -17,13 +19,18 @@ use precinto_protocol::{
 use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
 
 use super::Parts;
-use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, port::internal};
+use crate::node::{
+    clock::wall_clock_ms, exchange::Exchange, ledger_state::Notarized, port::internal,
+};
 
 /// Versions of one table that are known at a time: records of years are filed late, not those of decades.
 const MAX_VERSIONS: usize = 12;
 
 /// The same of a taxonomy, of which records may name any version.
 const MAX_TAXONOMY_VERSIONS: usize = 100;
+
+/// Time after a publication during which a check waits for the table's file, in milliseconds.
+const ARRIVES_WITHIN_MS: u64 = 5_000;
 
 /// A version of a list of codes. Of editions and taxonomies a record says which one it means, whatever is in force.
 #[derive(PartialEq, Eq, Debug)]
@@ -46,6 +53,12 @@ struct Source {
     file: Hash,
     /// Whether this node has it.
     here: bool,
+    /// Whether this node lacks the file, while other nodes may check records by it.
+    missing: bool,
+    /// Whether the table is common to all members.
+    common: bool,
+    /// Time of the publication, Unix time in milliseconds.
+    published_ms: u64,
 }
 
 /// Checks records by published tables.
@@ -77,21 +90,29 @@ impl Published {
     }
 
     /// Knows what has been published and is in the vault: the member's own tables before common ones.
-    pub(super) fn update(
-        &self,
-        ledger: &Notarized,
-        member: &str,
-        vault: &Vault,
-    ) -> Result<(), NodeError> {
-        let mut sources = sources(ledger, member)?;
-        for Source { checks, file, here, .. } in &mut sources {
-            let state = vault.file(file).ok().flatten();
-            *here = state.is_some_and(|it| it.complete && it.bytes <= checks.max_bytes());
+    pub(super) fn update(&self, ledger: &Notarized, exchange: &Exchange) -> Result<(), NodeError> {
+        let (mut sources, vault) = (sources(ledger, &exchange.member)?, &exchange.vault);
+        let now_ms = wall_clock_ms();
+        for source in &mut sources {
+            let is_missing = || {
+                exchange.stored_bytes(&source.file).is_none()
+                    && (source.common || !exchange.nodes_of(&exchange.member).is_empty())
+            };
+            let until_ms = source.published_ms.min(now_ms) + ARRIVES_WITHIN_MS;
+            while (now_ms..until_ms).contains(&wall_clock_ms()) && is_missing() {
+                sleep(Duration::from_millis(20));
+            }
+            source.missing = is_missing();
+            let bytes = exchange.stored_bytes(&source.file);
+            source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
         }
         let mut known = self.known();
         if known.sources != sources {
             // Oldest first: of two labels that name one HS edition, the newer version counts.
             let tables = sources.iter().rev().fold(Tables::default(), |tables, source| {
+                if source.missing {
+                    return source.add_missing(tables);
+                }
                 match (&source.list, source.load(vault)) {
                     (List::Labels(name, version), loaded) => {
                         tables.with_taxonomy(name, version, loaded.map(|it| it.codes))
@@ -188,9 +209,21 @@ impl Parts {
 }
 
 impl Source {
+    /// Adds this version as one whose codes are unknown.
+    fn add_missing(&self, known: Tables) -> Tables {
+        match &self.list {
+            List::Labels(name, version) => known.with_missing_taxonomy(name, version),
+            List::Codes(name, from) => known.with_missing(name, *from),
+            List::Edition(label) => match tables::edition(label) {
+                Ok(year) => known.with_missing(&format!("hs-{year}"), ALWAYS),
+                Err(_) => known,
+            },
+        }
+    }
+
     /// Reads the codes; `None` if this node lacks the file or cannot check records by it.
     fn load(&self, vault: &Vault) -> Option<Loaded> {
-        let Source { list, checks, file, here } = self;
+        let Source { list, checks, file, here, .. } = self;
         let label = if let List::Edition(label) = list { label.as_str() } else { "" };
         let load = || anyhow::Ok(tables::load(&read(vault, file)?, *checks, label)?);
         let warn = |error: &anyhow::Error| {
@@ -209,7 +242,8 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
     let mut sources: Vec<Source> = Vec::new();
     let mut names: BTreeSet<String> = Tables::PUBLISHED.map(str::to_owned).into();
     for owner in [member, COMMON] {
-        names.extend(ledger.tables(owner, TableKind::Labels)?);
+        let tables = ledger.tables(owner)?.into_iter();
+        names.extend(tables.filter(|it| it.kind == TableKind::Labels).map(|it| it.name));
     }
     for name in &names {
         let Some(checks) = tables::List::of(TableKind::Labels, name) else { continue };
@@ -217,7 +251,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
         let most = if is_taxonomy { MAX_TAXONOMY_VERSIONS } else { MAX_VERSIONS };
         let own = versions(ledger, member, name, most)?;
         let versions = if own.is_empty() { versions(ledger, COMMON, name, most)? } else { own };
-        for TableVersion { edition, .. } in versions {
+        for TableVersion { edition, owner, published_ms, .. } in versions {
             let list = match name.as_str() {
                 name if is_taxonomy => List::Labels(name.into(), edition.label),
                 "hs" => List::Edition(edition.label),
@@ -225,7 +259,15 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
             };
             // The newest of a day comes first, and is the one that counts.
             if !sources.iter().any(|it| it.list == list) {
-                sources.push(Source { list, checks, file: edition.digest, here: false });
+                sources.push(Source {
+                    list,
+                    checks,
+                    file: edition.digest,
+                    here: false,
+                    missing: false,
+                    common: owner == COMMON,
+                    published_ms,
+                });
             }
         }
     }
@@ -248,7 +290,7 @@ fn versions(
 }
 
 /// A whole file of the vault.
-fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
+pub(super) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
     let mut text = Vec::new();
     for index in 0.. {
         let Some(chunk) = vault.chunk(file, index)? else { break };

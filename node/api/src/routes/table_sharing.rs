@@ -1,0 +1,104 @@
+//! How the file of a published table reaches other members.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{statement::OnBehalf, tables::Publish};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    aeo::commands::{Answer, run},
+    files::digest,
+    transactions::{miscounted, settle_each},
+};
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    limits::DEFAULT_WAIT,
+    model::{TransactionAnswer, WaitParams},
+    port::{NodePort, OfficerCall, Wait},
+    records::{RecordsPort, TableObstacle},
+};
+
+/// Sends the call that publishes a version, and then files the describing record if partners need one.
+pub(super) async fn publish(
+    (node, keeper): (&dyn NodePort, &dyn RecordsPort),
+    officer: OnBehalf,
+    wait: &WaitParams,
+    (version, common): (Publish, bool),
+    call: OfficerCall,
+) -> Answer {
+    match keeper.table_receivers(version.edition.digest, common).await? {
+        Err(TableObstacle::NoRecord) => {}
+        Err(TableObstacle::PrivateFile) if common => {
+            let rule = "is that of a private record's file or of a partner's table, which cannot become a common table";
+            return Err(ApiError::field("digest", rule));
+        }
+        _ => return run(node, officer, wait, call).await,
+    }
+    // A rejected publication must share nothing, so the node waits even if the client does not ask for it.
+    let limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
+    let settle = async |id| {
+        let view = settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(miscounted)??;
+        ApiError::of_transaction(&view).map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
+    };
+    let id = node.call_as(officer, vec![call]).await.pop().ok_or_else(miscounted)??;
+    let published = settle(id).await;
+    let is_published = match &published {
+        Ok(answer) => answer.is_final(),
+        Err(error) => error.problem().code == "already-published",
+    };
+    if is_published {
+        let hint = "The version is published, but partners cannot fetch it without its describing record. Publish it again.";
+        let filed = keeper.describe_table(officer, version).await;
+        if let Some(id) = filed.map_err(|it| ApiError::from(it).with_hint(hint))?.transaction {
+            settle(id).await.map_err(|it| it.with_hint(hint))?;
+        }
+    }
+    published
+}
+
+/// The table as which the file is published.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ReceiversParams {
+    /// Whether the file is published as a common table. Default: as a table of the caller's member.
+    #[serde(default)]
+    common: bool,
+}
+
+/// The members that receive a table's file.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct TableReceiversAnswer {
+    /// Ids of the other members that can fetch the file from this node.
+    members: Vec<String>,
+    /// The reason why no member can fetch the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    obstacle: Option<TableObstacle>,
+}
+
+/// Lists the members that receive the file of a table that the caller's member publishes.
+///
+/// Requires the role `analyst`, `annotator`, `officer` or `supervisor`.
+#[utoipa::path(
+    get, path = "/v1/table-files/{sha256}/receivers", operation_id = "table_receivers", tag = "tables",
+    params(("sha256" = String, Path, description = "SHA-256 of the version's file, 64 hexadecimal characters"), ReceiversParams),
+    responses(
+        (status = 200, description = "The members, or the reason why there are none", body = TableReceiversAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn receivers(
+    State(keeper): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    ApiPath(sha256): ApiPath<String>,
+    ApiQuery(params): ApiQuery<ReceiversParams>,
+) -> Result<Json<TableReceiversAnswer>, ApiError> {
+    super::files::check_author(&caller)?;
+    let found = keeper.table_receivers(digest(&sha256)?, params.common).await?;
+    let obstacle = found.as_ref().err().copied();
+    Ok(Json(TableReceiversAnswer { members: found.unwrap_or_default(), obstacle }))
+}

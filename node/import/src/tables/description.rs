@@ -1,0 +1,53 @@
+//! The `reference-table` record of a published version.
+
+use precinto_protocol::tables::Publish;
+use precinto_tabular::Format;
+use serde_json::{Value, json};
+
+/// The text of a required field about which a publication says nothing.
+const NOT_STATED: &str = "not stated";
+
+/// Returns the document that describes a version, whose file has `bytes` bytes. The format and the columns come from `content`.
+///
+/// The schema is narrower than a publication. Texts and counts are fitted to its limits, and a file without headings is
+/// described as one column.
+pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value {
+    let Publish { name, kind, edition } = publish;
+    let table = content.and_then(|it| super::read(it, *kind, name, &edition.label).ok());
+    let media_type = match table.as_ref().map(|it| &it.head.format) {
+        Some(Format::Delimited(_)) => "text/csv",
+        Some(Format::Xlsx) => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+        Some(Format::Ods) => "application/vnd.oasis.opendocument.spreadsheet",
+        Some(Format::Json) => "application/json",
+        Some(Format::JsonLines) => "application/jsonl",
+        None => "application/octet-stream",
+    };
+    let mut headings = table.map(|it| it.head.headings).unwrap_or_default();
+    headings.resize(headings.len().clamp(1, 100), String::new());
+    let column = |it: &String| json!({ "name": reference(it), "description": text(it) });
+    json!({
+        "name": name,
+        "kind": kind.name(),
+        "version": reference(&edition.label),
+        "title": format!("{name} {}", text(&edition.label)),
+        "effective": edition.effective.to_string(),
+        "file": { "sha256": edition.digest.to_hex(), "bytes": bytes, "media_type": media_type },
+        "rows": edition.rows.clamp(1, 10_000_000),
+        "columns": headings.iter().map(column).collect::<Vec<_>>(),
+        "source": text(&edition.source),
+        "licence": if edition.source.is_empty() { NOT_STATED } else { "see source" },
+    })
+}
+
+/// Fits a text to the schema's `text`: 1 to 500 visible characters.
+fn text(written: &str) -> String {
+    let visible = |it: char| if it.is_alphanumeric() || it.is_ascii_graphic() { it } else { ' ' };
+    let text: String = written.chars().take(500).map(visible).collect();
+    if text.trim().is_empty() { NOT_STATED.into() } else { text.trim().into() }
+}
+
+/// Fits a text to the schema's `reference`: 1 to 64 ASCII letters, digits and separators.
+fn reference(written: &str) -> String {
+    let fit = |it: char| if it.is_ascii_alphanumeric() || "./:-".contains(it) { it } else { '_' };
+    text(written).chars().take(64).map(fit).collect()
+}

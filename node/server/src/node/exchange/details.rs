@@ -1,0 +1,46 @@
+//! The records of operators' details by authorization, so that a change of an authorization needs no pass over all records.
+
+use std::collections::BTreeSet;
+
+use precinto_api::NodeError;
+use precinto_protocol::{
+    agreements::RecordRef,
+    identity::MemberId,
+    records::{RecordId, Version},
+};
+use precinto_records::{Facts, RecordType};
+
+use super::Agreed;
+
+/// Owner, authorization number and id of each record whose sharing depends on its authorization.
+#[derive(Default)]
+pub(in crate::node) struct DetailsIndex(BTreeSet<(MemberId, String, RecordId)>);
+
+impl DetailsIndex {
+    /// Adds a record if its sharing depends on an authorization, and returns the time of the next scheduled change. Call this
+    /// before deciding about the record, so that no change falls between the two.
+    pub(in crate::node) fn watch(
+        &mut self,
+        agreed: &Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<u64>, NodeError> {
+        match &version.facts {
+            Facts::Details(details) if agreed.depends_on_authorizations() => {
+                self.0.insert((version.member.clone(), details.number.clone(), version.id));
+                agreed.ledger.next_change_ms(version)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the records of an authorization.
+    pub(super) fn of(&self, member: &str, number: &str) -> Vec<RecordRef> {
+        let bound = |byte| (member.to_owned(), number.to_owned(), RecordId([byte; 16]));
+        let record = |id| RecordRef { owner: member.into(), record_type: RecordType::Aeo, id };
+        self.0.range(bound(0)..=bound(u8::MAX)).map(|(_, _, id)| record(*id)).collect()
+    }
+}
