@@ -209,6 +209,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(officer, "Show the preview");
     await see(officer, "can be published, with 12,000 rows.");
     await press(officer, "Publish this version");
+    await see(officer, "No agreement shares it with another administration.");
     await see(officer, "Version 2026 is in force today.");
     assert.equal(await saved(officer, "Download this version"), offices);
   });

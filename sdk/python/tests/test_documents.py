@@ -71,6 +71,8 @@ def test_a_table_is_read_as_of_a_day(network: Network, tmp_path: Path) -> None:
         assert [it.label for it in tables.versions("uy-dna", "offices")] == ["2026", "2025"]
         version = tables.in_force("uy-dna", "offices", day=date(2025, 6, 1))
         assert (version.label, version.rows) == ("2025", 1)
+        assert tables.receivers(version.digest).obstacle == "no-agreement"
+        assert "br-rfb" in tables.receivers(version.digest, common=True).members
         assert tables.read("uy-dna", "offices", day=date(2026, 1, 1)) == file.read_bytes()
         assert list(tables.frame("uy-dna", "offices")["code"]) == ["001", "002"]
         with pytest.raises(PrecintoError, match="unknown-table"):

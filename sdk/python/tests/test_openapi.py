@@ -58,6 +58,7 @@ RESPONSES = {
     aeo_types.Mra: "get /v1/aeo/mras mras",
     documents.Document: "get /v1/documents documents",
     tables.Table: "get /v1/tables tables",
+    tables.TableReceivers: "get /v1/table-files/{sha256}/receivers",
     tables.TableVersion: "get /v1/tables/{owner}/{name}",
     records.Filing: "post /v1/records/{type} results",
     records.Preview: "post /v1/imports/{kind}",

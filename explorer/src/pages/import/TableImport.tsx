@@ -9,7 +9,7 @@ import { announce, Progress } from "../../ui/feedback";
 import { Button, Check, Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Actions, Facts, Page } from "../../ui/layout";
-import { Verdict } from "../../ui/marks";
+import { useMembers, Verdict } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { messages as tableMessages } from "../tables/messages";
 import css from "./import.module.css";
@@ -21,6 +21,7 @@ import { countRows, isBad, read, type Reading, type Upload } from "./reading";
 export default function TableImport(): ReactElement {
   const [t, table, format] = [useText(messages), useText(tableMessages), useFormat()];
   const [{ can, member }, [, navigate]] = [useSession(), useLocation()];
+  const known = useMembers();
   const draft = useDraft("import:table", {
     ...{ name: "", kind: "", label: "", effective: isoDay(), source: "" },
     common: !can("officer"),
@@ -37,14 +38,19 @@ export default function TableImport(): ReactElement {
     setSent(0);
     await upload(new Blob([file.bytes]), digest, setSent);
     const body = { ...draft.value, label, digest, rows: total_rows };
+    let outcome = t("published");
     try {
       committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));
-      announce(t("published"));
     } catch (error) {
       // An attempt whose response was lost, or an earlier publication of the same version.
       if (!(error instanceof ApiError && error.code === "already-published")) throw error;
-      announce(t("alreadyPublished"));
+      outcome = t("alreadyPublished");
     }
+    const params = { path: { sha256: digest }, query: { common } };
+    const { members, obstacle } = await ok(api.GET("/v1/table-files/{sha256}/receivers", { params }));
+    const unshared = obstacle === "no-agreement" || obstacle === "awaits-approval" ? obstacle : "other";
+    const sharing = members.length > 0 ? table("sharedWith", { members: format.list(members.map(known.name)) }) : table(`unshared.${unshared}`);
+    announce(`${outcome}. ${sharing}`);
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
   }

@@ -100,6 +100,25 @@ export const messages = {
     "O arquivo é grande demais para o navegador. Use a linha de comando.",
     "Le fichier est trop volumineux pour le navigateur. Utilisez la ligne de commande.",
   ],
+  sharedWith: ["Shared with {members}.", "Se comparte con {members}.", "Compartilhada com {members}.", "Partagée avec {members}."],
+  "unshared.no-agreement": [
+    "No agreement shares it with another administration.",
+    "Ningún acuerdo la comparte con otra administración.",
+    "Nenhum acordo a compartilha com outra administração.",
+    "Aucun accord ne la partage avec une autre administration.",
+  ],
+  "unshared.awaits-approval": [
+    "It is not shared until a second person approves its record.",
+    "No se comparte hasta que una segunda persona apruebe su registro.",
+    "Não é compartilhada até que uma segunda pessoa aprove seu registro.",
+    "Elle n’est pas partagée tant qu’une deuxième personne n’a pas approuvé son enregistrement.",
+  ],
+  "unshared.other": [
+    "No other administration can get its file.",
+    "Ninguna otra administración puede obtener su archivo.",
+    "Nenhuma outra administração pode obter seu arquivo.",
+    "Aucune autre administration ne peut obtenir son fichier.",
+  ],
   notHere: [
     "This node cannot get the file. Its publisher has not shared it with your administration, or cannot be reached.",
     "Este nodo no puede obtener el archivo. Quien lo publicó no lo compartió con su administración o no está disponible.",

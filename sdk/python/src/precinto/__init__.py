@@ -54,7 +54,7 @@ from precinto.records import (
     WithdrawalReason,
 )
 from precinto.signer import Call, Signer, Statement, lookup_tag, read_secret
-from precinto.tables import TableKind, Tables, TableVersion
+from precinto.tables import TableKind, TableReceivers, Tables, TableVersion
 from precinto.transport import Retries
 from precinto.types import (
     Consistency,
@@ -127,6 +127,7 @@ __all__ = [
     "Statement",
     "Status",
     "TableKind",
+    "TableReceivers",
     "TableVersion",
     "Tables",
     "Transaction",

@@ -89,6 +89,15 @@ class TableRecord(Record):
     kind: TableKind
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TableReceivers:
+    """The members that receive a table's file."""
+
+    members: tuple[str, ...]
+    obstacle: str | None
+    """The reason why no member does, such as `no-agreement` or `awaits-approval`."""
+
+
 class Tables:
     """Reference tables of all members (`Client.tables`). `owner` is a member's id, or `common`."""
 
@@ -191,7 +200,7 @@ class Tables:
         common: bool = False,
         wait: float | None = WAIT,
     ) -> Transaction:
-        """Publishes a file as a version of a table, and stores it at the node.
+        """Publishes a file as a version of a table, and shares it with its `receivers`.
 
         Of the node's member (role `officer`), or `common` to all (role `supervisor`, and another member
         agrees). The node first checks a file of up to 32 MiB as `precinto table publish` does (`bad-file`,
@@ -216,6 +225,11 @@ class Tables:
         }
         answer = self._transport.post(*_TABLES, form=to_form(form), query=wait_query(wait))
         return read(Transaction, answer)
+
+    def receivers(self, digest: str, *, common: bool = False) -> TableReceivers:
+        """Returns the members that receive a file that this member publishes, as its own or as `common`."""
+        query = {"common": "true" if common else None}
+        return read(TableReceivers, self._transport.get("v1", "table-files", digest, "receivers", query=query))
 
     def withdraw(
         self, name: str, number: int, reason: str, *, common: bool = False, wait: float | None = WAIT
