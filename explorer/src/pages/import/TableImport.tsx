@@ -49,7 +49,10 @@ export default function TableImport(): ReactElement {
     const params = { path: { sha256: digest }, query: { common } };
     const { members, obstacle } = await ok(api.GET("/v1/table-files/{sha256}/receivers", { params }));
     const unshared = obstacle === "no-agreement" || obstacle === "awaits-approval" ? obstacle : "other";
-    const sharing = members.length > 0 ? table("sharedWith", { members: format.list(members.map(known.name)) }) : table(`unshared.${unshared}`);
+    const sharing =
+      members.length > 0
+        ? table("sharedWith", { members: format.list(members.map(known.name)) })
+        : table(`unshared.${unshared}`);
     announce(`${outcome}. ${sharing}`);
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);

@@ -100,7 +100,12 @@ export const messages = {
     "O arquivo é grande demais para o navegador. Use a linha de comando.",
     "Le fichier est trop volumineux pour le navigateur. Utilisez la ligne de commande.",
   ],
-  sharedWith: ["Shared with {members}.", "Se comparte con {members}.", "Compartilhada com {members}.", "Partagée avec {members}."],
+  sharedWith: [
+    "Shared with {members}.",
+    "Se comparte con {members}.",
+    "Compartilhada com {members}.",
+    "Partagée avec {members}.",
+  ],
   "unshared.no-agreement": [
     "No agreement shares it with another administration.",
     "Ningún acuerdo la comparte con otra administración.",

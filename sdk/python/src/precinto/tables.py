@@ -229,7 +229,9 @@ class Tables:
     def receivers(self, digest: str, *, common: bool = False) -> TableReceivers:
         """Returns the members that receive a file that this member publishes, as its own or as `common`."""
         query = {"common": "true" if common else None}
-        return read(TableReceivers, self._transport.get("v1", "table-files", digest, "receivers", query=query))
+        return read(
+            TableReceivers, self._transport.get("v1", "table-files", digest, "receivers", query=query)
+        )
 
     def withdraw(
         self, name: str, number: int, reason: str, *, common: bool = False, wait: float | None = WAIT
