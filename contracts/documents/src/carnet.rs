@@ -149,41 +149,35 @@ fn check_repetition(
     voucher: Option<u32>,
 ) -> Result<()> {
     let Move { movement, day, .. } = new.movement;
-    if let Some(voucher) = voucher {
-        let notes = notes(host, &carnet.digest)?;
-        for note in &notes {
-            let &MovementNote::Voucher(number, used) = note else { continue };
-            if used != voucher || notes.contains(&MovementNote::Cancelled(number)) {
-                continue;
-            }
-            let old = recorded(host, &carnet.digest, number)?;
-            if old.member == new.member && old.movement.movement == movement {
-                let message = format!(
-                    "{movement} voucher {voucher} is already recorded as movement {number}"
-                );
-                return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
-            }
-        }
-    }
-    // A member's first crossing of a day repeats nothing, so it costs no pass over the logs.
-    if host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
+    // A member's first crossing of a day equals no other, so it costs no pass over the logs.
+    if voucher.is_none() && host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
         return Ok(());
     }
     let (mut same, mut next) = (new.clone(), Some(carnet.digest));
     while let Some(digest) = next {
         same.movement.carnet = digest;
-        let (payload, notes) = (cbor::encode(&same), notes(host, &digest)?);
-        for (number, entry) in
-            (1..).zip(scan::log_page(host, &keys::movements(&digest), 0, u32::MAX))
-        {
-            if entry.payload == payload
-                && voucher.is_none_or(|it| notes.contains(&MovementNote::Voucher(number, it)))
-                && !notes.contains(&MovementNote::Cancelled(number))
-            {
+        let (log, payload, notes) =
+            (keys::movements(&digest), cbor::encode(&same), notes(host, &digest)?);
+        let with_voucher = |note: &MovementNote| match *note {
+            MovementNote::Voucher(number, used) if Some(used) == voucher => Some(number),
+            _ => None,
+        };
+        let candidates: Vec<u64> = match voucher {
+            Some(_) => notes.iter().filter_map(with_voucher).collect(),
+            None => (1..=host.log_len(&log)).collect(),
+        };
+        for number in candidates {
+            // A replacement has its own voucher numbers.
+            let repeats = if voucher.is_some() && digest == carnet.digest {
+                let old = recorded(host, &digest, number)?;
+                old.member == new.member && old.movement.movement == movement
+            } else {
+                host.log_read(&log, number - 1).is_some_and(|it| it.payload == payload)
+            };
+            if repeats && !notes.contains(&MovementNote::Cancelled(number)) {
                 let of = if digest == carnet.digest { "" } else { " of a replaced carnet" };
-                let message = format!(
-                    "the same {movement} on {day} is already recorded as movement {number}{of}"
-                );
+                let message =
+                    format!("this {movement} voucher is already recorded as movement {number}{of}");
                 return Err(Rejection::new(code::MOVEMENT_REPEATED, message));
             }
         }
