@@ -36,7 +36,14 @@ export function Withdraw({ subject, record }: Shown): ReactElement {
         <Button onClick={() => setFollows(record.version)}>{action}</Button>
       )}
       {follows !== undefined && (
-        <FormDialog title={title} submit={action} danger onSubmit={submit} onClose={() => setFollows(undefined)}>
+        <FormDialog
+          title={title}
+          submit={action}
+          draft={draft}
+          danger
+          onSubmit={submit}
+          onClose={() => setFollows(undefined)}
+        >
           <p>{t("withdrawHint")}</p>
           <Select
             label={t("reason")}

@@ -116,6 +116,7 @@ export default function Upload(): ReactElement {
       <Form
         submit={t("file")}
         onSubmit={() => submit().finally(() => setProgress(undefined))}
+        draft={draft}
         onCancel={() => navigate("/images")}
       >
         {faults.length > 0 && (
