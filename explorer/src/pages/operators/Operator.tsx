@@ -13,6 +13,7 @@ import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Day, Member, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
+import { OperatorResults } from "../controls/OperatorResults";
 import { Approvals } from "./Approvals";
 import { Band } from "./Band";
 import { Changes } from "./Changes";
@@ -62,10 +63,11 @@ export function Operator(path: Id): ReactElement {
     gcTime: 0,
   });
   // The name is a private record, and each read is reported to its owner: read it once, not after every event.
-  const details = useQuery({
+  const named = useQuery({
     queryKey: ["details", path],
     queryFn: () => ok(api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { names: true } } })),
-  }).data?.authorization.details;
+  });
+  const details = named.data?.authorization.details;
   const published = query.data?.authorization.identifier;
   const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(identifierText);
   const title = details?.name ?? path.number;
@@ -115,6 +117,7 @@ export function Operator(path: Id): ReactElement {
               </Stack>
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
               <Terms of={state.authorization} />
+              {named.data && <OperatorResults of={[...(details?.identifiers ?? []), published]} />}
               <History state={state} />
             </Columns>
           )}

@@ -22,6 +22,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     aeo::{
         IdentifierAnswer, fields,
+        list::next_change,
         names::{Names, key, may_read},
         queries::{ask, ask_contract},
     },
@@ -33,7 +34,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::ApiQuery,
-    model::ConsistencyParam::Local,
+    model::{AsOf, ConsistencyParam::Local},
     reading::Reading,
     records::{KeptRecord, RecordQuestion},
     state::AppState,
@@ -71,6 +72,9 @@ pub(crate) struct SearchAnswer {
     more: bool,
     /// Whether matches may be missing because the node is still building an index.
     indexing: bool,
+    /// Time of the next scheduled change of a matching authorization, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes_ms: Option<u64>,
 }
 
 /// An authorization that matches a search.
@@ -137,6 +141,7 @@ pub(crate) async fn search(
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
     }
     let members = filters::members(&*state.node).await?;
+    let read_ms = AsOf::newest(&*state.node).await?.time_ms;
     let mut search = Search {
         state: &state,
         caller: &caller,
@@ -150,6 +155,7 @@ pub(crate) async fn search(
     let more = search.more || operators.len() > limit || records.len() > limit;
     operators.truncate(limit);
     records.truncate(limit);
+    let changes_ms = next_change(&*state.node, &operators, read_ms).await?;
     let (transactions, documents) = search.digests().await?;
     let mut blocks = Vec::new();
     if let Some(height) = height.filter(|it| it <= &*state.node.heights().borrow()) {
@@ -178,6 +184,7 @@ pub(crate) async fn search(
         documents,
         more,
         indexing: search.indexing,
+        changes_ms,
     }))
 }
 

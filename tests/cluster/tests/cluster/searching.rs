@@ -69,6 +69,11 @@ async fn an_officer_finds_operators_controls_and_transactions() {
     count_controls(&network).await;
     list_transactions(&network).await;
     find_controls(&network).await;
+    let at_ms = network.status(1).await.as_of.time_ms + 86_400_000;
+    printed(&network, &format!("aeo suspend UY-3 --reason security --effective {at_ms}"));
+    for path in ["search?q=UY-3", "aeo/authorizations?changes=true"] {
+        assert_eq!(get(&network, 1, path).await["changes_ms"], at_ms, "{path}");
+    }
 
     // The index is rebuilt at the start, and follows agreements and withdrawals.
     network.kill(2);

@@ -12,6 +12,7 @@ use precinto_protocol::{
     aeo::{
         self, Date, StandingAuthorization,
         query::{ListFilter, ListPage, ListQuery},
+        schedule::{amendments_after, statuses_after},
     },
     cbor,
     hash::sha256,
@@ -27,6 +28,7 @@ use super::{
     names::{Names, key},
     queries::{ask, read_limit},
     times,
+    versions::History,
 };
 use crate::{
     auth::Caller,
@@ -87,6 +89,9 @@ pub(crate) struct ListParams {
     /// to the record's owner.
     #[serde(default)]
     names: bool,
+    /// `true`: add `changes_ms`.
+    #[serde(default)]
+    changes: bool,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
     #[param(inline)]
@@ -103,6 +108,10 @@ pub(crate) struct ListAnswer {
     /// although more results follow, because one request scans a limited number of authorizations.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// With `changes`: the time of the next scheduled change of a listed authorization, Unix time in
+    /// milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,
 }
@@ -138,6 +147,9 @@ pub(crate) async fn list(
         }
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
+    let read_ms = place.as_of.map_or(at.time_ms, |it| it.recorded_ms);
+    let changes_ms =
+        if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
     reading.record(names.audited(place.asked()), at.height, items.len())?;
@@ -146,7 +158,22 @@ pub(crate) async fn list(
     let asked =
         place.as_of.unwrap_or(aeo::AsOf { effective_ms: at.time_ms, recorded_ms: at.time_ms });
     let next = (!place.after.is_empty()).then(|| hex::encode(cbor::encode(&place)));
-    Ok(Json(ListAnswer { authorizations: items, next, as_of: AsKnown::new(at, asked) }))
+    Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of: AsKnown::new(at, asked) }))
+}
+
+/// Returns the first time after `after_ms` for which a change of one of these authorizations was scheduled.
+pub(in crate::routes) async fn next_change(
+    node: &dyn NodePort,
+    of: &[StandingAuthorization],
+    after_ms: u64,
+) -> Result<Option<u64>, ApiError> {
+    let mut times = Vec::new();
+    for StandingAuthorization { authorization: it, .. } in of {
+        let moments = History::read(node, it.operator, &it.member, &it.number).await?.moments;
+        let later = [statuses_after(&moments, after_ms), amendments_after(&moments, after_ms)];
+        times.extend(later.concat().into_iter().map(|index| moments[index].effective_ms));
+    }
+    Ok(times.into_iter().min())
 }
 
 /// Where a list stands: what a cursor carries.
