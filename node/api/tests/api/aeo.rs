@@ -224,6 +224,11 @@ async fn supervisors_conclude_and_leave_arrangements() {
     assert_eq!(args.terms.parties, ["br-rfb", "uy-dna"]);
     let [pair] = &args.terms.activations[..] else { panic!("{args:?}") };
     assert_eq!((pair.a.as_str(), pair.b.as_str()), ("br-rfb", "uy-dna"));
+    for unknown_or_former in ["br-rf", "ve-seniat"] {
+        let mut bad = form.clone();
+        bad["parties"][0] = json!(unknown_or_former);
+        api.post_as(SUPERVISOR, "/v1/aeo/mras", bad).await.problem(400, "invalid-field");
+    }
     let mut bad = form;
     bad["id"] = json!("UY BR");
     api.post_as(SUPERVISOR, "/v1/aeo/mras", bad).await.problem(400, "invalid-field");

@@ -355,6 +355,9 @@ async fn the_node_decides_a_benefit_from_the_agreed_day_of_the_arrangement() {
     api.get(BENEFIT).await.json();
     assert_eq!(lookup(), FindQuery { tag: tag(), viewer: Some("uy-dna".into()), as_of: None });
     api.get(&BENEFIT.replace("uy-dna", "UY")).await.problem(422, "bad-arguments");
+    for typo in [BENEFIT.replace("uy-dna", "uy-dn"), format!("{BENEFIT}&member=br-rf")] {
+        api.get(&typo).await.problem(400, "invalid-parameter");
+    }
     let bad = api.get(&BENEFIT.replace("importer", "importr")).await;
     assert!(bad.problem(400, "invalid-parameter").contains("did you mean importer"));
 }

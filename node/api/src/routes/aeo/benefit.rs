@@ -31,6 +31,7 @@ use crate::{
     port::NodePort,
     proof::{self, ProofParam},
     reading::Reading,
+    routes::filters,
 };
 
 /// Which benefit.
@@ -129,6 +130,7 @@ pub(crate) async fn benefit(
             let rule = "must be a member id: 1 to 16 lower-case letters, digits and hyphens";
             return Err(ApiError::new("bad-arguments", format!("{field}: {rule}")));
         }
+        filters::check_member(&*node, field, Some(id)).await?;
     }
     // The node decides, so that it agrees with the verifiers whichever module the network runs.
     let find = FindQuery { tag: query.tag, viewer: Some(query.member.clone()), as_of: query.as_of };

@@ -35,6 +35,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     port::NodePort,
     proof::{self, ProofParam},
+    routes::filters,
 };
 
 /// The role in which a member concludes and leaves arrangements.
@@ -146,7 +147,13 @@ pub(crate) async fn propose(
     ApiJson(form): ApiJson<MraForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, supervisor, &wait, call("propose-mra", &form.read()?)).await
+    let proposal = form.read()?;
+    let members: Vec<_> = node.members().await?.into_iter().map(|it| it.id).collect();
+    if let Some(party) = proposal.terms.parties.iter().find(|it| !members.contains(it)) {
+        let rule = filters::unknown(party, "a member of this channel", &members);
+        return Err(ApiError::field("parties", rule));
+    }
+    run(&*node, supervisor, &wait, call("propose-mra", &proposal)).await
 }
 
 /// Accepts a mutual recognition arrangement for the caller's member.
