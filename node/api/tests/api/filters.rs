@@ -9,7 +9,7 @@ use crate::support::api;
 
 /// Requests, each followed by a part of its error.
 const REFUSED: &str = r#"records/control-result?member=uy member: "uy" is not a member of this channel; try uy-dna
-records/control-result?irregularity=drug try drugs
+records/control-result?irregularity=tobaco try tobacco
 records/control-result?irregularity=drugs&category=weapons of the category weapons
 records/control-result?hs=7701 no chapter 77
 records/control-result?reference= must not be empty
