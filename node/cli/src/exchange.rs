@@ -26,9 +26,7 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
             print_status(&answer.partners);
             for it in &answer.erasures {
                 let (member, count) = (&it.member, it.count);
-                output::line(format_args!(
-                    "Withdrawn records that {member} has yet to erase: {count}"
-                ));
+                output::line(format_args!("Records that {member} has yet to erase: {count}"));
             }
         }
         ExchangeCommand::Reading => print_reading(&answer.partners),
