@@ -227,7 +227,9 @@ pub(crate) async fn propose(
     ApiJson(form): ApiJson<AgreementForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    run(&*node, supervisor, &wait, call("propose", &form.read()?)).await
+    let proposal = form.read()?;
+    super::filters::check_parties(&*node, &proposal.parties).await?;
+    run(&*node, supervisor, &wait, call("propose", &proposal)).await
 }
 
 /// Signs, suspends, resumes or leaves an agreement for the caller's member.

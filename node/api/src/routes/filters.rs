@@ -25,6 +25,16 @@ pub(super) async fn check_member(
     check_known(name, member, "a member of this channel", &members(node).await?)
 }
 
+/// Refuses a proposal with a party that is not a present member, and so could never accept.
+pub(super) async fn check_parties(
+    node: &dyn NodePort,
+    parties: &[MemberId],
+) -> Result<(), ApiError> {
+    let members: Vec<_> = node.members().await?.into_iter().map(|it| it.id).collect();
+    let Some(party) = parties.iter().find(|it| !members.contains(it)) else { return Ok(()) };
+    Err(ApiError::field("parties", unknown(party, "a member of this channel", &members)))
+}
+
 /// Refuses a `contract` parameter that names no installed contract.
 pub(super) async fn check_contract(
     node: &dyn NodePort,

@@ -68,3 +68,13 @@ async fn a_former_member_and_a_value_without_a_match_are_valid() {
         assert_eq!(found["records"], serde_json::json!([]), "{filter}: {found}");
     }
 }
+
+#[tokio::test]
+async fn an_agreement_with_an_unknown_party_is_refused() {
+    let form = serde_json::json!({
+        "id": "typo", "parties": ["br-rf", "uy-dna"],
+        "terms": { "shares": [{ "type": "aeo" }], "purposes": ["mutual-recognition"], "valid_from": "2026-01-01" },
+    });
+    let refused = api().post_as(crate::support::SUPERVISOR, "/v1/agreements", form).await;
+    assert!(refused.problem(400, "invalid-field").contains("\"br-rf\" is not a member"));
+}

@@ -148,11 +148,7 @@ pub(crate) async fn propose(
 ) -> Answer {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let proposal = form.read()?;
-    let members: Vec<_> = node.members().await?.into_iter().map(|it| it.id).collect();
-    if let Some(party) = proposal.terms.parties.iter().find(|it| !members.contains(it)) {
-        let rule = filters::unknown(party, "a member of this channel", &members);
-        return Err(ApiError::field("parties", rule));
-    }
+    filters::check_parties(&*node, &proposal.terms.parties).await?;
     run(&*node, supervisor, &wait, call("propose-mra", &proposal)).await
 }
 
