@@ -238,7 +238,7 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
     ],
     history.map((it) => [it.transaction, it.action, it.effective_ms, it.class, it.reference]),
   ];
-  return JSON.stringify(inProof) === JSON.stringify(onPage);
+  return proven.terms.consent === shown.consent && JSON.stringify(inProof) === JSON.stringify(onPage);
 }
 
 function Provenance({ state }: { state: State }): ReactElement {
