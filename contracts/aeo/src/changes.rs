@@ -93,6 +93,14 @@ pub(crate) fn change_status(host: &mut dyn Host, action: Action, args: &[u8]) ->
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
     let before = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
     let kept = kept(&moments, &scheduled, before, status, now_ms)?;
+    let began = Date::of_ms(before.effective_ms);
+    if action == Action::Reinstate
+        && before.status != Some(status)
+        && effective_ms < began.start_ms()
+    {
+        let message = format!("the suspension began on {began}, so it cannot end before that day");
+        return Err(Rejection::new(code::NOT_SUSPENDED, message));
+    }
     // An immediate suspension is always possible. Suspensions that each come a little earlier could go on without end.
     if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
         record::check_room(moments.len() + kept.len())?;
@@ -148,9 +156,10 @@ fn unchanged(status: AeoStatus, since_ms: u64, now_ms: u64) -> Rejection {
         (AeoStatus::Suspended, true) => {
             (code::ALREADY_SUSPENDED, format!("a suspension is already scheduled for {day}"))
         }
-        (AeoStatus::Suspended, false) => {
-            (code::ALREADY_SUSPENDED, "the authorization is already suspended".into())
-        }
+        (AeoStatus::Suspended, false) => (
+            code::ALREADY_SUSPENDED,
+            format!("the authorization is already suspended, since {day}"),
+        ),
         (_, true) => (
             code::NOT_SUSPENDED,
             format!("the authorization is already scheduled to be valid from {day}"),

@@ -307,7 +307,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("later-amendment", 409, "Later amendment", "Include the later amendment's terms, take effect at or after its time, or cancel it first (`precinto aeo show` lists it)."),
     info("not-scheduled", 409, "Not scheduled", "The change has taken effect or was replaced. `precinto aeo show` lists the scheduled changes with their versions."),
     info("nothing-to-amend", 409, "Nothing to amend", "No action is needed: the authorization already has these terms."),
-    info("already-suspended", 409, "Already suspended", "A suspension already covers that time. To suspend on other terms, end or cancel that suspension first."),
+    info("already-suspended", 409, "Already suspended", "To suspend on other terms, end or cancel the recorded suspension first."),
     info("not-suspended", 409, "Not suspended", "Check the status: reinstating or resuming needs a suspension."),
     info("effective-before-grant", 422, "Effective before the grant", "Choose a time on or after the first day of validity. To cancel the authorization from its start, annul it."),
     info("effective-time-out-of-range", 422, "Effective time out of range", "Choose a time within a year of today."),

@@ -136,6 +136,9 @@ impl Model {
                 });
             }
             if step.action == Action::Reinstate {
+                if suspends(&course[0]) && effective_ms / DAY_MS < course[0].effective_ms / DAY_MS {
+                    return Some(code::NOT_SUSPENDED);
+                }
                 again.extend(course.into_iter().skip(2).skip_while(|it| !suspends(it)));
             }
             again.extend(end);

@@ -21,6 +21,7 @@ native_and_wasm![
     a_cancellation_leaves_the_status_and_its_beginning,
     an_early_reinstatement_keeps_the_next_suspension,
     a_scheduled_revocation_survives_changes_before_it,
+    a_reinstatement_does_not_lift_a_suspension_of_a_later_day,
     a_change_follows_the_version_that_it_names,
     ever_earlier_suspensions_are_bounded_and_leave_the_urgent_one,
 ];
@@ -194,4 +195,17 @@ fn ever_earlier_suspensions_are_bounded_and_leave_the_urgent_one(ledger: MockLed
     assert_eq!(code_of(life.guarded("suspend", 1, Guard::default())), code::HISTORY_FULL);
     life.schedule(&[("suspend", 0)]);
     assert_eq!(life.standings([0]), ["suspended"]);
+}
+
+fn a_reinstatement_does_not_lift_a_suspension_of_a_later_day(ledger: MockLedger) {
+    let mut life = Life::new(ledger);
+    life.schedule(&[("suspend", 0)]);
+    let args = ChangeStatus {
+        effective_ms: Some(life.start_ms - DAY_MS),
+        ..change(&life.ledger, operator(1), NUMBER)
+    };
+    assert_eq!(
+        code_of(life.ledger.call(&officer("uy-dna"), "reinstate", &args)),
+        code::NOT_SUSPENDED
+    );
 }
