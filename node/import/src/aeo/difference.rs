@@ -133,6 +133,9 @@ impl Verdict {
 
     fn of_known(row: &Row, recorded: &Recorded) -> Verdict {
         let changes = changes(&row.terms, &recorded.terms);
+        let earlier: Vec<_> = recorded.versions.iter().flat_map(texts).collect();
+        let mut undone = changes.clone();
+        undone.retain(|it| earlier.contains(&(it.field, it.to.clone())));
         let begins_otherwise = row.valid_from != recorded.valid_from;
         let is_listed_as_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
         match recorded.standing {
@@ -170,10 +173,10 @@ impl Verdict {
                 let hint = "see `aeo history`; correct the file, or use `aeo amend`";
                 Verdict::conflict("an amendment with different terms takes effect later", hint)
             }
-            _ if recorded.versions.contains(&row.terms) => {
+            _ if !undone.is_empty() => {
                 let reason = format!(
                     "the row has earlier terms, and would undo an amendment of {}",
-                    fields(&changes)
+                    fields(&undone)
                 );
                 let hint = "correct the file; to return to these terms, amend the authorization or use --restore";
                 Verdict::conflict(reason, hint)
@@ -317,12 +320,14 @@ mod tests {
 
     #[test]
     fn an_old_file_does_not_restore_a_withdrawn_consent() {
-        let row = row();
+        let mut row = row();
         let mut there = recorded(&row, Standing::Valid);
         there.terms.consent = false;
         there.versions = vec![there.terms.clone()];
         assert!(matches!(verdict(&row, there.clone()), Verdict::Amend(_)));
         there.versions.insert(0, ListedTerms::clone(&row.terms));
+        // The old row was edited, so it equals no version as a whole.
+        Arc::make_mut(&mut row.terms).valid_until = Date::parse("2040-01-01");
         let Verdict::Conflict { reason, .. } = verdict(&row, there) else { panic!("no conflict") };
         assert!(reason.ends_with("undo an amendment of consent"), "{reason}");
     }
