@@ -40,6 +40,19 @@ impl ProofArgs {
         self.write_with(client, of, "").await
     }
 
+    /// Writes a proof, if requested, and prints the command that verifies it for the effective and recorded `times`.
+    pub async fn write_at(
+        &self,
+        client: &Client,
+        of: ProofOf<'_>,
+        times: [Option<&str>; 2],
+    ) -> anyhow::Result<()> {
+        let named = ["effective", "known"].into_iter().zip(times);
+        let options: String =
+            named.filter_map(|(name, time)| Some(format!(" --{name} {}", quoted(time?)))).collect();
+        self.write_with(client, of, &options).await
+    }
+
     /// Writes the proof of a benefit, if requested, and prints the command that repeats the question offline.
     pub async fn write_benefit(
         &self,

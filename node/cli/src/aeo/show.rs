@@ -5,7 +5,7 @@ use precinto_client::{
     Client, ClientError, Consistency, ProofOf,
     types::{
         AsKnown, Asked, AuthorizationVersion, BenefitQuestion, Detailed, DetailedFound,
-        HistoryEntry, OperatorDetails,
+        HistoryEntry, ListFilter, OperatorDetails,
     },
 };
 use precinto_protocol::aeo::{AeoType, SupplyChainRole, schedule::Phase};
@@ -99,8 +99,18 @@ impl Shown<'_> {
         } else {
             print_found(&answer, &schedules);
         }
-        self.proof.write(self.client, ProofOf::Operator { scheme, identifier }).await?;
+        self.prove(ProofOf::Operator { scheme, identifier }).await?;
         Ok(authorizations(&answer).any(|it| it.public.in_force))
+    }
+
+    async fn prove(&self, of: ProofOf<'_>) -> anyhow::Result<()> {
+        self.proof
+            .write_at(
+                self.client,
+                of,
+                [&self.asked.effective, &self.asked.known].map(Option::as_deref),
+            )
+            .await
     }
 
     /// Prints a hint if the text that was specified as an identifier is an authorization number.
@@ -157,7 +167,7 @@ impl Shown<'_> {
         }
         if let [only] = &found[..] {
             let member = &only.public.authorization.member;
-            self.proof.write(self.client, ProofOf::Authorization { member, number }).await?;
+            self.prove(ProofOf::Authorization { member, number }).await?;
         } else if self.proof.proof.is_some() {
             let message = format!("a proof needs exactly one authorization, not {}", found.len());
             let hint = "check the number, and specify the issuer with --member";
@@ -267,6 +277,11 @@ pub struct History {
 impl History {
     /// Shows all that was recorded about the operator.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if self.member.is_some() {
+            // The node refuses an unknown member, and accepts a former one.
+            let filter = ListFilter { member: self.member.clone(), ..ListFilter::default() };
+            client.aeo_list(&filter, None, Some(1)).await?;
+        }
         let Operator { scheme, identifier } = &self.operator;
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
         let (mut entries, mut versions) = (Vec::new(), Vec::new());

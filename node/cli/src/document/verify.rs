@@ -45,7 +45,7 @@ impl Verify {
             Some(document) => print(document, at.is_some()),
             None => print_unknown(digest),
         }
-        self.proof.write(client, ProofOf::Document(digest)).await?;
+        self.proof.write_at(client, ProofOf::Document(digest), [at, None]).await?;
         let in_force =
             found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }

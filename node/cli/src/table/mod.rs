@@ -104,7 +104,9 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             } else {
                 print(&version);
             }
-            proof.write(&client, ProofOf::Table { owner: &owner, name: &name }).await
+            proof
+                .write_at(&client, ProofOf::Table { owner: &owner, name: &name }, [day, known])
+                .await
         }
         TableCommand::Versions { table: (owner, name) } => {
             versions(&client()?, &owner, &name, json).await
