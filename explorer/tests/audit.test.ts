@@ -81,6 +81,12 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     assert.equal(await page.locator("main [data-tone=valid]").count(), 0);
     await inspect(page, "audit-benefit");
     await verify(vector("h/valid"), "Eligible at: Brazil and Chile.", "AEOS: Exporter", "The arrangement has ended.");
+    await page.getByLabel("Role", { exact: true }).selectOption("broker");
+    await see(page, "Not eligible for MRA benefits.");
+    await page.getByLabel("Role", { exact: true }).selectOption("exporter");
+    await see(page, "Eligible at: Brazil and Chile.");
+    await page.getByLabel("Status on").fill("2001-01-01");
+    await see(page, "Not eligible for MRA benefits.");
     await press(page, "Use the stored trust file");
     const question = `mra=absent&partner=pe-sunat&scheme=duns&identifier=${duns}&role=importer&type=AEOS`;
     await verify(await bundle(`/v1/aeo/benefit?${question}&proof=bundle`), "Not eligible", "does not exist");

@@ -1,16 +1,47 @@
 /** The eligibility that follows from a proof, and its inputs other than authorizations. */
-import type { Aliases, Benefit, Eligibility, ListedArrangement } from "precinto";
-import type { ReactElement, ReactNode } from "react";
-import { DAY_MS, useFormat, useText } from "../../text";
+import {
+  type Aliases,
+  type Benefit,
+  type BenefitQuestion,
+  benefits,
+  type Eligibility,
+  type ListedArrangement,
+  type Proven,
+} from "precinto";
+import { type ReactElement, type ReactNode, useState } from "react";
+import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
-import { Facts, Section } from "../../ui/layout";
+import { DayInput, Select } from "../../ui/fields";
+import { Facts, Row, Section } from "../../ui/layout";
 import { Day, Hash, Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { messages as operatorMessages } from "../operators/messages";
 import { messages } from "./messages";
 
-export function Decision({ of }: { of: Benefit }): ReactElement {
+/** The decisions for a day, role and type, which the reader states because a proof does not contain its question. */
+export function Decisions({ proven }: { proven: Proven }): ReactElement {
+  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [[day, setDay], [role, setRole], [type, setType]] = [useState(""), useState(""), useState("")];
+  const provenDay = isoDay(Number(proven.timeMs));
+  const effectiveMs = day && day !== provenDay ? BigInt(Date.parse(day) + DAY_MS - 1) : undefined;
+  const question = { effectiveMs, role: role || undefined, type: type || undefined } as BenefitQuestion;
+  return (
+    <>
+      <p>{t("question")}</p>
+      <Row>
+        <DayInput label={o("asOf")} value={day || provenDay} onChange={setDay} />
+        <Select label={o("role")} blank={c("all")} options={o.options("role")} value={role} onChange={setRole} />
+        <Select label={o("types")} blank={c("all")} options={o.options("type")} value={type} onChange={setType} />
+      </Row>
+      {benefits(proven, question).map((it) => (
+        <Decision key={it.mra + it.tag} of={it} />
+      ))}
+    </>
+  );
+}
+
+function Decision({ of }: { of: Benefit }): ReactElement {
   const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
   const [format, members] = [useFormat(), useMembers()];
   const isDue = (it: Benefit | Eligibility): boolean => it.reason === "due";

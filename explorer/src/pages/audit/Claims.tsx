@@ -102,6 +102,22 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
   const present = of.standing(timeMs, timeMs);
   if (!present) return null;
   const { identifier, types, roles, validUntil, consent } = present.terms;
+  type Entry = Authorization["history"][number];
+  const gives = (it: Entry, terms: boolean): boolean => it.action === "certify" || (it.action === "amend") === terms;
+  // A cancellation repeats the entry that continues, and so replaces the scheduled one.
+  const repeats = (later: Entry, earlier: Entry): boolean =>
+    later.effectiveMs === earlier.effectiveMs &&
+    gives(earlier, later.action === "amend") &&
+    (later.action === "amend"
+      ? JSON.stringify(later.terms) === JSON.stringify(earlier.terms)
+      : later.status === earlier.status);
+  function change(entry: Entry): string {
+    const [at, action] = [of.history.indexOf(entry), o.code("action", entry.action)];
+    const replaces = (it: Entry): boolean =>
+      gives(it, entry.action === "amend") && it.effectiveMs <= entry.effectiveMs && !repeats(it, entry);
+    if (at > 0 && of.history.slice(at + 1).some(replaces)) return `${action} (${t("overridden")})`;
+    return of.history.slice(0, at).some((it) => repeats(entry, it)) ? `${action} (${t("repeats")})` : action;
+  }
   return (
     <Section title={`${o("terms")} ${of.number}`}>
       <Facts
@@ -123,7 +139,7 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
         rows={of.history.toReversed()}
         empty=""
         columns={[
-          { title: o("change"), text: (it) => o.code("action", it.action) },
+          { title: o("change"), text: change },
           { title: o("effective"), cell: (it) => <Day at={Number(it.effectiveMs)} /> },
           {
             title: o("reason"),

@@ -1,6 +1,5 @@
 /** What a file proves, by whom, as of when, and what it does not; or why it is refused. */
 import {
-  benefits,
   type Exported,
   listedVersions,
   type Proven,
@@ -20,7 +19,7 @@ import { Facts, Section, Stack } from "../../ui/layout";
 import { Hash, Member, Time, useMembers, Verdict } from "../../ui/marks";
 import { terms } from "../ledger/terms";
 import css from "./audit.module.css";
-import { Decision } from "./Benefits";
+import { Decisions } from "./Benefits";
 import { type Checked, MAX_MEGABYTES } from "./check";
 import { Claim } from "./Claims";
 import { Differences, Fields } from "./Fields";
@@ -98,9 +97,7 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
         </div>
       </div>
       {proven.epoch > 0n && <Note>{p("recovered", { epoch: Number(proven.epoch) })}</Note>}
-      {benefits(proven).map((it) => (
-        <Decision key={it.mra + it.tag} of={it} />
-      ))}
+      {ofBenefit && <Decisions proven={proven} />}
       {content && (
         <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
       )}

@@ -24,6 +24,24 @@ export const messages = {
     "Com direito em: {members}.",
     "Éligible auprès de : {members}.",
   ],
+  question: [
+    "Eligibility depends on the day, the role and the AEO type. The file does not name them: choose those of your consignment.",
+    "El derecho a beneficios depende del día, del rol y del tipo de OEA. El archivo no los indica: elija los de su envío.",
+    "O direito a benefícios depende do dia, da função e do tipo de OEA. O arquivo não os indica: escolha os da sua remessa.",
+    "L’éligibilité dépend du jour, du rôle et du type d’OEA. Le fichier ne les indique pas : choisissez ceux de votre envoi.",
+  ],
+  overridden: [
+    "replaced by a later entry",
+    "asiento sustituido por otro posterior",
+    "registro substituído por outro posterior",
+    "écriture remplacée par une écriture ultérieure",
+  ],
+  repeats: [
+    "repeats an earlier entry",
+    "repite un asiento anterior",
+    "repete um registro anterior",
+    "répète une écriture antérieure",
+  ],
   onlyScope: [
     "Only for the types and roles below.",
     "Solo para los tipos y roles indicados abajo.",
