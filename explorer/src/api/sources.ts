@@ -39,7 +39,7 @@ const details: Concerns = (event, query) => {
   const shown = (query.state.data as Schemas["NumberAnswer"] | undefined)?.authorization;
   if (event.member !== (shown?.member ?? event.member)) return changesSharing(event);
   if (event.record?.type === "aeo") return !shown?.details || shown.details.record === event.record.id;
-  const changed = event.transition?.authorization;
+  const changed = event.transition?.action === "amend" && event.transition.authorization;
   return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
 };
 

@@ -67,7 +67,7 @@ export function Input(props: Props<"input">): ReactElement {
 }
 
 /** Starts a value whose text is no number yet. A draft thus keeps the text, and the node never accepts it. */
-const UNREAD = "?";
+export const UNREAD = "?";
 
 /** Replaces the browser's number field, which reads by the browser's language and guesses. */
 function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
@@ -102,6 +102,12 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
         error={(!isUnfinished && problem()) || props.error}
         value={unread ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
         onChange={change}
+        onInvalid={(event) => {
+          // The browser's own message would cover the choices.
+          if (choices.length === 0) return;
+          event.preventDefault();
+          event.currentTarget.focus();
+        }}
         onBlur={() => setTyped(unread ? { text: unread, value: current } : undefined)}
       />
       {choices.map((choice) => (

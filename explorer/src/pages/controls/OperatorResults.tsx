@@ -22,7 +22,7 @@ export function OperatorResults({
     <Section title={t("ofOperator")}>
       {operator ? (
         <>
-          <ResultList query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
+          <ResultList narrow query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
           <small>
             {t("anyRole")}{" "}
             <Link href={`/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`}>

@@ -92,9 +92,12 @@ export function Results(): ReactElement {
 export function ResultList({
   query,
   empty,
+  narrow,
 }: {
   query: { identifier?: string; limit?: number };
   empty: string;
+  /** Whether the list has room only for the number of a chapter. */
+  narrow?: boolean;
 }): ReactElement {
   const [t, c, words] = [useText(messages), useText(common), useWords()];
   const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
@@ -131,7 +134,8 @@ export function ResultList({
           title: t("hsChapter"),
           text: (it) => factsOf(it).chapter || undefined,
           cell: (it) =>
-            factsOf(it).chapter > 0 && <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>,
+            factsOf(it).chapter > 0 &&
+            (narrow ? factsOf(it).chapter : <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>),
         },
       ]}
     />

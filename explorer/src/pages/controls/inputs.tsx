@@ -12,10 +12,10 @@ import { flushSync } from "react-dom";
 import type { Schemas } from "../../api/client";
 import { useFormat, useLanguage, useText } from "../../text";
 import { writeNumber } from "../../text/numbers";
-import { Button, Checks, Input, Select, TextArea } from "../../ui/fields";
+import { Button, Checks, Input, Select, TextArea, UNREAD } from "../../ui/fields";
 import css from "./controls.module.css";
 import { newEntry, zoneAt } from "./draft";
-import { isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
+import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
 import { messages } from "./messages";
 import { DECIMALS, isRequired, ruleAt } from "./schema";
 import { useWords } from "./words";
@@ -210,8 +210,8 @@ export function More({
   fields: string[];
   children: ReactNode;
 }): ReactElement {
-  const { faults } = useEditor();
-  const [open, setOpen] = useState(false);
+  const { document, faults } = useEditor();
+  const [open, setOpen] = useState(() => JSON.stringify(fields.map((it) => get(document, it))).includes(`"${UNREAD}`));
   if (!open && faults.some(({ pointer }) => fields.some((it) => isWithin(pointer, it)))) setOpen(true);
   return (
     <details className={css.more} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>

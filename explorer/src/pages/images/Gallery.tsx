@@ -6,7 +6,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
-import { Button, type Options, Select, TextFilter } from "../../ui/fields";
+import { type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions, Stack } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
@@ -20,7 +20,7 @@ const PAGE = 50;
 const PREVIEW_WIDTH = 320;
 
 export function Gallery(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const t = useText(messages);
   const filters = useFilters(...FILTERS, "cursor");
   const { cursor, ...selection } = filters.value;
   const queryKey = ["library", "scans", filters.value];

@@ -55,6 +55,8 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
   const [t, format, text] = [useText(messages), useFormat(), useVersionText()];
   const [chosen, setChosen] = useState<Version>();
   const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
+  // Each scheduled amendment builds on the one before it.
+  const lastAmendment = scheduledOf(versions).findLast((it) => it.action === "amend");
   async function cancel(number: string, { version }: Version): Promise<void> {
     const body = { number, version, follows: versions.length };
     committed(
@@ -67,7 +69,7 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
       {scheduledOf(versions).map((it) => (
         <Note key={it.version} tone="suspended">
           <p>{line(it)}</p>
-          {own && ["amend", "suspend", "reinstate"].includes(it.action) && (
+          {own && (it === lastAmendment || ["suspend", "reinstate"].includes(it.action)) && (
             <Button kind="link" onClick={() => setChosen(it)}>
               {t("do.cancel")}
             </Button>
