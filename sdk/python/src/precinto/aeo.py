@@ -120,7 +120,12 @@ class Aeo:
         return self._entries((*_AEO, "numbers", member, number, "history"), {}, known)
 
     def versions(
-        self, member: str, number: str, *, known: When | None = None, consistency: Consistency = Consistency.LOCAL
+        self,
+        member: str,
+        number: str,
+        *,
+        known: When | None = None,
+        consistency: Consistency = Consistency.LOCAL,
     ) -> Sequence[AuthorizationVersion]:
         """Returns the versions of an authorization, oldest first, including its scheduled changes."""
         query = _as_of(None, known, consistency)
