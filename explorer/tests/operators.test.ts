@@ -232,7 +232,7 @@ story("scheduled and concurrent changes are announced, and never lost", async ({
   });
 
   await step("a scheduled suspension is cancelled, and another is advanced", async () => {
-    const scheduled = page.getByText(/Scheduled for .*Suspension/);
+    const scheduled = page.getByText(/^Scheduled for .* UTC: Suspension$/);
     await aeo("suspend", number, "--reason=examination", "--effective", inDays(2));
     await press(scheduled.locator(".."), "Cancel this change");
     await submit("Cancel this change");
