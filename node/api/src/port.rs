@@ -307,6 +307,8 @@ pub struct NodeView {
     pub lag: Option<u64>,
     /// Why its last connection was refused, for people.
     pub refused: Option<String>,
+    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this node does not know.
+    pub history_from: Option<u64>,
 }
 
 /// What a node is to its Raft group at the moment.

@@ -390,6 +390,7 @@ impl NodePort for FakeNode {
                 storage_id: [4; 16],
             },
             this: true,
+            history_from: Some(0),
             connected: true,
             leader: true,
             votes: true,

@@ -451,6 +451,7 @@ fn node_view(port: &Port, node: Node) -> NodeView {
         votes: raft.membership.voters.contains(&node.id),
         lag,
         refused: peer.and_then(|peer| peer.refusal).map(|refusal| refusal.to_string()),
+        history_from: None,
         node,
     }
 }
