@@ -120,6 +120,15 @@ async function open(
   return page;
 }
 
+/** Changes the node's JSON responses, for states into which a test cannot bring the shared network. */
+export async function alter(
+  page: Page,
+  url: string | RegExp,
+  change: (body: ReturnType<typeof JSON.parse>) => object,
+): Promise<void> {
+  await page.route(url, async (route) => route.fulfill({ json: change(await (await route.fetch()).json()) }));
+}
+
 /** Waits until the text is visible. */
 export const see = (within: Page | Locator, text: string | RegExp): Promise<void> =>
   within.getByText(text).filter({ visible: true }).first().waitFor();

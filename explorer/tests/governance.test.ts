@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { basename } from "node:path";
 import type { Page } from "playwright-core";
-import { inspect, MARKUP, press, see, story, unique } from "./browser";
+import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
 
 const NARROW = { viewport: { width: 390, height: 800 }, hasTouch: true };
 
@@ -88,6 +89,30 @@ story("members propose, vote and see the change enacted", async ({ open, step })
     await uruguay.goto("/governance/rules");
     await uruguay.getByRole("row", { name: `tin-max-length ${after}` }).waitFor();
     await inspect(uruguay, "governance-rules");
+  });
+
+  await step("members cancel an accepted proposal", async () => {
+    async function accept(path: string): Promise<void> {
+      for (const member of ["uy-dna", "br-rfb", "pe-sunat"])
+        await cli("--at", member, "--account", "admin", "proposal", "vote", basename(path), "yes");
+    }
+    await uruguay.goto("/governance/propose");
+    await uruguay.getByLabel("Kind of change").selectOption("set-parameter");
+    await uruguay.getByLabel("Parameter", { exact: true }).selectOption("tin-max-length");
+    await uruguay.getByLabel("New value").fill(String(before));
+    await uruguay.getByLabel("before block").fill("1000000000");
+    await preview(uruguay, "Too late");
+    const waiting = await submit(uruguay);
+    await accept(waiting);
+    await uruguay.getByRole("link", { name: "Propose to cancel" }).click();
+    await see(uruguay, "The members vote on the cancellation.");
+    await preview(uruguay, "A wrong height");
+    await accept(await submit(uruguay));
+    await see(uruguay, "Enacted on");
+    await see(uruguay, `Cancel proposal ${basename(waiting)}`);
+    await inspect(uruguay, "governance-cancellation");
+    await uruguay.getByRole("row", { name: "Pending Cancelled" }).getByRole("link").click();
+    await see(uruguay, "Cancelled by the members on");
   });
 
   await step("a proposal of several changes is withdrawn, and the history is filtered", async () => {

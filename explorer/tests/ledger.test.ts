@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { methods } from "../src/pages/ledger/methods";
-import { COMMITTED, inspect, login, press, see, story, unique } from "./browser";
+import { alter, COMMITTED, inspect, login, press, see, story, unique } from "./browser";
 
 test("every method of every contract has a sentence", () => {
   const manifests = readdirSync("../contracts").filter((it) => existsSync(`../contracts/${it}/manifest.toml`));
@@ -29,7 +29,37 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
 
   await step("the nodes are healthy", async () => {
     await see(page, "All 4 nodes are connected. The network accepts changes.");
+    await page.getByRole("cell", { name: "Whole" }).nth(3).waitFor();
     await inspect(page, "ledger-nodes");
+  });
+
+  await step("a stuck seal and a lost history raise alarms, and an unsigned page is not proven", async () => {
+    // The shared network must stay healthy, so the responses are altered.
+    const seal = {
+      version: 2,
+      needed: 3,
+      signing: ["uy-dna", "br-rfb"],
+      offline: ["cl-sna"],
+      root_key_only: ["pe-sunat"],
+      stuck: true,
+    };
+    await alter(page, "**/v1/status", (it) => ({ ...it, seal }));
+    await alter(page, "**/v1/nodes", (it) => ({
+      ...it,
+      nodes: it.nodes.map((node: object) => ({ ...node, history_from: 1200 })),
+    }));
+    await page.route(/proof=/, (route) => route.fulfill({ status: 503, json: { code: "not-attested" } }));
+    await page.reload();
+    for (const text of ["their nodes: Chile.", "(Peru and Chile) can", "No node holds the whole", "From block 1,200"])
+      await see(page, text);
+    await inspect(page, "ledger-alarms");
+    await page.goto(`/ledger/transactions/${id}`);
+    await see(page.getByRole("alert"), "No new proofs");
+    await press(page, /Not verified/);
+    await see(page.getByRole("dialog"), "so it is not proven");
+    assert.equal(await page.getByRole("button", { name: "Download the proof" }).count(), 0);
+    await page.unrouteAll({ behavior: "wait" });
+    await page.goto("/ledger/nodes");
   });
 
   await step("filters lead to a transaction, its event, its proof and its receipt", async () => {

@@ -9,6 +9,9 @@ export type Schemas = components["schemas"];
 export const channel = /^\/c\/([a-z0-9-]+)/.exec(location.pathname)?.[1];
 export const baseUrl = channel ? `/channels/${channel}` : "";
 
+/** The start of a command for the page's channel. */
+export const PRECINTO = channel ? `precinto --channel ${channel}` : "precinto";
+
 /** An error response of the node, or a failure that the page describes in the same way. */
 export class ApiError extends Error {
   constructor(

@@ -16,11 +16,12 @@ import { messages } from "./messages";
 import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
+import { type PendingSeal, StuckSeal } from "./StuckSeal";
 
 const POLL_MS = 5_000;
 
 /** Polls the node. The poll also notices that the session has ended, or that another tab has changed the account. */
-function useConnection(): "ready" | "degraded" | "offline" {
+function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?: PendingSeal | null } {
   const { account } = useSession();
   const { data, error } = useQuery({
     queryKey: ["connection"],
@@ -30,22 +31,23 @@ function useConnection(): "ready" | "degraded" | "offline" {
     async queryFn() {
       const who = await ok(api.GET("/v1/session"));
       if (who.name !== account.name) location.reload();
-      advance(await ok(api.GET("/v1/status")));
-      return (await api.GET("/readyz")).response.ok;
+      const status = await ok(api.GET("/v1/status"));
+      advance(status);
+      return { ready: (await api.GET("/readyz")).response.ok, seal: status.seal };
     },
   });
   const offline = error !== null && !(error instanceof ApiError && error.code === "unauthorized");
   useEffect(() => {
     if (!offline) void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });
   }, [offline]);
-  return offline ? "offline" : data === false ? "degraded" : "ready";
+  return { connection: offline ? "offline" : data?.ready === false ? "degraded" : "ready", seal: data?.seal };
 }
 
 export function Frame(): ReactElement {
   const [t, { account, member, can }, members] = [useText(messages), useSession(), useMembers()];
   const [path] = useLocation();
   const [open, setOpen] = useState<"menu" | "account">();
-  const connection = useConnection();
+  const { connection, seal } = useConnection();
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
   useEffect(() => void scrollTo(0, 0), [path]);
@@ -92,6 +94,7 @@ export function Frame(): ReactElement {
             {t(`warning.${connection}`)}
           </p>
         )}
+        {seal?.stuck && <StuckSeal of={seal} />}
         <Boundary key={path}>
           <Suspense fallback={<Loading />}>
             {!current ? (

@@ -96,6 +96,30 @@ export const messages = {
   "state.ready": ["Connected", "Conectado", "Conectado", "Connecté"],
   "state.degraded": ["Not ready", "No disponible", "Indisponível", "Indisponible"],
   "state.offline": ["Disconnected", "Desconectado", "Desconectado", "Déconnecté"],
+  stuck: [
+    "No new proofs: a change of signers is stuck.",
+    "No hay pruebas nuevas: un cambio de firmantes está bloqueado.",
+    "Sem novas provas: uma troca de signatários está bloqueada.",
+    "Aucune nouvelle preuve : un changement de signataires est bloqué.",
+  ],
+  "stuck.cause": [
+    "New entries on the ledger cannot be proven until the previous signers seal the change. Members needed: {needed}. Members that can sign now: {count}.",
+    "Los nuevos asientos del libro mayor no se pueden probar hasta que los firmantes anteriores sellen el cambio. Miembros necesarios: {needed}. Miembros que pueden firmar ahora: {count}.",
+    "Os novos lançamentos do livro-razão não podem ser provados até que os signatários anteriores selem a troca. Membros necessários: {needed}. Membros que podem assinar agora: {count}.",
+    "Les nouvelles écritures du registre ne peuvent pas être prouvées tant que les signataires précédents n’ont pas scellé le changement. Membres requis : {needed}. Membres pouvant signer actuellement : {count}.",
+  ],
+  "stuck.offline": [
+    "The change completes automatically when these members reconnect their nodes: {members}.",
+    "El cambio se completa automáticamente cuando estos miembros reconecten sus nodos: {members}.",
+    "A troca é concluída automaticamente quando estes membros reconectarem seus nós: {members}.",
+    "Le changement s’achève automatiquement dès que ces membres reconnectent leurs nœuds : {members}.",
+  ],
+  "stuck.rootKeys": [
+    "The members without a signing node ({members}) can complete the change with their root keys:",
+    "Los miembros sin nodo firmante ({members}) pueden completar el cambio con sus claves raíz:",
+    "Os membros sem nó signatário ({members}) podem concluir a troca com suas chaves raiz:",
+    "Les membres sans nœud signataire ({members}) peuvent achever le changement avec leurs clés racines :",
+  ],
   "warning.degraded": [
     "This node is not ready. Its data may be out of date, and changes may fail. If this lasts, tell the node’s operator.",
     "Este nodo no está disponible. Sus datos pueden estar desactualizados y los cambios pueden fallar. Si persiste, avise al operador del nodo.",

@@ -14,10 +14,10 @@ const NOT_CURRENT: Message = [
   "Ce nœud ne peut pas fournir de données à jour pour le moment. Réessayez bientôt ; si cela dure, prévenez l’exploitant du nœud.",
 ];
 const NOT_SIGNED_YET: Message = [
-  "The members have not signed this part of the ledger yet. Try again in a moment.",
-  "Los miembros aún no han firmado esta parte del libro mayor. Reintente en un momento.",
-  "Os membros ainda não assinaram esta parte do livro-razão. Tente de novo em instantes.",
-  "Les membres n’ont pas encore signé cette partie du registre. Réessayez dans un instant.",
+  "The members have not signed this part of the ledger yet, so it is not proven. Try again in a moment; if the problem remains, tell the node’s operator.",
+  "Los miembros aún no han firmado esta parte del libro mayor, por lo que no está probada. Reintente en un momento; si el problema persiste, avise al operador del nodo.",
+  "Os membros ainda não assinaram esta parte do livro-razão, portanto ela não está provada. Tente de novo em instantes; se o problema persistir, avise o operador do nó.",
+  "Les membres n’ont pas encore signé cette partie du registre, qui n’est donc pas prouvée. Réessayez dans un instant. Si le problème persiste, prévenez l’exploitant du nœud.",
 ];
 const OUTCOME_UNKNOWN: Message = [
   "The change may or may not have been recorded. Check the ledger before you send it again.",
@@ -684,6 +684,12 @@ export const errors = {
     "Este cambio dejaría muy pocos nodos votantes o firmantes. Añada o reconecte primero un votante.",
     "Esta alteração deixaria poucos nós votantes ou signatários. Adicione ou reconecte um votante primeiro.",
     "Cette modification laisserait trop peu de nœuds votants ou de signataires. Ajoutez ou reconnectez d’abord un votant.",
+  ],
+  "error.would-lose-history": [
+    "No remaining node is known to hold the whole history, which audits need. Wait until another node has fetched it.",
+    "No consta que alguno de los nodos restantes conserve el historial completo, necesario para las auditorías. Espere a que otro nodo lo obtenga.",
+    "Não se sabe de nenhum nó restante com o histórico completo, necessário para as auditorias. Aguarde até que outro nó o obtenha.",
+    "Aucun des nœuds restants n’est connu pour détenir l’historique complet, nécessaire aux audits. Attendez qu’un autre nœud l’ait récupéré.",
   ],
   "error.no-possession": [
     "A new key has no valid proof of possession. Ask its owner for a new request.",

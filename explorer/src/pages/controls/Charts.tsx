@@ -34,7 +34,12 @@ export default function Charts(): ReactElement {
   return (
     <>
       <Row>
-        <Select label={c("administration")} blank={c("all")} options={members.options} {...filters.bind("member")} />
+        <Select
+          label={c("administration")}
+          blank={c("all")}
+          options={members.filterOptions}
+          {...filters.bind("member")}
+        />
       </Row>
       <Loaded query={query}>
         {(summary) => (

@@ -9,13 +9,23 @@ import { Input, type Options, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { messages as ledgerMessages } from "../ledger/messages";
+import { useSummary } from "./Changes";
 import { messages } from "./messages";
+import { PENDING, type Proposal } from "./proposal";
 
 export type ProposalForm = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
 
-const KINDS = ["set-parameter", "set-policy", "set-role", "retire-node", "remove-member", "activate-protocol"] as const;
+const KINDS = [
+  "set-parameter",
+  "set-policy",
+  "set-role",
+  "retire-node",
+  "remove-member",
+  "activate-protocol",
+  "cancel-proposal",
+] as const;
 
-/** An action as it is typed. `target` names the parameter, `contract.method`, node or member that it concerns. */
+/** An action as it is typed. `target` names the parameter, `contract.method`, node, member or proposal. */
 export interface Drafted {
   kind?: (typeof KINDS)[number];
   target?: string;
@@ -27,11 +37,12 @@ export interface Choices {
   /** The active nodes. */
   nodes: Schemas["NodeAnswer"][];
   contracts: Schemas["ContractAnswer"][];
+  pending: Proposal[];
 }
 
 export async function loadChoices(): Promise<Omit<Choices, "governance">> {
   const [{ nodes }, { contracts }] = await Promise.all([ok(api.GET("/v1/nodes")), ok(api.GET("/v1/contracts"))]);
-  return { nodes: nodes.filter((it) => !it.retired_ms), contracts };
+  return { nodes: nodes.filter((it) => !it.retired_ms), contracts, pending: await PENDING.queryFn() };
 }
 
 /** Converts an action whose fields the browser has validated. */
@@ -53,6 +64,8 @@ export function actionForm(
       return { kind, member: target };
     case "activate-protocol":
       return { kind, version: governance.protocol_version + 1 };
+    case "cancel-proposal":
+      return { kind, proposal: Number(target) };
     case undefined:
       throw new Error("The action has no kind.");
   }
@@ -84,9 +97,9 @@ export function ActionFields({ action, choices, onChange }: Props): ReactElement
   );
 }
 
-function Fields({ action, choices: { governance, nodes, contracts }, onChange }: Props): ReactNode {
+function Fields({ action, choices: { governance, nodes, contracts, pending }, onChange }: Props): ReactNode {
   const [t, c, l, format] = [useText(messages), useText(common), useText(ledgerMessages), useFormat()];
-  const members = useMembers();
+  const [members, summary] = [useMembers(), useSummary()];
   const { kind, target = "" } = action;
   const value = {
     required: true,
@@ -145,6 +158,12 @@ function Fields({ action, choices: { governance, nodes, contracts }, onChange }:
       return choose(c("administration"), members.options, t("removeHint"));
     case "activate-protocol":
       return <p>{t("protocolHint", { version: governance.protocol_version + 1 })}</p>;
+    case "cancel-proposal":
+      return choose(
+        t("proposal"),
+        pending.map((it) => [String(it.id), `${it.id} · ${summary(it.changes)}`]),
+        t("cancelHint"),
+      );
     case undefined:
       return null;
   }

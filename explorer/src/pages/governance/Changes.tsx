@@ -1,12 +1,13 @@
 /** The effect of a proposal: in one line, and as a table of values before and after. */
 import type { ReactElement, ReactNode } from "react";
+import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
 import { Hash, Member } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { usePolicy } from "../ledger/Contracts";
 import { messages as ledgerMessages } from "../ledger/messages";
 import css from "./governance.module.css";
-import type { Change } from "./proposal";
+import { type Change, proposalPath } from "./proposal";
 import { terms } from "./text/terms";
 
 /** Returns the first change in words, with the number of the others. The API lists members and nodes first. */
@@ -54,6 +55,8 @@ export function Changes({ changes }: { changes: Change[] }): ReactElement {
 function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
   const t = useText(terms);
   if (subject === "parameter") return <Parameter name={name} />;
+  if (subject === "proposal")
+    return <Link href={proposalPath(Number(name))}>{`${t("subject.proposal")} ${name}`}</Link>;
   return (
     <div className={css.lines}>
       {t.code("subject", subject)}
@@ -66,6 +69,7 @@ function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
 function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
   const [t, l, format, policy] = [useText(terms), useText(ledgerMessages), useFormat(), usePolicy()];
   if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
+  if (subject === "proposal") return t.code("proposalState", value);
   const [, role, member] = (subject === "node" && /^(\w+), (\S+)$/.exec(value)) || [];
   if (role && member) {
     return (

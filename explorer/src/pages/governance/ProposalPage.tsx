@@ -1,7 +1,7 @@
 /** One proposal: its status, its effect, the ballots and the installations. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
-import { ApiError, channel } from "../../api/client";
+import { ApiError, channel, PRECINTO } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
@@ -13,8 +13,8 @@ import { Table } from "../../ui/tables";
 import { Changes, useSummary } from "./Changes";
 import css from "./governance.module.css";
 import { messages } from "./messages";
-import { Command, PRECINTO, Warnings } from "./parts";
-import { ballotOf, isPending, loadProposal, needsBallot, type Proposal, toneOf } from "./proposal";
+import { Command, Warnings } from "./parts";
+import { ballotOf, isPending, loadProposal, needsBallot, outcomeOf, type Proposal, toneOf } from "./proposal";
 import { Steps } from "./Steps";
 import { Timeline } from "./Timeline";
 
@@ -84,7 +84,7 @@ function Content({ of }: Props): ReactElement {
 
 function Answer({ of }: Props): ReactElement {
   const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
-  const verdict = `verdict.${of.status}`;
+  const verdict = `verdict.${outcomeOf(of)}`;
   const values = {
     count: Math.max(0, of.needed - of.yes),
     time: format.time(of.closed_ms ?? of.not_before_ms ?? 0),

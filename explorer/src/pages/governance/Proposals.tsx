@@ -19,6 +19,7 @@ import {
   isPending,
   loadProposals,
   needsBallot,
+  outcomeOf,
   PENDING,
   type Proposal,
   proposalPath,
@@ -44,7 +45,7 @@ export function Proposals(): ReactElement {
       title: c("status"),
       cell: (it) => (
         <div className={css.lines}>
-          <Status tone={toneOf(it)}>{t.code("status", it.status)}</Status>
+          <Status tone={toneOf(it)}>{t.code("status", outcomeOf(it))}</Status>
           {needsBallot(it, member) && <strong>{t("needsBallot")}</strong>}
         </div>
       ),

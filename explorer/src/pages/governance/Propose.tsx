@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
-import { api, ApiError, ok } from "../../api/client";
+import { api, ApiError, ok, PRECINTO } from "../../api/client";
 import { GOVERNANCE } from "../../api/governance";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
@@ -12,12 +12,12 @@ import { Button, Input, TextArea } from "../../ui/fields";
 import { Form, FormDialog } from "../../ui/forms";
 import { Actions, Facts, Page, Row, Stack } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
-import { useDraft } from "../../ui/state";
+import { useDraft, useFilters } from "../../ui/state";
 import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type ProposalForm } from "./Action";
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { messages } from "./messages";
-import { Command, Notices, Override, PRECINTO } from "./parts";
+import { Command, Notices, Override } from "./parts";
 import { proposalPath } from "./proposal";
 
 const MAX_ACTIONS = 16;
@@ -56,7 +56,15 @@ function Gate(): ReactElement {
 function Draft({ choices }: { choices: Choices }): ReactElement {
   const [t, [, navigate]] = [useText(messages), useLocation()];
   const [previewed, setPreviewed] = useState<Previewed>();
-  const draft = useDraft("proposal", { actions: [{}] as Drafted[], reason: "", days: "30", notBefore: "", height: "" });
+  const { cancel } = useFilters("cancel").value;
+  const first: Drafted = cancel ? { kind: "cancel-proposal", target: cancel } : {};
+  const draft = useDraft(`proposal${cancel ?? ""}`, {
+    actions: [first],
+    reason: "",
+    days: "30",
+    notBefore: "",
+    height: "",
+  });
   const { actions, reason, days, notBefore, height } = draft.value;
   const tooLong = new TextEncoder().encode(reason).length > MAX_REASON_BYTES ? t("reasonTooLong") : "";
   async function preview(): Promise<void> {

@@ -5,7 +5,7 @@ import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
+import { Button, LinkButton } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
@@ -22,7 +22,7 @@ export function Steps({ of }: { of: Proposal }): ReactNode {
   if (!can("admin")) return needsBallot(of, member) && <p>{t("adminVotes")}</p>;
   const steps: Step[] = mayVote(of, member) ? ["yes", "no"] : [];
   if (of.status === "open" && of.proposer === member) steps.push("withdraw");
-  if (steps.length === 0 && !open) return null;
+  if (steps.length === 0 && of.status !== "accepted" && !open) return null;
   return (
     <Actions>
       {steps.map((step) => (
@@ -30,6 +30,9 @@ export function Steps({ of }: { of: Proposal }): ReactNode {
           {t(`do.${step}`)}
         </Button>
       ))}
+      {of.status === "accepted" && (
+        <LinkButton href={`/governance/propose?cancel=${of.id}`}>{t("do.cancel")}</LinkButton>
+      )}
       {open && <Confirmation of={of} step={open} onClose={() => setOpen(undefined)} />}
     </Actions>
   );

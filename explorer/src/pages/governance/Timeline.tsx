@@ -5,7 +5,7 @@ import { Section } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import css from "./governance.module.css";
 import { messages } from "./messages";
-import type { Proposal } from "./proposal";
+import { outcomeOf, type Proposal } from "./proposal";
 
 export function Timeline({ of }: { of: Proposal }): ReactElement {
   const [t, { name }] = [useText(messages), useMembers()];
@@ -18,7 +18,7 @@ export function Timeline({ of }: { of: Proposal }): ReactElement {
     ...(of.installs?.nodes ?? []).flatMap(({ node, status, time_ms }) =>
       time_ms ? { at: time_ms, text: t(status === "failed" ? "step.failed" : "step.installed", { node }) } : [],
     ),
-    ...(of.closed_ms ? [{ at: of.closed_ms, text: t.code("status", of.status) }] : []),
+    ...(of.closed_ms ? [{ at: of.closed_ms, text: t.code("status", outcomeOf(of)) }] : []),
   ].sort((a, b) => a.at - b.at);
   return (
     <Section title={t("timeline")}>

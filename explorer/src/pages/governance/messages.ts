@@ -82,6 +82,7 @@ export const messages = {
   "status.expired": ["Expired", "Vencida", "Expirada", "Expirée"],
   "status.failed": ["Failed", "Fallida", "Falhou", "En échec"],
   "status.withdrawn": ["Withdrawn", "Retirada", "Retirada", "Retirée"],
+  "status.cancelled": ["Cancelled", "Cancelada", "Cancelada", "Annulée"],
   members: ["Members", "Miembros", "Membros", "Membres"],
   protocols: [
     "{active} (this node supports versions up to {newest})",
@@ -127,10 +128,10 @@ export const messages = {
   removed: ["Removed at", "Excluido el", "Excluído em", "Exclu le"],
   statements: ["Root statements", "Declaraciones raíz", "Declarações raiz", "Déclarations racines"],
   statementsLead: [
-    "Members sign a root statement offline when the ledger cannot decide: to enable governance, or to recover from the loss of most voter nodes.",
-    "Los miembros firman una declaración raíz sin conexión cuando el libro mayor no puede decidir: para habilitar la gobernanza o recuperarse de la pérdida de la mayoría de los nodos votantes.",
-    "Os membros assinam uma declaração raiz offline quando o livro-razão não pode decidir: para habilitar a governança ou recuperar a rede após a perda da maioria dos nós votantes.",
-    "Les membres signent une déclaration racine hors ligne lorsque le registre ne peut pas décider : pour activer la gouvernance, ou pour une reprise après la perte de la majorité des nœuds votants.",
+    "Members sign a root statement offline when the ledger cannot decide: to enable or repair governance, to replace a lost root key, or to recover from the loss of most voter nodes.",
+    "Los miembros firman una declaración raíz sin conexión cuando el libro mayor no puede decidir: para habilitar o reparar la gobernanza, sustituir una clave raíz perdida o recuperarse de la pérdida de la mayoría de los nodos votantes.",
+    "Os membros assinam uma declaração raiz offline quando o livro-razão não pode decidir: para habilitar ou reparar a governança, substituir uma chave raiz perdida ou recuperar a rede após a perda da maioria dos nós votantes.",
+    "Les membres signent une déclaration racine hors ligne lorsque le registre ne peut pas décider : pour activer ou réparer la gouvernance, pour remplacer une clé racine perdue, ou pour une reprise après la perte de la majorité des nœuds votants.",
   ],
   noStatements: [
     "This channel has no root statement.",
@@ -139,6 +140,18 @@ export const messages = {
     "Ce canal n’a aucune déclaration racine.",
   ],
   statement: ["Statement", "Declaración", "Declaração", "Déclaration"],
+  "statement.repair": [
+    "Governance module replaced",
+    "Módulo de gobernanza sustituido",
+    "Módulo de governança substituído",
+    "Module de gouvernance remplacé",
+  ],
+  "statement.replace-root": [
+    "Root key replaced",
+    "Clave raíz sustituida",
+    "Chave raiz substituída",
+    "Clé racine remplacée",
+  ],
   "statement.enable": ["Governance enabled", "Gobernanza habilitada", "Governança habilitada", "Gouvernance activée"],
   recovered: [
     "Recovery; start of epoch {epoch}",

@@ -1,6 +1,6 @@
 /** Pieces that several governance pages show. */
 import type { ReactElement, ReactNode } from "react";
-import { channel } from "../../api/client";
+import { PRECINTO } from "../../api/client";
 import type { Governance } from "../../api/governance";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
@@ -8,9 +8,6 @@ import { Check } from "../../ui/fields";
 import css from "./governance.module.css";
 import { messages } from "./messages";
 import type { Proposal } from "./proposal";
-
-/** The start of a command for the page's channel. */
-export const PRECINTO = channel ? `precinto --channel ${channel}` : "precinto";
 
 export const Command = ({ children }: { children: ReactNode }): ReactElement => (
   <code className={css.command}>{children}</code>

@@ -23,6 +23,10 @@ const TONES: Record<string, Tone> = {
 };
 export const toneOf = ({ status }: Proposal): Tone => TONES[status] ?? "neutral";
 
+/** The status, or "cancelled" if another proposal withdrew this one. Only then does a withdrawal name a cause. */
+export const outcomeOf = ({ status, failure }: Proposal): string =>
+  status === "withdrawn" && failure ? "cancelled" : status;
+
 export const proposalPath = (id: number): string => `/governance/proposals/${id}`;
 
 export async function loadProposals(status: ProposalStatus | undefined, cursor?: string): Promise<Rows<Proposal>> {

@@ -72,11 +72,13 @@ function Answer({ nodes, status, readiness }: Network): ReactElement {
     disputed: status.disputed,
     disk: readiness?.disk_full,
     clock: readiness?.clock_off,
+    history: active.every((it) => it.history_from),
+    historyUnknown: active.every((it) => it.history_from !== 0) && active.some((it) => !it.history_from),
   }).filter(([, present]) => present);
   return (
     <>
       <Verdict
-        tone={count === 0 && readiness?.ready ? "valid" : "suspended"}
+        tone={count === 0 && readiness?.ready && problems.length === 0 && !status.seal?.stuck ? "valid" : "suspended"}
         then={t(readiness?.ready ? "writable" : "notReady")}
       >
         {t(count === 0 ? "allConnected" : "someOffline", { count, total: active.length })}
@@ -86,6 +88,7 @@ function Answer({ nodes, status, readiness }: Network): ReactElement {
           {t.code("problem", problem)} {typeof detail === "string" && <small lang="en">{detail}</small>}
         </Note>
       ))}
+      {status.seal?.stuck === false && <Note>{t("sealPending", { version: status.seal.version })}</Note>}
     </>
   );
 }
@@ -115,6 +118,18 @@ function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
           ),
         },
         { title: t("nodeRole"), text: (it) => t.code("node", it.leader ? "leader" : it.role) },
+        {
+          title: t("history"),
+          cell({ retired_ms, history_from: height }) {
+            if (retired_ms) return null;
+            if (height === 0) return <Status tone="valid">{t("history.whole")}</Status>;
+            return height ? (
+              <Status tone="suspended">{t("history.from", { height })}</Status>
+            ) : (
+              <Status tone="neutral">{t("history.unknown")}</Status>
+            );
+          },
+        },
         {
           title: t("lastSigned"),
           cell(node) {

@@ -169,6 +169,18 @@ export const messages = {
     "O disco deste nó está cheio. Avise seu operador.",
     "Le disque de ce nœud est plein. Prévenez son exploitant.",
   ],
+  "problem.history": [
+    "No node holds the whole history, so no node can serve an audit from the genesis. A node’s operator must restore the earlier blocks from an archive.",
+    "Ningún nodo conserva el historial completo, por lo que ninguno permite auditar desde el génesis. El operador de un nodo debe restaurar los bloques anteriores desde una copia de archivo.",
+    "Nenhum nó tem o histórico completo, portanto nenhum permite auditar desde a gênese. O operador de um nó deve restaurar os blocos anteriores a partir de uma cópia arquivada.",
+    "Aucun nœud ne détient l’historique complet : aucun ne permet un audit depuis la genèse. L’exploitant d’un nœud doit restaurer les blocs antérieurs à partir d’une archive.",
+  ],
+  "problem.historyUnknown": [
+    "No node is known to hold the whole history, which an audit needs. Do not retire a node whose history is unknown: it may have the last copy.",
+    "No consta que algún nodo conserve el historial completo, necesario para una auditoría. No dé de baja un nodo con historial desconocido: puede tener la última copia.",
+    "Não se sabe de nenhum nó com o histórico completo, necessário para uma auditoria. Não desative um nó com histórico desconhecido: ele pode ter a última cópia.",
+    "Aucun nœud n’est connu pour détenir l’historique complet, nécessaire à un audit. Ne retirez pas un nœud dont l’historique est inconnu : il peut en avoir la dernière copie.",
+  ],
   "problem.clock": [
     "This node’s clock is wrong. Tell its operator.",
     "El reloj de este nodo está mal. Avise a su operador.",
@@ -198,6 +210,21 @@ export const messages = {
     "{lag, plural, one {# entrada} other {# entradas}} de atraso",
     "{lag, plural, one {# entrée} other {# entrées}} de retard",
   ],
+  sealPending: [
+    "The members are sealing the change to signer set {version}.",
+    "Los miembros están sellando el cambio al conjunto de firmantes {version}.",
+    "Os membros estão selando a troca para o conjunto de signatários {version}.",
+    "Les membres scellent le passage à l’ensemble de signataires {version}.",
+  ],
+  history: ["History", "Historial", "Histórico", "Historique"],
+  "history.whole": ["Whole", "Completo", "Completo", "Complet"],
+  "history.from": [
+    "From block {height, number}",
+    "Desde el bloque {height, number}",
+    "Desde o bloco {height, number}",
+    "Depuis le bloc {height, number}",
+  ],
+  "history.unknown": ["Unknown", "Desconocido", "Desconhecido", "Inconnu"],
   lastSigned: [
     "Last signed the ledger",
     "Última firma del libro mayor",

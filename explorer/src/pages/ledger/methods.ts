@@ -290,6 +290,12 @@ export const methods = {
     "leva uma proposta à etapa seguinte",
     "fait passer une proposition à l’étape suivante",
   ],
+  "governance/start-signing": [
+    "reports that a node is ready to sign",
+    "informa de que un nodo está listo para firmar",
+    "informa que um nó está pronto para assinar",
+    "signale qu’un nœud est prêt à signer",
+  ],
   "governance/seal": [
     "activates a new set of signers",
     "activa un nuevo conjunto de firmantes",

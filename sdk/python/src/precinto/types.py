@@ -85,6 +85,24 @@ ItemResult = Transaction | PrecintoError
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PendingSeal:
+    """A change of signers that the signer set in force has not sealed yet."""
+
+    version: int
+    """Version of the next signer set."""
+    needed: int
+    """Number of members that must sign."""
+    signing: tuple[str, ...]
+    """Members with a connected node in the signer set in force."""
+    offline: tuple[str, ...]
+    """Members whose nodes in that set are not connected."""
+    root_key_only: tuple[str, ...]
+    """Members with no node left in that set."""
+    stuck: bool
+    """Whether new proofs must wait until offline members return, or members run `precinto root seal`."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class NodeStatus(Answer):
     """A node now."""
 
@@ -110,6 +128,8 @@ class NodeStatus(Answer):
     protocol_version: int
     halted: str | None
     """Why the node no longer executes."""
+    seal: PendingSeal | None = None
+    """Present while a change of signers is pending."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -33,6 +33,12 @@ export const form = {
   ],
   "kind.retire-node": ["Retire a node", "Dar de baja un nodo", "Desativar um nó", "Retirer un nœud"],
   "kind.remove-member": ["Remove a member", "Excluir a un miembro", "Excluir um membro", "Exclure un membre"],
+  "kind.cancel-proposal": [
+    "Cancel a proposal",
+    "Cancelar una propuesta",
+    "Cancelar uma proposta",
+    "Annuler une proposition",
+  ],
   "kind.activate-protocol": [
     "Activate the next protocol version",
     "Activar la siguiente versión del protocolo",
@@ -54,6 +60,12 @@ export const form = {
     "Un nodo dado de baja se detiene y no puede volver.",
     "Um nó desativado para e não pode voltar.",
     "Un nœud retiré s’arrête et ne peut pas revenir.",
+  ],
+  cancelHint: [
+    "The members vote on the cancellation. Until they accept it, the chosen proposal can still take effect.",
+    "Los miembros votan la cancelación. Hasta que la acepten, la propuesta elegida aún puede entrar en vigor.",
+    "Os membros votam o cancelamento. Até que o aceitem, a proposta escolhida ainda pode entrar em vigor.",
+    "Les membres votent sur l’annulation. Tant qu’ils ne l’ont pas acceptée, la proposition choisie peut encore prendre effet.",
   ],
   removeHint: [
     "The member’s nodes are retired, its keys are revoked and its agreements end. Its history stays. The member does not vote on its removal.",

@@ -42,6 +42,12 @@ export const proposal = {
     "Acceptée, mais en échec le {time}. Rien n’a été modifié.",
   ],
   "verdict.withdrawn": ["Withdrawn on {time}.", "Retirada el {time}.", "Retirada em {time}.", "Retirée le {time}."],
+  "verdict.cancelled": [
+    "Cancelled by the members on {time}. Nothing was changed.",
+    "Cancelada por los miembros el {time}. No se cambió nada.",
+    "Cancelada pelos membros em {time}. Nada foi alterado.",
+    "Annulée par les membres le {time}. Rien n’a été modifié.",
+  ],
   yourBallot: [
     "Your administration has not voted yet.",
     "Su administración aún no ha votado.",
@@ -102,6 +108,12 @@ export const proposal = {
     "Poucos dos nós votantes restantes estão conectados. Esta alteração pode parar a rede.",
     "Trop peu des nœuds votants restants sont connectés. Cette modification pourrait arrêter le réseau.",
   ],
+  "warning.would-lose-history": [
+    "No remaining node is known to hold the whole history, which audits need. Wait until another node has fetched it.",
+    "No consta que alguno de los nodos restantes conserve el historial completo, necesario para las auditorías. Espere a que otro nodo lo obtenga.",
+    "Não se sabe de nenhum nó restante com o histórico completo, necessário para as auditorias. Aguarde até que outro nó o obtenha.",
+    "Aucun des nœuds restants n’est connu pour détenir l’historique complet, nécessaire aux audits. Attendez qu’un autre nœud l’ait récupéré.",
+  ],
   override: [
     "Continue despite this warning",
     "Continuar a pesar de esta advertencia",
@@ -110,6 +122,7 @@ export const proposal = {
   ],
   "do.yes": ["Vote yes", "Votar a favor", "Votar a favor", "Voter pour"],
   "do.no": ["Vote no", "Votar en contra", "Votar contra", "Voter contre"],
+  "do.cancel": ["Propose to cancel", "Proponer su cancelación", "Propor o cancelamento", "Proposer l’annulation"],
   "do.withdraw": ["Withdraw the proposal", "Retirar la propuesta", "Retirar a proposta", "Retirer la proposition"],
   "confirm.yes": [
     "You vote for these changes on behalf of your administration ({member}). A ballot is final.",

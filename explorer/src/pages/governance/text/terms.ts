@@ -13,6 +13,15 @@ export const terms = {
   "subject.contract": ["Contract", "Contrato", "Contrato", "Contrat"],
   "subject.policy": ["Signature policy", "Política de firmas", "Política de assinaturas", "Politique de signature"],
   "subject.protocol": ["Protocol version", "Versión del protocolo", "Versão do protocolo", "Version du protocole"],
+  "subject.proposal": ["Proposal", "Propuesta", "Proposta", "Proposition"],
+  "proposalState.pending": ["Pending", "Pendiente", "Pendente", "En attente"],
+  "proposalState.cancelled": ["Cancelled", "Cancelada", "Cancelada", "Annulée"],
+  "summary.proposal": [
+    "Cancel proposal {name}",
+    "Cancelar la propuesta {name}",
+    "Cancelar a proposta {name}",
+    "Annuler la proposition {name}",
+  ],
   "summary.member": [
     "{how, select, add {Admit a member} other {Remove a member}}: {name}",
     "{how, select, add {Admitir a un miembro} other {Excluir a un miembro}}: {name}",

@@ -3,6 +3,7 @@
 from precinto.governance.actions import (
     ActivateProtocol,
     Add,
+    CancelProposal,
     InstallContract,
     ProposalAction,
     RemoveMember,
@@ -26,6 +27,7 @@ from precinto.governance.types import (
 __all__ = [
     "ActivateProtocol",
     "Add",
+    "CancelProposal",
     "Configuration",
     "Governance",
     "InstallContract",

@@ -85,6 +85,14 @@ class ActivateProtocol:
     version: int
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CancelProposal:
+    """Cancels a pending proposal, even one that is accepted."""
+
+    kind: ClassVar[str] = "cancel-proposal"
+    proposal: int
+
+
 ProposalAction = (
     Add
     | RemoveMember
@@ -94,6 +102,7 @@ ProposalAction = (
     | SetPolicy
     | InstallContract
     | ActivateProtocol
+    | CancelProposal
 )
 
 

@@ -22,6 +22,7 @@ class ProposalStatus(StrEnum):
     FAILED = "failed"
     """The proposal was accepted, but another change overtook it."""
     WITHDRAWN = "withdrawn"
+    """Withdrawn by its proposer, or cancelled by the proposal that `Proposal.failure` names."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -57,7 +58,7 @@ class RootStatement:
     """A decision that members signed with their root keys, and the state of the log that it names."""
 
     action: str
-    """`enable` or `recover`."""
+    """`enable`, `recover`, `repair` or `replace-root`."""
     epoch: int
     """The epoch in which the members signed."""
     size: int
@@ -116,7 +117,7 @@ class Difference:
     """One value before and after a proposal; `None` where the value does not exist."""
 
     subject: str
-    """`member`, `node`, `parameter`, `contract`, `policy` or `protocol`."""
+    """`member`, `node`, `parameter`, `contract`, `policy`, `protocol` or `proposal`."""
     name: str
     before: str | None
     after: str | None
@@ -127,7 +128,7 @@ class ProposalWarning:
     """A reason why the node advises against a pending proposal."""
 
     code: str
-    """`proposal-conflict` or `would-lose-quorum`."""
+    """`proposal-conflict`, `would-lose-quorum` or `would-lose-history`."""
     message: str
 
 
