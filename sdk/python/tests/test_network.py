@@ -33,7 +33,7 @@ from precinto import (
     Transaction,
     lookup_tag,
 )
-from precinto.governance import ProposalStatus, SetParameter
+from precinto.governance import CancelProposal, ProposalStatus, SetParameter
 from precinto.verify import Trust, verify
 
 _COUNT = itertools.count(1)
@@ -164,6 +164,9 @@ def test_an_answer_is_proven_to_who_trusts_the_genesis_alone(uruguay: Client, ne
     trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
     (transaction,) = verify(uruguay.prove(done.id), trust).transactions
     assert (transaction.id, transaction.contract, transaction.member) == (done.id, "aeo", "uy-dna")
+    current = Trust.from_json(uruguay.trust_file())
+    assert (current.seals, current.fingerprint) == ((), trust.fingerprint)
+    assert verify(uruguay.prove(done.id, short=True), current).transactions == (transaction,)
     before = uruguay.status().time
     suspended = uruguay.aeo.suspend(change(form, "examination"))
     # Waits for members' signatures; a proof of what is on record may show an older state.
@@ -381,6 +384,8 @@ def test_members_change_a_parameter_by_vote(network: Network) -> None:
         assert {it.name: it.value for it in own.show().parameters}["reading-period-ms"] == 1_800_000
 
         second = own.propose([SetParameter(name="reading-period-ms", value=900_000)], reason)
+        (cancelled,) = own.preview([CancelProposal(proposal=second.id)], reason).changes
+        assert (cancelled.subject, cancelled.name) == ("proposal", str(second.id))
         assert own.withdraw(second.id).status is ProposalStatus.WITHDRAWN
         assert [it.id for it in own.list(page_size=1)] == [second.id, proposal.id]
         assert [it.id for it in own.list(status=ProposalStatus.ENACTED)] == [proposal.id]

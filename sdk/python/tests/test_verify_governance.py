@@ -36,7 +36,7 @@ def test_a_genesis_of_version_2_gives_the_trust_file_with_root_keys():
 
 
 def test_a_genesis_of_an_unknown_version_is_refused():
-    with pytest.raises(ProofError, match="protocol version 3"):
+    with pytest.raises(ProofError, match=r"protocol version .* needs a newer verifier"):
         Trust.from_genesis(b64decode(VECTORS["genesis_of_unknown_version"]))
 
 

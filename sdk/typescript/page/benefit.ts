@@ -47,7 +47,7 @@ export function benefit({ mra, tag, reason, complete, results }: Benefit): HTMLE
       : [
           element(
             "p",
-            "This file does not rule out that an alias leads to another, eligible authorization.",
+            "This file omits an alias, an authorization or a party’s membership, so an eligible result may be missing.",
           ),
         ]),
   );

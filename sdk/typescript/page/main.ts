@@ -1,5 +1,13 @@
 /** The verifying page: as soon as both files are there, it says what they prove. */
-import { readTrust, Refused, toHex, type Trust, verify } from "../src/index.js";
+import {
+  newestSigners,
+  readTrust,
+  Refused,
+  toHex,
+  type Trust,
+  trustFingerprint,
+  verify,
+} from "../src/index.js";
 import { element } from "./dom.js";
 import { answer, refusal } from "./result.js";
 import { list } from "./words.js";
@@ -51,12 +59,20 @@ function problem({ message }: Refused): HTMLElement {
   return element("p.problem", `This file cannot be used: ${message}.`);
 }
 
-function network({ channel, signers }: Trust): HTMLElement {
-  const members = [...new Set(signers.signers.map(({ member }) => member))].sort();
+function network(trust: Trust): HTMLElement {
+  const newest = orRefused(() => newestSigners(trust));
+  if (newest instanceof Refused) return problem(newest);
+  const members = list([...new Set(newest.signers.map(({ member }) => member))].sort());
   return element(
     "p.hint",
-    `Founding members: ${list(members)}. Network fingerprint: `,
-    element("code", toHex(channel)),
+    `${trust.seals ? `Members in signer set ${newest.version}` : "Founding members"}: ${members}. Network fingerprint: `,
+    element("code", toHex(trust.channel)),
+    ...(trust.seals
+      ? [
+          ". Trust file fingerprint, to compare with a second administration: ",
+          element("code", trustFingerprint(trust)),
+        ]
+      : []),
   );
 }
 

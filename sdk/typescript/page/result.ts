@@ -1,18 +1,22 @@
 /** The answer: what is proven, by whom, as of when, and what is not; or why the file is refused. */
-import { benefits, type Proven, type Refused, toHex } from "../src/index.js";
+import { benefits, NeedsSeals, type Proven, type Refused, toHex } from "../src/index.js";
 import { aliases, arrangement, benefit } from "./benefit.js";
 import { disclosed, listing, type Times, transaction } from "./claims.js";
 import { element, facts } from "./dom.js";
 import { list, REFUSALS, time } from "./words.js";
 
-export function refusal({ reason, message }: Refused): HTMLElement {
+export function refusal(error: Refused): HTMLElement {
+  const reason = error instanceof NeedsSeals ? "needs-seals" : error.reason;
   const [meaning, advice] = REFUSALS[reason];
   return element(
     "section.verdict.refused",
-    element("h2", "Refused"),
-    element("p.lead", `This file proves nothing. ${meaning}`),
+    element("h2", reason === "needs-seals" ? "Current trust file needed" : "Refused"),
+    element(
+      "p.lead",
+      `This file ${reason === "needs-seals" ? "is not verified" : "proves nothing"}. ${meaning}`,
+    ),
     element("p", advice),
-    element("p.hint", `Details: ${message}.`),
+    element("p.hint", `Details: ${error.message}.`),
   );
 }
 
@@ -41,10 +45,25 @@ export function answer(proven: Proven): HTMLElement {
       ),
     ),
     ...(epoch > 0n ? [recovered(epoch)] : []),
+    ...notices(proven).map((it) => element("p.problem", it)),
     ...(hasHistory ? [question(Number(timeMs), asked)] : []),
     said,
     limits(proven),
   );
+}
+
+function notices({ signersReplaced, removals }: Proven): string[] {
+  const members = [...removals].map(([member, removal]) =>
+    removal === "unproven"
+      ? `This file does not show that ${member} is still a member of the network. Request a new proof.`
+      : `${member} left the network on ${time(removal)}.`,
+  );
+  if (signersReplaced === null) return members;
+  const replaced = `The signers of this proof were replaced on ${time(signersReplaced.timeMs)}.`;
+  return [
+    `${replaced} Retired keys could backdate a proof. For current data, request a new proof.`,
+    ...members,
+  ];
 }
 
 function recovered(epoch: bigint): HTMLElement {
@@ -62,8 +81,9 @@ function hasArrangement({ claims }: Proven): boolean {
 function say(proven: Proven, times: Times): HTMLElement[] {
   const { claims, disclosed: fields, timeMs } = proven;
   if (claims.length === 0) return [element("p", "This file proves only that this ledger exists.")];
-  const said = claims.map((it) => {
+  const said = claims.flatMap((it) => {
     if (it.kind === "transaction") return transaction(it);
+    if (it.formerMember) return [];
     if (it.arrangement) return arrangement(it.arrangement, times.knownMs);
     return it.aliases ? aliases(it.aliases, times.knownMs) : listing(it, times, timeMs);
   });
@@ -114,7 +134,6 @@ function limits(proven: Proven): HTMLElement {
       element("li", `Anything recorded after ${time(timeMs)}. For current data, request a new proof.`),
       element("li", "That a record is true. It proves only that the named administration recorded it."),
       ...(claims.some(({ kind }) => kind === "listing") ? [tags] : []),
-      ...(hasArrangement(proven) ? [element("li", "That no party was removed from the network.")] : []),
     ),
     facts(["Block", `${height}`], ["Log root hash", element("code", toHex(root))]),
   );

@@ -28,6 +28,8 @@ export function standing(stood: Standing | null): string {
   if (stood === null) return "Not recorded yet";
   const { standing, sinceMs } = stood;
   if (standing === "not-yet-valid") return "Not yet valid";
+  if (standing === "issuer-left") return `Not in force: the issuer left the network on ${time(sinceMs)}`;
+  if (standing === "issuer-unproven") return "Not proven: the issuer may have left the network";
   if (standing === "annulled") return "Annulled: void from the beginning";
   return `${standing.charAt(0).toUpperCase()}${standing.slice(1)} since ${time(sinceMs)}`;
 }
@@ -47,7 +49,7 @@ export const ACTIONS: Record<Action, string> = {
 };
 
 /** What each reason means to somebody who has nothing but the file, and what to do. */
-export const REFUSALS: Record<Reason, [meaning: string, advice: string]> = {
+export const REFUSALS: Record<Reason | "needs-seals", [meaning: string, advice: string]> = {
   damaged: [
     "It is not a proof file, or it was modified or truncated in transfer.",
     "Request the file again, as an attachment or on a storage device, not copied as text.",
@@ -64,6 +66,10 @@ export const REFUSALS: Record<Reason, [meaning: string, advice: string]> = {
   signatures: [
     "The administrations you trust did not sign it, or too few of them did.",
     "Do not rely on this file. Request the proof from a member administration.",
+  ],
+  "needs-seals": [
+    "It is a short proof, and your trust file does not know its signers.",
+    "Obtain the current trust file from an administration, or request the whole proof.",
   ],
   outdated: ["It is older than your trust file, or contradicts the trust file.", "Request a new proof."],
   unproven: [

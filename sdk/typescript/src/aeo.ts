@@ -1,6 +1,7 @@
 /** Contract aeo: what a member recorded about an operator's authorization, and how it stood at any time. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
+import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
@@ -74,7 +75,7 @@ export interface Transition {
 
 /** How an authorization stood, and since when. */
 export interface Standing {
-  standing: Status | "not-yet-valid" | "expired";
+  standing: Status | "not-yet-valid" | "expired" | IssuerStanding;
   sinceMs: bigint;
   terms: Terms;
   /** When these terms took effect. */
@@ -82,6 +83,9 @@ export interface Standing {
 }
 
 export class Authorization {
+  /** Set if the issuer has left the network, or may have. */
+  issuerLeft?: Removal;
+
   constructor(
     /** Lookup tag of the operator's identifier, in hex. */
     readonly operator: string,
@@ -99,6 +103,16 @@ export class Authorization {
    * cannot know what was recorded after its own time (`Proven.timeMs`).
    */
   standing(effectiveMs: bigint, knownMs: bigint): Standing | null {
+    const stood = this.#recorded(effectiveMs, knownMs);
+    if (!stood || !["valid", "not-yet-valid", "suspended"].includes(stood.standing)) return stood;
+    if (this.issuerLeft === "unproven") return { ...stood, standing: "issuer-unproven" };
+    return hasLeft(this.issuerLeft, effectiveMs, knownMs)
+      ? { ...stood, standing: "issuer-left", sinceMs: this.issuerLeft }
+      : stood;
+  }
+
+  /** The status according to the history alone. */
+  #recorded(effectiveMs: bigint, knownMs: bigint): Standing | null {
     const known = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
     const grant = known[0];
     if (grant === undefined) return null;

@@ -2,6 +2,7 @@
 import { type Authorization, DAY_MS, type Standing, type Terms } from "./aeo.js";
 import type { Alias, Arrangement } from "./arrangement.js";
 import type { Proven } from "./bundle.js";
+import { hasLeft } from "./former.js";
 
 /** From the farthest from eligibility to the closest. */
 const REASONS = [
@@ -68,7 +69,7 @@ export interface Benefit {
   results: Eligibility[];
 }
 
-type Asked = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint };
+type Asked = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
 type Pair = [party: string, issuer: string];
 type Reasoned = [reason: BenefitReason, sinceMs: bigint | null];
 
@@ -81,11 +82,11 @@ const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined
 
 /**
  * Decides the question for each arrangement and identifier of a proof. The result is empty if the proof is about
- * none that match. A proof does not show whether a party was removed from the network.
+ * none that match. Results that depend on an unproven membership are omitted.
  */
-export function benefits({ claims, timeMs }: Proven, question: BenefitQuestion = {}): Benefit[] {
+export function benefits({ claims, timeMs, removals }: Proven, question: BenefitQuestion = {}): Benefit[] {
   const knownMs = question.knownMs ?? timeMs;
-  const asked = { ...question, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
+  const asked = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
   const listings = claims.filter((it) => it.kind === "listing");
   const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
   for (const { authorizations: listed, aliases: declared } of listings) {
@@ -106,13 +107,22 @@ export function benefits({ claims, timeMs }: Proven, question: BenefitQuestion =
       const known = operators
         .flatMap((it) => histories.get(it) ?? [])
         .filter((it) => it.standing(asked.effectiveMs, knownMs));
-      const results = decide(mra, asked, (party) =>
+      const all = decide(mra, asked, (party) =>
         known.filter(
           (it) => it.operator === tag || declared.some((alias) => leads(alias, party, it, knownMs)),
         ),
       );
+      const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
+      const results = all.filter(
+        (it) =>
+          REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||
+          (!unproven.includes(it.party) && !unproven.includes(it.issuer)),
+      );
       const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
-      const complete = aliases.has(tag) && [tag, ...needed].every((it) => histories.has(it));
+      const complete =
+        aliases.has(tag) &&
+        [tag, ...needed].every((it) => histories.has(it)) &&
+        results.length === all.length;
       return { mra: id, tag, reason: closest(results)?.reason ?? "unknown-operator", complete, results };
     });
   });
@@ -193,8 +203,12 @@ function inForce(mra: Arrangement, pair: Pair, asked: Asked): bigint | Reasoned 
     .filter((it) => pair.includes(it.member) && it.recordedMs <= asked.knownMs)
     .map((it) => it.effectiveMs);
   const ends = mra.validUntil === null ? left : [...left, BigInt(mra.validUntil + 1) * DAY_MS];
-  if (ends.some((it) => it <= asked.effectiveMs)) return ["mra-ended", earliest(...ends)];
-  return left.some((it) => it <= latest(...accepted)) ? ["mra-not-accepted", null] : start;
+  const removed = pair
+    .map((it) => asked.removals.get(it))
+    .filter((it) => hasLeft(it, asked.effectiveMs, asked.knownMs));
+  if (ends.some((it) => it <= asked.effectiveMs)) return ["mra-ended", earliest(...ends, ...removed)];
+  if (left.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
+  return removed.length > 0 ? ["mra-ended", earliest(...removed)] : start;
 }
 
 function judge(
@@ -208,6 +222,8 @@ function judge(
   if (!mra.roles.includes(role)) return ["role-not-recognized", start];
   if (stood === null) return ["unknown-operator", null];
   const { standing, sinceMs, terms, termsMs } = stood;
+  // Never reported: a removal ends the arrangement first, and `benefits` omits the results of unproven issuers.
+  if (standing === "issuer-left" || standing === "issuer-unproven") return ["unknown-operator", null];
   if (standing === "not-yet-valid") return [standing, null];
   if (standing !== "valid" && standing !== "suspended") return [standing, sinceMs];
   if (!terms.types.includes(type)) return ["type-not-held", termsMs];

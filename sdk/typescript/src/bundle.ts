@@ -1,13 +1,14 @@
 /** Proof bundles, `.precinto` files: from bytes to what they prove. */
-import { compare, equal, startsWith, tagged } from "./bytes.js";
-import { decode, encode, type Reader } from "./cbor.js";
+import { compare, concat, equal, startsWith, tagged } from "./bytes.js";
+import { decode, encode, Reader } from "./cbor.js";
+import { checkSigners, readSeal, type Replacement, type Seal } from "./chain.js";
 import { type Disclosure, readDisclosure } from "./commitment.js";
-import { checkHead, type Cosigner, type Head, readHead } from "./head.js";
+import { applyRemovals, type Removal } from "./former.js";
+import { type Cosigner, type Head, readHead } from "./head.js";
 import { checkListing, type ListingClaim, type ProvenListing, readListingClaim } from "./listing.js";
 import { type RecordVersion, versionsOf } from "./notarized.js";
 import { Refused } from "./refused.js";
-import { readSignerSet, type SignerSet, signerSetHash } from "./signers.js";
-import { isValue, type Path, readPath, stateKey } from "./state.js";
+import { type SignerSet, signerSetHash } from "./signers.js";
 import {
   checkTransaction,
   type ProvenTransaction,
@@ -20,8 +21,6 @@ const LARGEST = 4 * 1024 * 1024;
 const FORMAT = "precinto/proof/1";
 /** `[FORMAT, ...`: how every bundle begins. */
 const BEGINNING = Uint8Array.of(0x83, ...encode(FORMAT));
-const GOVERNANCE = 1;
-const NEXT_SIGNER_SET = stateKey(GOVERNANCE, "next-signer-set");
 
 /** What a bundle proves: what is said here, and nothing after `timeMs`. */
 export interface Proven {
@@ -32,6 +31,12 @@ export interface Proven {
   epoch: bigint;
   /** Who signed the log up to that block: one signer for each member. */
   signedBy: Cosigner[];
+  /** The signer set in force at that block. */
+  signers: SignerSet;
+  /** Set if the trust file shows that these signers were replaced later. Retired keys could backdate a proof. */
+  signersReplaced: Replacement | null;
+  /** The issuers and parties that have left the network, or may have. */
+  removals: ReadonlyMap<string, Removal>;
   claims: (ProvenTransaction | ProvenListing)[];
   /** Fields of a private record, and the version that they are of; null if none are shown. */
   disclosed: Disclosed | null;
@@ -45,15 +50,6 @@ export interface Proven {
 export interface Disclosed {
   version: RecordVersion;
   disclosure: Disclosure;
-}
-
-/** A change of the signer set that the members in force signed. */
-interface Seal {
-  head: Head;
-  next: SignerSet;
-  /** The new set, as the state has it. */
-  encoded: Uint8Array;
-  proof: Path;
 }
 
 type Claim = TransactionClaim | ListingClaim;
@@ -72,15 +68,8 @@ interface Bundle {
  */
 export function verify(file: Uint8Array, trust: Trust): Proven {
   const { seals, head, claims, disclosure } = decode(readFile(file), "the bundle", readBundle);
-  const signers = checkSeals(seals, trust);
-  const { root, signedBy } = checkHead(head, signers, trust);
+  const { signers, root, signedBy, replaced } = checkSigners(head, seals, trust);
   const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
-  if (trust.pin !== null && head.size < trust.pin.size) {
-    throw new Refused("outdated", `the log has ${head.size} leaves, but the pin has ${trust.pin.size}`);
-  }
-  if (trust.pin?.root && head.size === trust.pin.size && !equal(root, trust.pin.root)) {
-    throw new Refused("outdated", "the log has the same size as the pin but a different root");
-  }
   const { block } = head;
   const proven = claims.map((claim) =>
     "outcome" in claim
@@ -92,11 +81,31 @@ export function verify(file: Uint8Array, trust: Trust): Proven {
     height: block.height,
     epoch: block.epoch,
     signedBy,
+    signers,
+    signersReplaced: replaced,
+    removals: applyRemovals(
+      proven.filter((it) => it.kind === "listing"),
+      signers,
+    ),
     claims: proven,
     disclosed: disclosure && { version: versionOf(disclosure, proven), disclosure },
     root,
     pin,
   };
+}
+
+/**
+ * Returns the short form of a proof, which omits the seals. Its verifier needs a current trust file.
+ *
+ * @throws {Refused} if the file is not a proof
+ */
+export function shorten(file: Uint8Array): Uint8Array {
+  const whole = readFile(file);
+  const reader = new Reader(whole, "the bundle", "malformed");
+  const [, start] = reader.encoded(() => reader.array(3, 4));
+  const [, seals] = reader.encoded(() => reader.list(() => readSeal(reader)));
+  const body = concat([start, encode([]), whole.subarray(start.length + seals.length)]);
+  return encode([FORMAT, body, tagged("precinto/proof", body)]);
 }
 
 /** The version, among those that are listed, that fields are of. */
@@ -141,35 +150,8 @@ function readBundle(reader: Reader): Bundle {
   return { seals, head, claims, disclosure };
 }
 
-function readSeal(reader: Reader): Seal {
-  reader.array(3);
-  const head = readHead(reader);
-  const [next, encoded] = reader.encoded(() => readSignerSet(reader));
-  return { head, next, encoded, proof: readPath(reader) };
-}
-
 /** The order of claims: transactions by index, then listings by prefix, none within another. */
 function isBefore(a: Claim, b: Claim): boolean {
   if ("outcome" in a) return !("outcome" in b) || a.index < b.index;
   return !("outcome" in b) && compare(a.prefix, b.prefix) < 0 && !startsWith(b.prefix, a.prefix);
-}
-
-/** Follows the changes of the signer set from the trusted one; gives the one in force at the end. */
-function checkSeals(seals: Seal[], trust: Trust): SignerSet {
-  const { pin } = trust;
-  const isPinned = (set: SignerSet): boolean =>
-    pin !== null && set.version === pin.version && equal(signerSetHash(set), pin.signers);
-  let signers = trust.signers;
-  let pinned = pin === null || isPinned(signers);
-  for (const { head, next, encoded, proof } of seals) {
-    checkHead(head, signers, trust);
-    const proven =
-      next.version === signers.version + 1n &&
-      isValue(proof, NEXT_SIGNER_SET, encoded, head.block.stateRoot);
-    if (!proven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
-    signers = next;
-    pinned ||= isPinned(signers);
-  }
-  if (!pinned) throw new Refused("outdated", `the bundle lacks the pinned signer set ${pin?.version}`);
-  return signers;
 }

@@ -213,13 +213,18 @@ export type Scalar = string | number | boolean | null | readonly [] | Record<str
 /** An integer as a `number` must be one that it carries exactly. */
 export type Encodable = Scalar | bigint | Uint8Array | readonly Encodable[];
 
+/** Encodes an array of items that are already encoded. */
+export function arrayOf(items: Uint8Array[]): Uint8Array {
+  return concat([head(ARRAY, items.length), ...items]);
+}
+
 export function encode(value: Encodable): Uint8Array {
   if (value === null) return Uint8Array.of(NULL);
   if (typeof value === "boolean") return Uint8Array.of(value ? TRUE : FALSE);
   if (typeof value === "number") return encode(BigInt(value));
   if (typeof value === "bigint") return value < 0n ? head(NEGATIVE, -1n - value) : head(UNSIGNED, value);
   if (value instanceof Uint8Array) return concat([head(BYTES, value.length), value]);
-  if (Array.isArray(value)) return concat([head(ARRAY, value.length), ...value.map(encode)]);
+  if (Array.isArray(value)) return arrayOf(value.map(encode));
   if (typeof value !== "string") return Uint8Array.of(EMPTY_MAP);
   const bytes = utf8(value);
   return concat([head(TEXT, bytes.length), bytes]);

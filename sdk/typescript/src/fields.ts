@@ -51,6 +51,20 @@ export class Fields {
     return fromHex(this.#fields[name], 32) ?? this.#fail(name, "64 hexadecimal digits are expected");
   }
 
+  base64(name: string): Uint8Array {
+    const text = this.text(name);
+    try {
+      return Uint8Array.from(atob(text), (it) => it.charCodeAt(0));
+    } catch {
+      return this.#fail(name, "base64 is expected");
+    }
+  }
+
+  /** A list of objects, each with no other fields than `known`. */
+  objects(name: string, known: readonly string[]): Fields[] {
+    return this.list(name).map((it, at) => new Fields(it, `${this.#where}${name}[${at}].`, known));
+  }
+
   list(name: string): unknown[] {
     const value = this.#fields[name];
     return Array.isArray(value) ? value : this.#fail(name, "a list is expected");

@@ -5,7 +5,7 @@ import { isSigned } from "./ed25519.js";
 import { type BlockLeaf, readBlockLeaf } from "./leaves.js";
 import { rootFromPath } from "./log.js";
 import { Refused } from "./refused.js";
-import { majority, type Signer, signerName, type SignerSet, signerSetHash } from "./signers.js";
+import { type Signer, signerName, type SignerSet, signerSetHash } from "./signers.js";
 import type { Trust } from "./trust.js";
 
 /** The latest time that can be signed, in seconds. */
@@ -46,16 +46,21 @@ export function cosignedText({ channel, epoch, size, root }: Checkpoint, timeS: 
   return `cosignature/v1\ntime ${timeS}\nprecinto/${toHex(channel)}/${epoch}\n${size}\n${toBase64(root)}\n`;
 }
 
-/** Checks that enough members of `signers`, the set in force, signed the log that ends with the head's block. */
-export function checkHead(
-  head: Head,
-  signers: SignerSet,
-  { channel, members }: Trust,
-): { root: Uint8Array; signedBy: Cosigner[] } {
-  const { block, size } = head;
+export function checkChannel({ block }: Head, { channel }: Trust): void {
   if (!equal(block.channel, channel)) {
     throw new Refused("other-network", `the bundle belongs to the network ${toHex(block.channel)}`);
   }
+}
+
+/** Checks that `wanted` members of `signers`, the set in force, signed the log that ends with the head's block. */
+export function checkHead(
+  head: Head,
+  signers: SignerSet,
+  trust: Trust,
+  wanted: number,
+): { root: Uint8Array; signedBy: Cosigner[] } {
+  const { block, size } = head;
+  checkChannel(head, trust);
   if (block.signerSetVersion !== signers.version || !equal(block.signerSetHash, signerSetHash(signers))) {
     const named = `block ${block.height} names signer set ${block.signerSetVersion}`;
     throw new Refused("signatures", `${named}, which differs from the set in force (${signers.version})`);
@@ -64,8 +69,9 @@ export function checkHead(
   if (root === null) throw new Refused("unproven", `block ${block.height} is not the last leaf of the log`);
 
   // First who signed, which bounds how many signatures there are to verify.
-  const signedBy = cosigners(head, signers, Math.max(1, members ?? majority(signers)));
-  const checkpoint = { channel, epoch: block.epoch, size, root };
+  const signedBy = cosigners(head, signers);
+  requireMembers(head, wanted);
+  const checkpoint = { channel: trust.channel, epoch: block.epoch, size, root };
   head.cosignatures.forEach(({ node, timeS, signature }, at) => {
     const { key, member } = signedBy[at] as Signer;
     if (!isSigned(utf8(cosignedText(checkpoint, timeS)), signature, key)) {
@@ -75,8 +81,8 @@ export function checkHead(
   return { root, signedBy: signedBy.map(({ node, member }) => ({ node, member })) };
 }
 
-/** Whose signatures a head has: in order, of different members, and as many as are wanted. */
-function cosigners({ block, cosignatures }: Head, { signers }: SignerSet, wanted: number): Signer[] {
+/** Whose signatures a head has: in order, and of different members. */
+function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
   const refuse = (problem: string): never => {
     throw new Refused("signatures", problem);
   };
@@ -87,11 +93,15 @@ function cosigners({ block, cosignatures }: Head, { signers }: SignerSet, wanted
   });
   const members = new Set(found.map(({ member }) => member));
   if (members.size < found.length) refuse("two signatures are from the same member");
-  // Not `<`: if what is wanted is no number, it is not met.
-  if (!(found.length >= wanted)) {
-    refuse(
-      `${found.length} members signed block ${block.height}; ${wanted} are required, also when the signer set changes`,
-    );
-  }
   return found;
+}
+
+/** Refuses a head with fewer signatures. `checkHead` ensures that they are valid, and of different members. */
+export function requireMembers({ block, cosignatures: { length } }: Head, wanted: number): void {
+  // Not `<`: if what is wanted is no number, it is not met.
+  if (length >= wanted) return;
+  throw new Refused(
+    "signatures",
+    `${length} members signed block ${block.height}; ${wanted} are required, also when the signer set changes`,
+  );
 }

@@ -13,9 +13,10 @@ export {
   benefits,
   type Eligibility,
 } from "./benefit.js";
-export { type Disclosed, type Proven, verify } from "./bundle.js";
+export { type Disclosed, type Proven, shorten, verify } from "./bundle.js";
 export { toHex } from "./bytes.js";
 export type { Scalar } from "./cbor.js";
+export { newestSigners, type Replacement } from "./chain.js";
 export {
   commitmentOf,
   type Disclosure,
@@ -32,6 +33,7 @@ export {
   listedVersions,
   verifyExported,
 } from "./exported.js";
+export type { FormerMember, IssuerStanding, Removal } from "./former.js";
 export type { Cosigner } from "./head.js";
 export {
   documentAt,
@@ -45,8 +47,8 @@ export type { Role } from "./leaves.js";
 export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
 export { fromQrText, toQrText } from "./qr.js";
-export { type Reason, Refused } from "./refused.js";
+export { NeedsSeals, type Reason, Refused } from "./refused.js";
 export { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";
 export { type TableHistory, type TableVersion, versionInForce } from "./tables.js";
 export type { ProvenTransaction } from "./transaction.js";
-export { type Pin, readTrust, type Trust } from "./trust.js";
+export { type Pin, readTrust, type Trust, trustFingerprint } from "./trust.js";

@@ -1,6 +1,7 @@
 /** Contract documents: certificates, carnets and titles that members issue, identified by their files. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
+import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
@@ -38,9 +39,11 @@ export interface IssuedDocument {
   reason: (typeof REASONS)[number] | null;
   replaces: string | null;
   replacedBy: string | null;
+  /** Set if the issuer has left the network, or may have. */
+  issuerLeft?: Removal;
 }
 
-export type DocumentStanding = IssuedDocument["status"] | "not-yet-valid" | "expired";
+export type DocumentStanding = IssuedDocument["status"] | "not-yet-valid" | "expired" | IssuerStanding;
 
 /** All documents, or the one with `digest`. An empty `found` proves that no member issued that file. */
 export interface Documents {
@@ -50,10 +53,12 @@ export interface Documents {
 
 /** Returns the status of a document at a time after its last change, or at the time passed to `documentAt`. */
 export function documentStanding(document: IssuedDocument, timeMs: bigint): DocumentStanding {
-  const { status, validFrom, validUntil } = document;
+  const { status, validFrom, validUntil, issuerLeft } = document;
   if (status !== "valid") return status;
-  if (timeMs < BigInt(validFrom) * DAY_MS) return "not-yet-valid";
-  return validUntil !== null && timeMs >= BigInt(validUntil + 1) * DAY_MS ? "expired" : "valid";
+  if (validUntil !== null && timeMs >= BigInt(validUntil + 1) * DAY_MS) return "expired";
+  if (issuerLeft === "unproven") return "issuer-unproven";
+  if (hasLeft(issuerLeft, timeMs)) return "issuer-left";
+  return timeMs < BigInt(validFrom) * DAY_MS ? "not-yet-valid" : "valid";
 }
 
 /**
@@ -69,8 +74,10 @@ export function documentAt(
   knownMs: bigint,
 ): IssuedDocument | null {
   const known = history.filter((it) => it.timeMs <= knownMs);
+  const issuerLeft = history[0]?.issuerLeft;
+  const removal = issuerLeft === "unproven" || hasLeft(issuerLeft, knownMs) ? { issuerLeft } : {};
   const read = (entry?: LogEntry): IssuedDocument | null =>
-    entry ? decode(entry.payload, "a document's history", readChange) : null;
+    entry ? { ...decode(entry.payload, "a document's history", readChange), ...removal } : null;
   const last = read(known.at(-1));
   if (last?.reason === "error" || last?.reason === "fraud") return last;
   return read(known.filter((it) => it.timeMs <= effectiveMs).at(-1) ?? known[0]);

@@ -3,6 +3,7 @@ import { type Authorizations, authorizations } from "./aeo.js";
 import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
 import type { Reader } from "./cbor.js";
+import { type FormerMember, formerMember, type Removal } from "./former.js";
 import { type Documents, documents } from "./issued.js";
 import { rootOf } from "./log.js";
 import { type Movements, movements } from "./movements.js";
@@ -44,6 +45,8 @@ export interface ProvenListing {
   movements: Movements | null;
   /** The versions of one reference table; null if the listing is of something else, or in an unknown format. */
   table: TableHistory | null;
+  /** Whether and when one member was removed; null if the listing is of something else. */
+  formerMember: FormerMember | null;
 }
 
 /** A key of the state with its plain value, or with the entries of its record log. */
@@ -60,6 +63,8 @@ export interface LogEntry {
   transaction: string;
   member: string;
   payload: Uint8Array;
+  /** On the first entry of a document's history: the document's `issuerLeft`, for `documentAt`. */
+  issuerLeft?: Removal;
 }
 
 export interface ListingClaim {
@@ -138,6 +143,7 @@ export function checkListing(
     records,
     authorizations: aeo === undefined ? null : authorizations(aeo, prefix, records),
     arrangement: arrangement(aeo, prefix, records),
+    formerMember: formerMember(prefix, records),
     aliases: aliases(aeo, prefix, records),
     versions: versions(contracts, prefix, records),
     documents: unlessRefused(() => documents(contracts.get("documents"), prefix, records)),

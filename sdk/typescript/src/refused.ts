@@ -6,7 +6,7 @@
  * - `trust`: what the bundle is to be checked against cannot be used
  * - `other-network`: it is about another network than the trusted one
  * - `signatures`: those who would have to sign it did not
- * - `outdated`: it is older than what the verifier already knows (see `Pin`)
+ * - `outdated`: it is older than what the verifier already knows, or contradicts that (see `Pin`)
  * - `unproven`: what it claims does not follow from what was signed
  */
 export type Reason =
@@ -20,6 +20,21 @@ export class Refused extends Error {
   constructor(reason: Reason, message: string) {
     super(message);
     this.reason = reason;
+  }
+}
+
+/** The refusal of a short proof whose signer set the trust file does not reach. The proof may be genuine. */
+export class NeedsSeals extends Refused {
+  constructor(
+    /** Version of the signer set that the proof names. */
+    readonly needed: bigint,
+    known: number,
+  ) {
+    super(
+      "signatures",
+      `this short proof needs signer set ${needed}, but the trust file ends with set ${known}; ` +
+        "get a current trust file from a member (precinto trust --to FILE, or the explorer)",
+    );
   }
 }
 

@@ -2,6 +2,9 @@
 import { compare, concat, equal, startsWith, tagged, uint, utf8 } from "./bytes.js";
 import type { Reader } from "./cbor.js";
 
+/** Id of the contract whose state is the registry. */
+export const GOVERNANCE = 1;
+
 const LONGEST_KEY = 128;
 
 /** What a key has: a plain value or a record log, and its digest. */

@@ -1,12 +1,13 @@
 /** What a verifier trusts before it sees a bundle: from a trust file, or from the network's genesis. */
-import { tagged } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { compare, tagged, toHex, utf8 } from "./bytes.js";
+import { arrayOf, decode, encode, type Reader } from "./cbor.js";
 import { Fields } from "./fields.js";
 import { Refused } from "./refused.js";
-import { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";
+import { FIRST_ROOT_SIGNER, type Signer, type SignerSet, signerSetHash } from "./signers.js";
 
 /** The first byte of a genesis, an array of 8; no text begins with it. */
 const GENESIS = 0x88;
+const NEWEST_PROTOCOL = 3;
 
 export interface Trust {
   /** The genesis hash, which names the network. */
@@ -18,6 +19,10 @@ export interface Trust {
   /** Contract ids by name. A genesis lacks those that members installed later; a node's trust file has them. */
   contracts: ReadonlyMap<string, number>;
   pin: Pin | null;
+  /** The encoded changes of the signer set, each with the block in which it took effect. Short proofs need them. */
+  seals?: readonly { seal: Uint8Array; height: bigint; timeMs: bigint }[];
+  /** Earlier states of the pinned log, whose proofs the pin does not refuse. */
+  linked?: readonly { size: bigint; root: Uint8Array }[];
 }
 
 /**
@@ -42,6 +47,16 @@ export function readTrust(file: Uint8Array): Trust {
     : fromJson(new TextDecoder().decode(file));
 }
 
+/** Returns the hash, in hex, to compare with that of a second member's current trust file. */
+export function trustFingerprint({ channel, signers, members, seals = [], contracts }: Trust): string {
+  const content = arrayOf([
+    ...[channel, signerSetHash(signers), members].map(encode),
+    arrayOf(seals.map((it) => arrayOf([it.seal, encode(it.height), encode(it.timeMs)]))),
+    encode([...contracts].sort(([a], [b]) => compare(utf8(a), utf8(b)))),
+  ]);
+  return toHex(tagged("precinto/trust", content));
+}
+
 function fromJson(text: string): Trust {
   const file = new Fields(parse(text), "", [
     "channel",
@@ -50,11 +65,12 @@ function fromJson(text: string): Trust {
     "members",
     "contracts",
     "pin",
+    "seals",
+    "linked",
   ]);
-  const signers = file.list("signers").map((it, at): Signer => {
-    const signer = new Fields(it, `signers[${at}].`, ["node", "member", "key"]);
-    return { node: signer.number("node"), member: signer.text("member"), key: signer.hash("key") };
-  });
+  const signers = file
+    .objects("signers", ["node", "member", "key"])
+    .map((it) => ({ node: it.number("node"), member: it.text("member"), key: it.hash("key") }));
   const contracts = file.has("contracts") ? file.fields("contracts") : null;
   const pin = file.has("pin") ? file.fields("pin", ["version", "signers", "size", "root"]) : null;
   return {
@@ -72,6 +88,18 @@ function fromJson(text: string): Trust {
       size: pin.number("size"),
       root: pin.has("root") ? pin.hash("root") : null,
     },
+    ...(file.has("seals") && {
+      seals: file.objects("seals", ["seal", "height", "time_ms"]).map((it) => ({
+        seal: it.base64("seal"),
+        height: it.number("height"),
+        timeMs: it.number("time_ms"),
+      })),
+    }),
+    ...(file.has("linked") && {
+      linked: file
+        .objects("linked", ["size", "root"])
+        .map((it) => ({ size: it.number("size"), root: it.hash("root") })),
+    }),
   };
 }
 
@@ -90,7 +118,7 @@ function parse(json: string): unknown {
 function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
   reader.array(8);
   const version = reader.number();
-  if (version !== 1 && version !== 2) {
+  if (version < 1 || version > NEWEST_PROTOCOL) {
     throw new Refused("trust", `the genesis has protocol version ${version}, which needs a newer verifier`);
   }
   reader.text(); // name

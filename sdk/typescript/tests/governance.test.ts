@@ -21,7 +21,7 @@ test("a genesis of version 2 gives the trust file, with root keys", () => {
 test("a genesis of an unknown version is refused", () => {
   assert.throws(() => genesis("genesis_of_unknown_version"), {
     reason: "trust",
-    message: /protocol version 3/,
+    message: /protocol version .* needs a newer verifier/,
   });
 });
 

@@ -41,11 +41,12 @@ test("a trust file says what is wrong with it", () => {
     [{ signers: {} }, "signers: a list is expected"],
     [{ signers: [signer, { ...signer, key: 5 }] }, "signers[1].key: 64 hexadecimal digits are expected"],
     [{ signers: [{ ...signer, node: 2 ** 60 }] }, "signers[0].node: a non-negative integer is expected"],
+    [{ seals: [{ seal: "?", height: 1, time_ms: 1 }] }, "seals[0].seal: base64 is expected"],
     [{ members: -1 }, "members: a non-negative integer is expected"],
     [{ contracts: { aeo: "2" } }, "contracts.aeo: a non-negative integer is expected"],
     [
       { member: 4 },
-      "member: unknown field; the valid fields are channel, attest_members, signers, members, contracts, pin",
+      "member: unknown field; the valid fields are channel, attest_members, signers, members, contracts, pin, seals, linked",
     ],
   ];
   for (const [changes, message] of mistakes) assert.throws(read(changes), { reason: "trust", message });

@@ -88,9 +88,11 @@ class Aeo:
         query = _as_of(effective, known, consistency)
         return read(Found, self._transport.get(*_OPERATORS, scheme, identifier, query=query))
 
-    def prove(self, scheme: str, identifier: str) -> bytes:
+    def prove(self, scheme: str, identifier: str, *, short: bool = False) -> bytes:
         """A proof bundle of all that an identifier leads to, perhaps nothing: see `precinto.verify`."""
-        return self._transport.get_bytes(*_OPERATORS, scheme, identifier, query={"proof": "bundle"})
+        return self._transport.get_bytes(
+            *_OPERATORS, scheme, identifier, query={"proof": "short" if short else "bundle"}
+        )
 
     def number(
         self,

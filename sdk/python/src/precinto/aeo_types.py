@@ -84,6 +84,10 @@ class Standing(StrEnum):
     REVOKED = "revoked"
     WITHDRAWN = "withdrawn"
     ANNULLED = "annulled"
+    ISSUER_LEFT = "issuer-left"
+    """Not in force, because the issuer was removed from the network."""
+    ISSUER_UNPROVEN = "issuer-unproven"
+    """Only offline: the proof does not show that the issuer is still a member."""
 
 
 class Action(StrEnum):
@@ -169,6 +173,8 @@ class StandingAuthorization(Authorization):
     """Since when it stood so."""
     terms_since: datetime
     """Since when its terms were what they were."""
+    issuer_left: datetime | None = None
+    """When the issuer was removed from the network."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -303,6 +309,10 @@ class Benefit(AsOf):
     """Since when that has been so, where that is known."""
     authorization: StandingAuthorization | None
     """The one that decided, if any."""
+    issuer_left: datetime | None = None
+    """When the issuer was removed from the network."""
+    party_left: datetime | None = None
+    """When the member that would grant the benefit was removed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -400,6 +410,14 @@ class Departure:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class FormerParty:
+    """A party that was removed from the network."""
+
+    member: str
+    removed: datetime
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Mra(MraTerms):
     """A mutual recognition arrangement with all that happened to it."""
 
@@ -407,3 +425,4 @@ class Mra(MraTerms):
     """Who proposed it, and by that accepted it."""
     acceptances: tuple[Acceptance, ...]
     departures: tuple[Departure, ...]
+    former_parties: tuple[FormerParty, ...] = ()

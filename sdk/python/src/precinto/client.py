@@ -117,6 +117,10 @@ class Client:
         """The active contracts."""
         return read(Contracts, self._transport.get("v1", "contracts"))
 
+    def trust_file(self) -> bytes:
+        """The current trust file, for `precinto.verify.Trust.from_json`."""
+        return self._transport.get_bytes("v1", "trust", query={"seals": "true"})
+
     # --- Queries and transactions -------------------------------------------------------------------
 
     def evaluate(
@@ -184,12 +188,15 @@ class Client:
         """What the node knows of a transaction; one it has never seen has the status `unknown`."""
         return read(Transaction, self._transport.get("v1", "transactions", id))
 
-    def prove(self, id: str) -> bytes:
+    def prove(self, id: str, *, short: bool = False) -> bytes:
         """A proof bundle of what became of a transaction: see `precinto.verify`.
 
         `not-attested` if too few members have signed a history with it yet: `wait` for that.
+        A `short` proof omits the seals, so its verifier needs the current trust file.
         """
-        return self._transport.get_bytes("v1", "transactions", id, query={"proof": "bundle"})
+        return self._transport.get_bytes(
+            "v1", "transactions", id, query={"proof": "short" if short else "bundle"}
+        )
 
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
         """The same, once its status is final (and it is `attested`) or `timeout` seconds have passed."""

@@ -47,6 +47,8 @@ class DocumentStanding(StrEnum):
     REPLACED = "replaced"
     SURRENDERED = "surrendered"
     """Its holder gave the title up to the issuer, as when goods are delivered."""
+    ISSUER_LEFT = "issuer-left"
+    """Not in force, because the issuer was removed from the network."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -125,6 +127,8 @@ class Document:
     """All movements under an ATA carnet; only `Documents.verify` returns them."""
     later_status: DocumentStanding | None = None
     """Revoked, replaced or surrendered, if that happened after the requested time."""
+    issuer_left: datetime | None = None
+    """When the issuer was removed from the network."""
 
     @property
     def in_force(self) -> bool:
@@ -199,10 +203,10 @@ class Documents:
                 return
             query["cursor"] = page["next"]
 
-    def prove(self, document: Path | bytes | str) -> bytes:
+    def prove(self, document: Path | bytes | str, *, short: bool = False) -> bytes:
         """A proof bundle of a document's whole history, perhaps none: see `precinto.verify`."""
         path = (*_DOCUMENTS, digest_of(document))
-        return self._transport.get_bytes(*path, query={"proof": "bundle"})
+        return self._transport.get_bytes(*path, query={"proof": "short" if short else "bundle"})
 
     def issue(
         self,

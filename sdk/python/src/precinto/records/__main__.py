@@ -17,7 +17,7 @@ from precinto.records.options import parse
 from precinto.records.progress import show_problems
 from precinto.records.tables import TableError
 from precinto.verify import ProofError, Trust
-from precinto.verify.report import epoch_lines
+from precinto.verify.report import epoch_lines, replacement_lines
 
 AGAIN = "Run the same import again: rows that are already filed stay unchanged."
 
@@ -56,7 +56,8 @@ def _verify(asked: Namespace) -> int:
         oldest = min(found.proofs, key=lambda it: it.time)
         signed = ", ".join(it.member for it in oldest.signed_by)
         print(f"Signed by {signed}, as of {oldest.time:%Y-%m-%d %H:%M:%S} UTC")
-    for line in (*epoch_lines(max((it.epoch for it in found.proofs), default=0)), *scope(found)):
+    epoch = max((it.epoch for it in found.proofs), default=0)
+    for line in (*epoch_lines(epoch), *replacement_lines(*found.proofs), *scope(found)):
         print(line)
     return 1 if found.problems else 0
 

@@ -10,25 +10,29 @@ of them finds the mistakes of the other. `python -m precinto.verify --help` is t
 
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import MAX_BYTES, Proof, verify
+from precinto.verify.chain import Replacement
 from precinto.verify.commitments import Disclosure, RecordType, commitment_of, verify_disclosure
 from precinto.verify.eligibility import BenefitQuestion, Eligibility, ProvenBenefit, benefits
 from precinto.verify.fields import RecordError
+from precinto.verify.former import Membership
 from precinto.verify.head import SignedBy
 from precinto.verify.listings import Listing
 from precinto.verify.notarized import Disclosed, RecordVersion
 from precinto.verify.reader import ProofError
 from precinto.verify.records import LogEntry, Record
 from precinto.verify.transactions import ProvenTransaction
-from precinto.verify.trust import Pin, Signatory, Trust
+from precinto.verify.trust import Checkpoint, Pin, Signatory, Trust, TrustedSeal
 
 __all__ = [
     "MAX_BYTES",
     "BenefitQuestion",
+    "Checkpoint",
     "Disclosed",
     "Disclosure",
     "Eligibility",
     "Listing",
     "LogEntry",
+    "Membership",
     "Pin",
     "Proof",
     "ProofError",
@@ -39,9 +43,11 @@ __all__ = [
     "RecordError",
     "RecordType",
     "RecordVersion",
+    "Replacement",
     "Signatory",
     "SignedBy",
     "Trust",
+    "TrustedSeal",
     "benefits",
     "commitment_of",
     "verify",

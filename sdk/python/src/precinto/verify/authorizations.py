@@ -22,6 +22,7 @@ from precinto.aeo_types import (
 from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry
 
+_OPEN = (Standing.VALID, Standing.NOT_YET_VALID, Standing.SUSPENDED)
 _FINAL = (AeoStatus.REVOKED, AeoStatus.WITHDRAWN, AeoStatus.ANNULLED)
 
 
@@ -35,12 +36,17 @@ class ProvenAuthorization:
     number: str
     history: tuple[HistoryEntry, ...]
     """Oldest first."""
+    issuer_left: datetime | None = None
+    """When the member was removed from the network."""
+    issuer_unproven: bool = False
+    """Whether the bundle fails to show that the member is still in the network."""
 
     def standing(self, effective: datetime, known: datetime | None = None) -> StandingAuthorization | None:
         """How it stood at a time.
 
         With `known`, only what was recorded by then counts; `None` if nothing was.
         """
+        left = None if known and self.issuer_left and known < self.issuer_left else self.issuer_left
         known = known or self.history[-1].recorded
         grant, *changes = self.history
         if grant.recorded > known:
@@ -49,6 +55,10 @@ class ProvenAuthorization:
         status = [it for it in counting if it.action is not Action.AMEND][-1]
         terms = [it for it in counting if it.action in (Action.CERTIFY, Action.AMEND)][-1]
         standing, since = _standing(effective, grant, status, terms.authorization)
+        if standing in _OPEN and left and left <= effective:
+            standing, since = Standing.ISSUER_LEFT, left
+        elif standing in _OPEN and self.issuer_unproven:
+            standing = Standing.ISSUER_UNPROVEN
         stood = dataclasses.replace(
             terms.authorization, status=status.authorization.status, recorded=counting[-1].recorded
         )
@@ -58,6 +68,7 @@ class ProvenAuthorization:
             in_force=standing is Standing.VALID,
             since=since,
             terms_since=terms.effective,
+            issuer_left=left,
         )
 
 

@@ -2,25 +2,24 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import pairwise
 
 from precinto.signer import tagged
+from precinto.verify.chain import Replacement, read_signed_head
 from precinto.verify.commitments import read_disclosure
-from precinto.verify.head import Head, SignedBy, read_block_leaf, read_head
-from precinto.verify.listings import Listing, read_listing
+from precinto.verify.former import Membership
+from precinto.verify.head import Head, SignedBy, claimed_block
+from precinto.verify.listings import Listing, membership_of, read_listing
 from precinto.verify.notarized import Disclosed, versions
 from precinto.verify.reader import ProofError, Reader, read_all
-from precinto.verify.state import Leaf, look_up, read_proof, state_key
 from precinto.verify.transactions import ProvenTransaction, read_transaction
-from precinto.verify.trust import Pin, SignerSet, Trust, read_signer_set
+from precinto.verify.trust import Pin, Trust
 
 MAX_BYTES = 4 * 1024 * 1024
 
 _FORMAT = "precinto/proof/1"
-_GOVERNANCE = 1
-_NEXT_SIGNER_SET = state_key(_GOVERNANCE, b"next-signer-set")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,6 +46,10 @@ class Proof:
     listings: tuple[Listing, ...]
     disclosed: Disclosed | None
     """Fields of a private record that a listing vouches for."""
+    signers_replaced: Replacement | None = None
+    """Set if the trust file shows that the signers were replaced later: retired keys can backdate."""
+    membership: Membership | None = None
+    """The members that are proven to be present or removed. `verify` always sets this."""
 
 
 def verify(bundle: bytes, trust: Trust) -> Proof:
@@ -72,9 +75,7 @@ def claimed_time(bundle: bytes) -> datetime:
     reader = Reader(read_all(bundle, "bundle", _read_file), "body of the bundle")
     reader.array(3, 4)
     reader.skip(1)  # seals
-    reader.array(4)
-    reader.skip(2)  # the head's size and signatures
-    return read_block_leaf(reader).time
+    return claimed_block(reader).time
 
 
 def claimed_disclosure(bundle: bytes) -> bytes:
@@ -103,13 +104,12 @@ def _read_file(reader: Reader) -> bytes:
 
 def _read_body(reader: Reader, trust: Trust) -> Proof:
     fields = reader.array(3, 4)
-    in_force = [trust.signer_set]
-    reader.items(lambda it: in_force.append(_read_seal(it, in_force[-1], trust)))
-    head = read_head(reader, in_force[-1], trust)
-    _check_pin(trust.pin, in_force, head)
+    head, signers, replaced = read_signed_head(reader, trust)
     claims = reader.items(lambda it: _read_claim(it, head, trust))
     _check_order(claims)
     listings = tuple(it for it in claims if isinstance(it, Listing))
+    membership = membership_of(listings, signers)
+    listings = tuple(replace(it, membership=membership) for it in listings)
     return Proof(
         channel=head.block.channel.hex(),
         epoch=head.block.epoch,
@@ -118,9 +118,11 @@ def _read_body(reader: Reader, trust: Trust) -> Proof:
         signed_by=head.signed_by,
         size=head.size,
         root=head.root.hex(),
-        pin=Pin(in_force[-1].version, in_force[-1].hash, head.size, head.root),
+        pin=Pin(signers.version, signers.hash, head.size, head.root),
         transactions=tuple(it for it in claims if isinstance(it, ProvenTransaction)),
         listings=listings,
+        signers_replaced=replaced,
+        membership=membership,
         disclosed=_read_disclosed(reader, listings) if fields > 3 else None,  # noqa: PLR2004
     )
 
@@ -133,32 +135,6 @@ def _read_disclosed(reader: Reader, listings: tuple[Listing, ...]) -> Disclosed:
             if (version.commitment, version.schema) == (disclosure.commitment, disclosure.schema):
                 return Disclosed(version, disclosure)
     raise ProofError("the disclosed fields do not belong to any record in the bundle")
-
-
-def _read_seal(reader: Reader, signers: SignerSet, trust: Trust) -> SignerSet:
-    """The signer set that `signers` put in force after themselves."""
-    reader.array(3)
-    head = read_head(reader, signers, trust)
-    sealed = read_signer_set(reader)
-    if sealed.version != signers.version + 1:
-        raise ProofError(f"signer set {sealed.version} cannot follow {signers.version}")
-    found = look_up(head.block.state_root, _NEXT_SIGNER_SET, read_proof(reader))
-    if found != Leaf.of_value(_NEXT_SIGNER_SET, sealed.value):
-        raise ProofError(f"the state does not name signer set {sealed.version} as the next one")
-    return sealed
-
-
-def _check_pin(pin: Pin | None, in_force: list[SignerSet], head: Head) -> None:
-    if pin is None:
-        return
-    if (pin.version, pin.signers) not in [(it.version, it.hash) for it in in_force]:
-        raise ProofError(f"the bundle does not include the pinned signer set (version {pin.version})")
-    if head.size < pin.size:
-        raise ProofError(
-            f"the bundle is older than the pin: its log has {head.size} leaves, not {pin.size}"
-        )
-    if head.size == pin.size and pin.root not in (None, head.root):
-        raise ProofError("the bundle contradicts the pin: its log has the same size but a different root")
 
 
 def _read_claim(reader: Reader, head: Head, trust: Trust) -> ProvenTransaction | Listing:

@@ -7,10 +7,20 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, time, timedelta
 from itertools import product
 
-from precinto.aeo_types import AeoType, Alias, AliasMode, Mra, Role, Standing, StandingAuthorization
+from precinto.aeo_types import (
+    AeoType,
+    Alias,
+    AliasMode,
+    FormerParty,
+    Mra,
+    Role,
+    Standing,
+    StandingAuthorization,
+)
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import Proof
+from precinto.verify.former import Membership
 from precinto.verify.listings import Listing
 
 REASONS = {
@@ -98,13 +108,19 @@ def subject(listing: Listing, kind: bytes) -> bytes | None:
 def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
     """Returns the proof's arrangements by id, as known at a time; `None` for one that did not exist."""
     found: dict[str, Mra | None] = {}
+    removed = [it for it in proof.membership.removed.items() if it[1] <= known] if proof.membership else []
     for listing in proof.listings:
         if (name := subject(listing, b"m")) is not None:
             found[name.decode(errors="replace")] = None
             for mra in map(read_arrangement, listing.records):
                 if acceptances := tuple(it for it in mra.acceptances if it.accepted <= known):
                     departures = tuple(it for it in mra.departures if it.recorded <= known)
-                    found[mra.id] = replace(mra, acceptances=acceptances, departures=departures)
+                    former = tuple(
+                        FormerParty(member=it, removed=at) for it, at in removed if it in mra.parties
+                    )
+                    found[mra.id] = replace(
+                        mra, acceptances=acceptances, departures=departures, former_parties=former
+                    )
     return found
 
 
@@ -116,8 +132,7 @@ def benefits(
 ) -> tuple[ProvenBenefit, ...]:
     """Decides the question for each matching arrangement and identifier; empty if the proof has none.
 
-    `effective` defaults to `known`, and `known` to the time of the proof. A proof does not show whether
-    a party was removed from the network.
+    `effective` defaults to `known`, and `known` to the time of the proof.
     """
     asked, known = question or BenefitQuestion(), known or proof.time
     histories, aliases = {}, {}
@@ -127,7 +142,8 @@ def benefits(
         elif tag := subject(listing, b"i"):
             aliases[tag.hex()] = tuple(map(read_alias, listing.records))
     tags = list(aliases or histories) if asked.tag is None else [it for it in histories if it == asked.tag]
-    inputs = _Inputs(histories, aliases, asked, effective or known, known)
+    membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
+    inputs = _Inputs(histories, aliases, asked, effective or known, known, membership)
     matching = [it for it in arrangements(proof, known).items() if asked.mra in (None, it[0])]
     return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
 
@@ -139,16 +155,23 @@ class _Inputs:
     asked: BenefitQuestion
     effective: datetime
     known: datetime
+    membership: Membership
 
     def decide(self, name: str, mra: Mra | None, tag: str) -> ProvenBenefit:
         if mra is None:
             return ProvenBenefit(
                 mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
             )
-        results = tuple(self._results(mra, tag))
+        unproven = set(filter(self.membership.is_unproven, mra.parties))
+        found = list(self._results(mra, tag))
+        results = tuple(
+            it
+            for it in found
+            if _rank(it.reason) <= _rank("mra-ended") or not unproven & {it.party, it.issuer}
+        )
         reason = max((it.reason for it in results), key=_rank, default="unknown-operator")
         needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
-        complete = tag in self.aliases and needed <= self.histories.keys()
+        complete = tag in self.aliases and needed <= self.histories.keys() and len(results) == len(found)
         return ProvenBenefit(
             mra=name, tag=tag, due=reason == "due", reason=reason, complete=complete, results=results
         )
@@ -211,13 +234,16 @@ class _Inputs:
         ends = [it for it in left if it <= self.effective]
         if mra.valid_until and mra.valid_until < self.effective.astimezone(UTC).date():
             ends.append(datetime.combine(mra.valid_until + timedelta(days=1), time(), UTC))
+        until = min(self.effective, self.known)
+        removed = [it for member, it in self.membership.removed.items() if member in pair and it <= until]
         return _first(
             (party not in mra.parties, "member-not-party", None),
             (issuer not in mra.parties, "partner-not-party", None),
             (len(accepted) < len(pair), "mra-not-accepted", None),
             (self.effective < start, "mra-not-yet-in-force", None),
-            (bool(ends), "mra-ended", min(ends, default=None)),
+            (bool(ends), "mra-ended", min(ends + removed, default=None)),
             (any(gone <= it for gone in left for it in accepted), "mra-not-accepted", None),
+            (bool(removed), "mra-ended", min(removed, default=None)),
         )
 
 
@@ -232,7 +258,8 @@ def _judge(
         return "type-not-recognized", start
     if role not in mra.roles:
         return "role-not-recognized", start
-    if stood is None:
+    # The result of an unproven issuer is omitted afterwards.
+    if stood is None or stood.standing is Standing.ISSUER_UNPROVEN:
         return "unknown-operator", None
     return _first(
         (stood.standing is Standing.NOT_YET_VALID, "not-yet-valid", None),

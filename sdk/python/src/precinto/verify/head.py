@@ -31,6 +31,11 @@ class BlockLeaf:
     signer_set: tuple[int, bytes]
     """Version and hash of the signer set in force."""
 
+    def check_channel(self, trust: Trust) -> None:
+        """Refuses a block of another channel."""
+        if self.channel != trust.channel:
+            raise ProofError(f"the bundle belongs to another channel, {self.channel.hex()}")
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SignedBy:
@@ -62,27 +67,36 @@ class Head:
 
 
 def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
-    """A head that enough members of the signer set in force have signed."""
+    """Reads a head whose signatures are all valid under this set; `require_members` counts them."""
     reader.array(4)
     size = reader.number()
     cosignatures = reader.items(_read_cosignature)
     block, encoded = reader.encoding(read_block_leaf)
     root = root_by_path(encoded, size - 1, size, reader.items(Reader.hash))
-    if block.channel != trust.channel:
-        raise ProofError(f"the bundle belongs to another channel, {block.channel.hex()}")
+    block.check_channel(trust)
     if block.signer_set != (signers.version, signers.hash):
         raise ProofError(
             f"block {block.height} does not name the known signer set of version {signers.version}"
         )
     note = checkpoint_note(block.channel, block.epoch, size, root)
     signed_by = _check_cosignatures(cosignatures, signers, note)
-    members, demanded = len(signed_by), max(1, signers.majority if trust.members is None else trust.members)
-    if members < demanded:
-        raise ProofError(
-            f"only {members} members signed block {block.height};"
-            f" {demanded} are required, also when the signer set changes"
-        )
     return Head(size, root, block, signed_by)
+
+
+def require_members(head: Head, required: int) -> None:
+    """Refuses a head that fewer members signed."""
+    if len(head.signed_by) < required:
+        raise ProofError(
+            f"only {len(head.signed_by)} members signed block {head.block.height};"
+            f" {required} are required, also when the signer set changes"
+        )
+
+
+def claimed_block(reader: Reader) -> BlockLeaf:
+    """Reads a head up to its block, and verifies nothing."""
+    reader.array(4)
+    reader.skip(2)  # size, signatures
+    return read_block_leaf(reader)
 
 
 def read_block_leaf(reader: Reader) -> BlockLeaf:

@@ -2,25 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from precinto.verify.authorizations import ProvenAuthorization, read_history
+from precinto.verify.former import Membership, removal_time
 from precinto.verify.head import Head
 from precinto.verify.notarized import FACTS, RecordVersion, versions
 from precinto.verify.reader import Reader
 from precinto.verify.records import Record, read_record
 from precinto.verify.state import (
+    GOVERNANCE,
     check_absence,
     check_listing,
     read_key,
     read_proof,
     read_step,
     split_key,
+    state_key,
 )
+from precinto.verify.trust import SignerSet
 
 _HISTORIES = b"h"
 _NEWEST = b"r"
+_FORMER = state_key(GOVERNANCE, b"former-member").hex()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,6 +39,15 @@ class Listing:
     components: tuple[bytes, ...]
     records: tuple[Record, ...]
     """In the order of their keys. Empty: there are none."""
+    membership: Membership | None = field(default=None, repr=False)
+    """That of the whole proof, on which the status of an authorization depends."""
+
+    @property
+    def former_member(self) -> str | None:
+        """The member whose removal this listing proves or, if empty, rules out."""
+        if self.prefix.startswith(_FORMER) and len(self.components[1:]) == 1:
+            return self.components[1].decode(errors="replace")
+        return None
 
     @property
     def authorizations(self) -> tuple[ProvenAuthorization, ...] | None:
@@ -45,7 +59,15 @@ class Listing:
         """
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
-        return tuple(read_history(it.value) for it in self.records if it.key[:1] == (_HISTORIES,))
+        found = tuple(read_history(it.value) for it in self.records if it.key[:1] == (_HISTORIES,))
+        if (known := self.membership) is None:
+            return found
+        return tuple(
+            replace(
+                it, issuer_left=known.removed.get(it.member), issuer_unproven=known.is_unproven(it.member)
+            )
+            for it in found
+        )
 
     @property
     def versions(self) -> tuple[RecordVersion, ...] | None:
@@ -53,6 +75,14 @@ class Listing:
         if self.contract not in FACTS or self.components[:1] not in ((_HISTORIES,), (_NEWEST,)):
             return None
         return tuple(version for record in self.records for version in versions(record, self.contract))
+
+
+def membership_of(listings: Sequence[Listing], signers: SignerSet) -> Membership:
+    """Returns what a bundle's listings and its head's signer set prove about the members."""
+    listed = {it.former_member: it.records for it in listings if it.former_member is not None}
+    removed = {member: removal_time(records[0]) for member, records in listed.items() if records}
+    present = {*listed, *(it.member for it in signers.signers)} - removed.keys()
+    return Membership(tuple(sorted(present)), removed)
 
 
 def read_listing(reader: Reader, head: Head, contracts: Mapping[str, int]) -> Listing:

@@ -165,10 +165,10 @@ class Reader:
                 items += self._argument(kind)
             elif kind in (_BYTES, _TEXT):
                 self._take(self._argument(kind))
-            elif kind == _UNSIGNED:
-                self._argument(kind)
+            elif self._peek() in _FALSE + _TRUE + _NULL:
+                self._take(1)
             else:
-                self.optional(Reader.truth)
+                self.number()
 
     def encoding(self, read: Callable[[Reader], T]) -> tuple[T, bytes]:
         """An item, and the bytes that it was read from."""

@@ -22,6 +22,7 @@ from precinto.verify.eligibility import (
     benefits,
     subject,
 )
+from precinto.verify.former import removal_time
 from precinto.verify.listings import Listing
 from precinto.verify.notarized import Disclosed, RecordVersion
 from precinto.verify.reader import ProofError
@@ -39,6 +40,14 @@ def epoch_lines(epoch: int) -> Iterator[str]:
     if epoch > 0:
         yield f"Epoch {epoch}: the members recovered this channel after a loss of nodes."
         yield "Transactions acknowledged just before a recovery may be missing."
+
+
+def replacement_lines(*proofs: Proof) -> Iterator[str]:
+    """Yields the notice for people that the signers of a proof were replaced, if they were."""
+    if ends := [it.signers_replaced for it in proofs if it.signers_replaced]:
+        first = min(ends, key=lambda it: it.height)
+        yield f"The signers were replaced at {_time(first.time)}, in block {first.height}."
+        yield "Retired keys could backdate a proof; request a new proof for the current state."
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +83,8 @@ class Report:
             write(it) | {"authorizations": self._authorizations(it), "versions": write(it.versions)}
             for it in self.proof.listings
         ]
+        for it in listings:
+            del it["membership"]  # stated once, for the proof
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
         decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
         return {"verified": True, **write(self.proof), **times, "listings": listings, **decided}
@@ -98,6 +109,7 @@ class Report:
         for by in proof.signed_by:
             yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"
         yield from epoch_lines(proof.epoch)
+        yield from replacement_lines(proof)
         yield ""
         yield "Proven:"
         for transaction in proof.transactions:
@@ -126,10 +138,12 @@ class Report:
             yield "  that the record is valid under its schema, and what its other fields contain"
         if any(it.authorizations is not None for it in proof.listings):
             yield "  which company an operator tag identifies, and whether that company has other tags"
-        if self.benefits:
-            yield "  that no party was removed from the network"
+        named = {it.member for listing in proof.listings for it in listing.authorizations or ()}
+        named.update(*(it.parties for it in arrangements(proof, self.known).values() if it))
+        for member in sorted(it for it in named if proof.membership and proof.membership.is_unproven(it)):
+            yield f"  that {member} is still a member of the network; request a new proof"
         if not all(it.complete for it in self.benefits):
-            yield "  that no alias leads to another authorization, which may be eligible"
+            yield "  that no alias leads to another authorization, and that no omitted result is eligible"
 
     def _alias_lines(self, listing: Listing) -> Iterator[str]:
         yield f"  all aliases of {listing.components[1].hex()}: {len(listing.records) or 'none'}"
@@ -139,6 +153,10 @@ class Report:
                 yield f"    {alias.member} ({it.mode}): {alias.operator} from {_time(it.start)}{until}"
 
     def _listing_lines(self, listing: Listing) -> Iterator[str]:
+        if (member := listing.former_member) is not None:
+            left = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
+            yield f"  {member} {left[0] if left else 'was not removed from the network'}"
+            return
         authorizations, versions = listing.authorizations, listing.versions
         if versions:
             yield from (line for it in versions for line in _version_lines(it))

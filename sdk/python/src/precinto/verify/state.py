@@ -10,6 +10,8 @@ from precinto.signer import tagged
 from precinto.verify.log import root_of
 from precinto.verify.reader import MAX_U16, ProofError, Reader
 
+GOVERNANCE = 1
+"""Id of the contract whose state is the registry."""
 MAX_KEY_BYTES = 128
 PLAIN, RECORD_LOG = 0, 1
 """Kinds of entries."""

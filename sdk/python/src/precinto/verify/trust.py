@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+from base64 import b64decode
 from dataclasses import dataclass, field, fields
+from datetime import datetime
 
-from precinto.cbor import encode
-from precinto.decode import read, write
+from precinto.cbor import decode, encode
+from precinto.decode import read, to_ms, write
 from precinto.errors import PrecintoError
 from precinto.signer import tagged
 from precinto.verify.ed25519 import check_key
@@ -15,7 +17,7 @@ from precinto.verify.reader import ProofError, Reader, read_all
 FIRST_ROOT_SIGNER = 2**48
 """Signers with this number or a higher one are members' root keys, not nodes."""
 
-_VERSIONS = (1, 2)
+_VERSIONS = (1, 2, 3)
 """The protocol versions that a genesis may have."""
 
 
@@ -73,6 +75,32 @@ class Pin:
     """Its root; trust files of before do not have it."""
 
 
+@dataclass(frozen=True, slots=True)
+class TrustedSeal:
+    """A change of the signer set, and the block with which the change took effect."""
+
+    seal: str
+    """CBOR in base64."""
+    height: int
+    time: datetime
+
+    def __post_init__(self) -> None:
+        read_all(self.encoded, "seal of the trust file", lambda it: it.skip(1))
+
+    @property
+    def encoded(self) -> bytes:
+        """The seal's CBOR."""
+        return b64decode(self.seal, validate=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Checkpoint:
+    """The size and root of a log."""
+
+    size: int
+    root: bytes
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Trust:
     """What one must know from elsewhere to believe a bundle; its fields are those of a trust file."""
@@ -90,6 +118,10 @@ class Trust:
     A genesis lacks the contracts that members installed later; a node's trust file has them.
     """
     pin: Pin | None = None
+    seals: tuple[TrustedSeal, ...] | None = None
+    """The changes of the signer set, which short proofs omit. Only a current trust file has them."""
+    linked: tuple[Checkpoint, ...] | None = None
+    """Earlier states of the pinned log, whose proofs the pin does not refuse."""
 
     @classmethod
     def from_genesis(cls, encoded: bytes) -> Trust:
@@ -123,9 +155,22 @@ class Trust:
         """The set that is in force from the beginning of the channel."""
         return SignerSet(1, self.attest_members, self.signers)
 
+    @property
+    def fingerprint(self) -> str:
+        """The hash to compare with that of a second member's current trust file."""
+        seals = [[decode(it.encoded), it.height, to_ms(it.time)] for it in self.seals or ()]
+        contracts = [list(it) for it in sorted(self.contracts.items())]
+        content = [self.channel, self.signer_set.hash, self.members, seals, contracts]
+        return tagged("precinto/trust", encode(content)).hex()
+
     def to_json(self) -> str:
         """Writes a trust file."""
-        return json.dumps(write(self), indent=2) + "\n"
+        # Earlier verifiers refuse these fields, even if they are null.
+        absent = [name for name in ("seals", "linked") if getattr(self, name) is None]
+        return (
+            json.dumps({name: it for name, it in write(self).items() if name not in absent}, indent=2)
+            + "\n"
+        )
 
 
 def signer_name(number: int) -> str:

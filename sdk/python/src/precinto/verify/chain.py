@@ -1,0 +1,112 @@
+"""The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from precinto.verify.head import Head, claimed_block, read_head, require_members
+from precinto.verify.reader import ProofError, Reader, read_all
+from precinto.verify.state import GOVERNANCE, Leaf, look_up, read_proof, state_key
+from precinto.verify.trust import Checkpoint, SignerSet, Trust, read_signer_set
+
+_NEXT_SIGNER_SET = state_key(GOVERNANCE, b"next-signer-set")
+_LINK_HINT = "`precinto trust --link` can link an older proof to the pin"
+
+
+@dataclass(frozen=True, slots=True)
+class Replacement:
+    """The block with which a seal replaced a signer set."""
+
+    height: int
+    time: datetime
+
+
+def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Replacement | None]:
+    """Reads a bundle's seals and head. Returns the head, the set that signed it, and that set's end."""
+    carried, encoded = reader.items(_item), _item(reader)
+    block = claimed_block(Reader(encoded, "head"))
+    block.check_channel(trust)
+    sets, seals = _follow(_merge(carried, trust), trust)
+    version = len(carried) + 1 if carried else max(1, block.signer_set[0])
+    if version > len(sets):
+        raise ProofError(
+            f"this short proof needs signer set {version}, but the trust file ends with set {len(sets)};"
+            " get a current trust file from a member (`precinto trust --to FILE`, or the explorer)"
+        )
+    *earlier, signers = sets[:version]
+    for before, seal in zip(earlier, seals, strict=False):
+        require_members(seal, _required(before, trust))
+    head = read_all(encoded, "head", lambda it: read_head(it, signers, trust))
+    require_members(head, _required(signers, trust))
+    end = next((Replacement(it.height, it.time) for it in (trust.seals or ())[version - 1 :]), None)
+    if end and (block.height >= end.height or block.time >= end.time):
+        raise ProofError(
+            f"signer set {version} was replaced in block {end.height},"
+            " and cannot sign for that or a later height or time"
+        )
+    if any(it.block.epoch > block.epoch and it.size <= head.size for it in seals):
+        raise ProofError(f"a recovery abandoned this part of the log of epoch {block.epoch}")
+    _check_pin(trust, sets[:version], head)
+    return head, signers, end
+
+
+def _item(reader: Reader) -> bytes:
+    return reader.encoding(lambda it: it.skip(1))[1]
+
+
+def _required(signers: SignerSet, trust: Trust) -> int:
+    return max(1, signers.majority if trust.members is None else trust.members)
+
+
+def _merge(carried: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
+    """Returns the trust file's seals or the bundle's, whichever list is longer."""
+    trusted = [it.encoded for it in trust.seals or ()]
+    for version, (ours, theirs) in enumerate(zip(trusted, carried, strict=False), 2):
+        if ours != theirs:
+            raise ProofError(
+                f"the seal of signer set {version} differs from the trust file's;"
+                " after a recovery, get a current trust file"
+            )
+    return carried if len(carried) > len(trusted) else trusted
+
+
+def _follow(seals: Sequence[bytes], trust: Trust) -> tuple[list[SignerSet], list[Head]]:
+    """Verifies the seals in order. Returns all sets from the genesis on, and the heads of the seals."""
+    sets, heads = [trust.signer_set], []
+    for seal in seals:
+        head, sealed = read_all(seal, "seal", lambda it: _read_seal(it, sets[-1], trust))
+        heads.append(head)
+        sets.append(sealed)
+    return sets, heads
+
+
+def _read_seal(reader: Reader, signers: SignerSet, trust: Trust) -> tuple[Head, SignerSet]:
+    reader.array(3)
+    head = read_head(reader, signers, trust)
+    require_members(head, min(signers.majority, _required(signers, trust)))
+    sealed = read_signer_set(reader)
+    if sealed.version != signers.version + 1:
+        raise ProofError(f"signer set {sealed.version} cannot follow {signers.version}")
+    found = look_up(head.block.state_root, _NEXT_SIGNER_SET, read_proof(reader))
+    if found != Leaf.of_value(_NEXT_SIGNER_SET, sealed.value):
+        raise ProofError(f"the state does not name signer set {sealed.version} as the next one")
+    return head, sealed
+
+
+def _check_pin(trust: Trust, sets: list[SignerSet], head: Head) -> None:
+    pin = trust.pin
+    if pin is None or Checkpoint(head.size, head.root) in (trust.linked or ()):
+        return
+    if (pin.version, pin.signers) not in [(it.version, it.hash) for it in sets]:
+        raise ProofError(
+            f"the bundle does not include the pinned signer set (version {pin.version}); {_LINK_HINT}"
+        )
+    if head.size < pin.size:
+        raise ProofError(
+            f"the bundle is older than the pin: its log has {head.size} leaves, not {pin.size};"
+            f" {_LINK_HINT}"
+        )
+    if head.size == pin.size and pin.root not in (None, head.root):
+        raise ProofError("the bundle contradicts the pin: its log has the same size but a different root")

@@ -1,0 +1,117 @@
+/** The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle. */
+import { equal } from "./bytes.js";
+import { decode, type Reader } from "./cbor.js";
+import { checkChannel, checkHead, type Cosigner, type Head, readHead, requireMembers } from "./head.js";
+import { NeedsSeals, Refused } from "./refused.js";
+import { majority, readSignerSet, type SignerSet, signerSetHash } from "./signers.js";
+import { GOVERNANCE, isValue, type Path, readPath, stateKey } from "./state.js";
+import type { Trust } from "./trust.js";
+
+const NEXT_SIGNER_SET = stateKey(GOVERNANCE, "next-signer-set");
+
+/** A change of the signer set that the members in force signed. */
+export interface Seal {
+  head: Head;
+  next: SignerSet;
+  /** The new set, as the state has it. */
+  value: Uint8Array;
+  proof: Path;
+  encoded: Uint8Array;
+}
+
+/** The block with which a seal took effect. */
+export interface Replacement {
+  height: bigint;
+  timeMs: bigint;
+}
+
+export function readSeal(reader: Reader): Seal {
+  const [seal, encoded] = reader.encoded(() => {
+    reader.array(3);
+    const head = readHead(reader);
+    const [next, value] = reader.encoded(() => readSignerSet(reader));
+    return { head, next, value, proof: readPath(reader) };
+  });
+  return { ...seal, encoded };
+}
+
+const trustedSeals = ({ seals = [] }: Trust): Seal[] =>
+  seals.map(({ seal }, at) => decode(seal, `seals[${at}] of the trust file`, readSeal, "trust"));
+
+const required = (set: SignerSet, { members }: Trust): number => Math.max(1, members ?? majority(set));
+
+/** Verifies the seals in order, and returns all sets, beginning with the trusted one. */
+function follow(seals: Seal[], trust: Trust): SignerSet[] {
+  const sets = [trust.signers];
+  for (const { head, next, value, proof } of seals) {
+    const signers = sets.at(-1) as SignerSet;
+    checkHead(head, signers, trust, Math.min(majority(signers), required(signers, trust)));
+    const proven =
+      next.version === signers.version + 1n && isValue(proof, NEXT_SIGNER_SET, value, head.block.stateRoot);
+    if (!proven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
+    sets.push(next);
+  }
+  return sets;
+}
+
+/**
+ * Verifies the seals of a trust file, and returns the signer set to which they lead.
+ *
+ * @throws {Refused} if a seal is not valid
+ */
+export function newestSigners(trust: Trust): SignerSet {
+  return follow(trustedSeals(trust), trust).at(-1) as SignerSet;
+}
+
+/** Returns the trust file's seals or the bundle's, whichever list is longer. */
+function merge(carried: Seal[], trust: Trust): Seal[] {
+  const trusted = trustedSeals(trust);
+  const other = carried.find((it, at) => !equal(it.encoded, (trusted[at] ?? it).encoded));
+  if (other) {
+    const problem = `the seal of signer set ${other.next.version} differs from the trust file's`;
+    throw new Refused("outdated", `${problem}; after a recovery, get a current trust file`);
+  }
+  return carried.length > trusted.length ? carried : trusted;
+}
+
+/** Checks that the signer set in force at the head's block signed the head. `carried` are the bundle's seals. */
+export function checkSigners(
+  head: Head,
+  carried: Seal[],
+  trust: Trust,
+): { signers: SignerSet; root: Uint8Array; signedBy: Cosigner[]; replaced: Replacement | null } {
+  const { block } = head;
+  checkChannel(head, trust);
+  const seals = merge(carried, trust);
+  const all = follow(seals, trust);
+  const position = carried.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
+  const signers = all[position];
+  if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, all.length);
+  seals
+    .slice(0, position)
+    .forEach((it, at) => requireMembers(it.head, required(all[at] as SignerSet, trust)));
+  const { root, signedBy } = checkHead(head, signers, trust, required(signers, trust));
+  const end = trust.seals?.[position];
+  if (end && (block.height >= end.height || block.timeMs >= end.timeMs)) {
+    const replaced = `signer set ${signers.version} was replaced in block ${end.height}`;
+    throw new Refused("signatures", `${replaced}, and cannot sign for that or a later height or time`);
+  }
+  if (seals.some((it) => it.head.block.epoch > block.epoch && it.head.size <= head.size)) {
+    throw new Refused("outdated", `a recovery abandoned this part of the log of epoch ${block.epoch}`);
+  }
+  checkPin(all.slice(0, position + 1), head.size, root, trust);
+  return { signers, root, signedBy, replaced: end ? { height: end.height, timeMs: end.timeMs } : null };
+}
+
+function checkPin(sets: SignerSet[], size: bigint, root: Uint8Array, { pin, linked }: Trust): void {
+  if (pin === null || linked?.some((it) => it.size === size && equal(it.root, root))) return;
+  const older = (problem: string): Refused =>
+    new Refused("outdated", `${problem}; precinto trust --link can link an older proof to the pin`);
+  if (!sets.some((it) => it.version === pin.version && equal(signerSetHash(it), pin.signers))) {
+    throw older(`the bundle lacks the pinned signer set ${pin.version}`);
+  }
+  if (size < pin.size) throw older(`the log has ${size} leaves, but the pin has ${pin.size}`);
+  if (pin.root && size === pin.size && !equal(root, pin.root)) {
+    throw new Refused("outdated", "the log has the same size as the pin but a different root");
+  }
+}

@@ -1,0 +1,63 @@
+/** Former members: what a bundle shows about the removal of the members that it names. */
+import { equal } from "./bytes.js";
+import { decode } from "./cbor.js";
+import type { ProvenListing, StateRecord } from "./listing.js";
+import type { SignerSet } from "./signers.js";
+import { GOVERNANCE, parseKey } from "./state.js";
+
+/**
+ * The time at which a member was removed from the network. "unproven": the member is not in the signer set, and
+ * the bundle lacks the listing that would show whether it was removed.
+ */
+export type Removal = bigint | "unproven";
+
+/** The registry's entry about one member's removal; `removedMs` is null if the member was not removed. */
+export interface FormerMember {
+  member: string;
+  removedMs: bigint | null;
+}
+
+export type IssuerStanding = "issuer-left" | "issuer-unproven";
+
+/** Whether a removal is proven, and had happened by each of these times. */
+export function hasLeft(removal: Removal | undefined, ...times: bigint[]): removal is bigint {
+  return typeof removal === "bigint" && times.every((it) => removal <= it);
+}
+
+/** Reads the listing of one former member; null if the listing is of something else. */
+export function formerMember(prefix: Uint8Array, records: StateRecord[]): FormerMember | null {
+  const key = parseKey(prefix);
+  if (key?.contract !== GOVERNANCE) return null;
+  const [kind, member, ...deeper] = key.components.map((it) =>
+    new TextDecoder("utf-8", { ignoreBOM: true }).decode(it),
+  );
+  if (kind !== "former-member" || member === undefined || deeper.length > 0) return null;
+  const record = records.find((it) => equal(it.key, prefix));
+  if (record === undefined) return { member, removedMs: null };
+  return decode(record.value ?? new Uint8Array(), "a former member", (reader) => {
+    reader.array(2);
+    reader.skip(); // the member as it was registered
+    return { member, removedMs: reader.u64() };
+  });
+}
+
+/** Sets `issuerLeft` of the listings' authorizations and documents, and returns all removals by member. */
+export function applyRemovals(listings: ProvenListing[], { signers }: SignerSet): Map<string, Removal> {
+  const removals = new Map<string, Removal>();
+  const proven = new Set(signers.map((it) => it.member));
+  for (const { member, removedMs } of listings.flatMap((it) => it.formerMember ?? [])) {
+    proven.add(member);
+    if (removedMs !== null) removals.set(member, removedMs);
+  }
+  function name(member: string, ...issued: ({ issuerLeft?: Removal } | undefined)[]): void {
+    if (!proven.has(member)) removals.set(member, "unproven");
+    const removal = removals.get(member);
+    for (const it of issued) if (it && removal !== undefined) it.issuerLeft = removal;
+  }
+  for (const { authorizations, documents, arrangement, records } of listings) {
+    authorizations?.found.forEach((it) => name(it.member, it));
+    documents?.found.forEach((it, at) => name(it.issuer, it, records[at]?.entries?.[0]));
+    arrangement?.found?.parties.forEach((it) => name(it));
+  }
+  return removals;
+}
