@@ -119,6 +119,12 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
     await inspect(page, "ledger-rejected");
     await page.goto(`/ledger/transactions/${"0".repeat(64)}`);
     await see(page, "This node does not know this transaction.");
+    await alter(page, /v1\/transactions/, (it) => ({ ...it, code: "history-not-held", history_from: 1200 }));
+    await page.reload();
+    await see(page, "has not fetched the earlier history yet.");
+    await page.goto("/ledger");
+    await see(page, "This list starts at block 1,200");
+    await page.unrouteAll({ behavior: "wait" });
   });
 
   await step("contracts say who must sign", async () => {

@@ -128,7 +128,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     await brazil.getByText("The proof as a QR code").click();
     await inspect(brazil, "operator-proof");
     const files = [
-      await saved(brazil, "Download the trust file", directory),
+      await saved(brazil, "Download the current trust file", directory),
       await saved(brazil, "Download the proof", directory),
     ];
     const verifier = await saved(brazil, "Download the offline verifier", directory);

@@ -17,14 +17,14 @@ const START_MS = 300_000;
 const all = readdirSync("tests").filter((name) => name.endsWith(".test.ts"));
 const files = process.argv.length > 2 ? process.argv.slice(2) : all.map((name) => join("tests", name));
 
-async function runTests(network: string): Promise<void> {
+async function runTests(network: string, files: string[]): Promise<void> {
   const options = ["--import", "tsx", "--test", "--test-concurrency=1", "--test-reporter=spec"];
   const tests = spawn(process.execPath, [...options, ...files], {
     stdio: "inherit",
     env: { ...process.env, EXPLORER_NETWORK: network },
   });
   const [code] = await once(tests, "exit");
-  process.exitCode = code ?? 1;
+  process.exitCode ||= code ?? 1;
 }
 
 /** Runs a network while `work` runs. */
@@ -60,7 +60,7 @@ function enableSso(directory: string, address: string): void {
   writeFileSync(file, stringify({ ...settings, public_url: `http://${settings.api}`, sso }));
 }
 
-if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK);
+if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK, files);
 else {
   const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
   const [config, network] = [join(directory, "dev.toml"), join(directory, "network")];
@@ -78,7 +78,11 @@ else {
       );
       enableSso(join(network, "nodes/3"), address);
     });
-    await withNetwork(options, () => runTests(network));
+    await withNetwork(options, async () => {
+      await runTests(network, files);
+      // This story removes a member, so it runs last, and by default only on a disposable network.
+      if (process.argv.length === 2) await runTests(network, ["tests/removal.ts"]);
+    });
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -180,7 +180,7 @@ story("members share under an agreement, check documents and read tables", async
     await see(peru, "Revoked by Chile.");
     await press(peru, /Verified in this browser/);
     const proof = await saved(peru, "Download the proof");
-    const trust = await saved(peru, "Download the trust file");
+    const trust = await saved(peru, "Download the current trust file");
     assert.match(
       JSON.stringify(await cli("verify", proof, "--trust", trust, "--document", digest)),
       new RegExp(digest),

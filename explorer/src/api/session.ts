@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { createContext, useContext } from "react";
 import { api, ok, type Schemas } from "./client";
+import type { Governance } from "./governance";
 
 export type Role = "admin" | "analyst" | "annotator" | "auditor" | "inspector" | "officer" | "supervisor";
 
@@ -13,7 +14,7 @@ export interface Session {
   genesis: string;
   members: Schemas["MemberAnswer"][];
   /** Removed members, which old records still name. */
-  former: Schemas["MemberAnswer"][];
+  former: Governance["former_members"];
   /** Whether the account has one of these roles. */
   can: (...roles: Role[]) => boolean;
 }

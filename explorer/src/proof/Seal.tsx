@@ -1,6 +1,6 @@
 /** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
 import { type QueryKey, useQuery } from "@tanstack/react-query";
-import { type Proven, Refused, toHex, toQrText, verify } from "precinto";
+import { type Proven, Refused, shorten, toQrText, verify } from "precinto";
 import { type ReactElement, useMemo, useState } from "react";
 import { encode } from "uqr";
 import { ApiError } from "../api/client";
@@ -12,11 +12,12 @@ import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Dialog } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
-import { Hash, Member, Status } from "../ui/marks";
+import { Member, Status } from "../ui/marks";
 import { messages } from "./messages";
 import css from "./proof.module.css";
 import { Ring } from "./Ring";
 import { forgetTrust, pinnedTrust, useTrust } from "./trust";
+import { DownloadTrust, useFingerprints } from "./TrustFile";
 
 /** Members sign a new block within a second or two. Until then a proof lacks their signatures, or the block. */
 const SIGNING_MS = 1_000;
@@ -42,6 +43,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
   const [t, c, format, { members }] = [useText(messages), useText(common), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
+  const fingerprints = useFingerprints(pinned?.trust);
   const query = useQuery<{ bytes: Uint8Array<ArrayBuffer>; proven: Proven }>({
     queryKey: ["proof", ...queryKey],
     gcTime: 0,
@@ -57,7 +59,8 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
     async queryFn() {
       const bytes = new Uint8Array((await load()) as ArrayBuffer);
       const proven = verify(bytes, (await pinnedTrust()).trust);
-      if (!supports(proven)) throw new Mismatch();
+      // Replaced signers cannot vouch for the present.
+      if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
       return { bytes, proven };
     },
   });
@@ -106,12 +109,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
               </ul>
             </>
           )}
-          <Facts
-            items={[
-              [t("notProven"), data && `${limits ?? ""} ${t("limits")}`],
-              [t("fingerprint"), pinned && <Hash value={toHex(pinned.trust.channel)} whole />],
-            ]}
-          />
+          <Facts items={[[t("notProven"), data && `${limits ?? ""} ${t("limits")}`], ...fingerprints]} />
           {data && (
             <details>
               <summary>{t("qr")}</summary>
@@ -119,12 +117,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
             </details>
           )}
           <Actions>
-            {pinned && (
-              <Button kind="link" onClick={() => download("trust.json", pinned.text)}>
-                {t("downloadTrust")}
-              </Button>
-            )}
-            ·
+            {pinned && <DownloadTrust />}·
             <a href="/verify.html" download>
               {t("downloadVerifier")}
             </a>
@@ -153,7 +146,7 @@ function Refusal({ error, retry }: { error: Error; retry: () => unknown }): Reac
       <p lang="en">
         <small>{error.message}</small>
       </p>
-      {error.reason === "other-network" && (
+      {["other-network", "outdated"].includes(error.reason) && (
         <Button kind="link" onClick={forgetTrust}>
           {t("trustNew")}
         </Button>
@@ -168,16 +161,25 @@ const QR_CAPACITY = 4_296;
 function QrCode({ proof }: { proof: Uint8Array }): ReactElement {
   const t = useText(messages);
   const code = useMemo(() => {
-    const text = toQrText(proof);
+    const short = toQrText(proof).length > QR_CAPACITY;
+    const text = toQrText(short ? shorten(proof) : proof);
     if (text.length > QR_CAPACITY) return undefined;
     // A fixed mask saves trying all eight, which takes long for a code of this size.
     const { data, size } = encode(text, { ecc: "L", border: 4, maskPattern: 0 });
-    return { size, path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join("") };
+    return {
+      short,
+      size,
+      path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join(""),
+    };
   }, [proof]);
   if (!code) return <p>{t("qrTooLarge")}</p>;
   return (
-    <svg className={css.code} viewBox={`0 0 ${code.size} ${code.size}`} role="img" aria-label={t("qr")}>
-      <path d={code.path} />
-    </svg>
+    <>
+      {" "}
+      <svg className={css.code} viewBox={`0 0 ${code.size} ${code.size}`} role="img" aria-label={t("qr")}>
+        <path d={code.path} />
+      </svg>
+      {code.short && <p>{t("qrShort")}</p>}
+    </>
   );
 }

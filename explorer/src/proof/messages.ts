@@ -44,12 +44,24 @@ export const messages = {
     "Les modifications ultérieures, et la véracité de ce qui est enregistré. Votre nœud fournit cette page : pour un contrôle indépendant du nœud, téléchargez la preuve et utilisez votre propre copie du vérificateur.",
   ],
   fingerprint: ["Network fingerprint", "Huella de la red", "Impressão digital da rede", "Empreinte du réseau"],
+  trustFingerprint: [
+    "Trust file fingerprint",
+    "Huella del archivo de confianza",
+    "Impressão digital do arquivo de confiança",
+    "Empreinte du fichier de confiance",
+  ],
+  compareTrust: [
+    "Signer set {version}. Compare this fingerprint with a second member’s.",
+    "Conjunto de firmantes {version}. Compare esta huella con la de otro miembro.",
+    "Conjunto de signatários {version}. Compare esta impressão digital com a de outro membro.",
+    "Ensemble de signataires {version}. Comparez cette empreinte à celle d’un autre membre.",
+  ],
   downloadProof: ["Download the proof", "Descargar la prueba", "Baixar a prova", "Télécharger la preuve"],
   downloadTrust: [
-    "Download the trust file",
-    "Descargar el archivo de confianza",
-    "Baixar o arquivo de confiança",
-    "Télécharger le fichier de confiance",
+    "Download the current trust file",
+    "Descargar el archivo de confianza actual",
+    "Baixar o arquivo de confiança atual",
+    "Télécharger le fichier de confiance actuel",
   ],
   downloadVerifier: [
     "Download the offline verifier",
@@ -58,6 +70,12 @@ export const messages = {
     "Télécharger le vérificateur hors ligne",
   ],
   qr: ["The proof as a QR code", "La prueba como código QR", "A prova como código QR", "La preuve en code QR"],
+  qrShort: [
+    "This code holds the short proof, because the whole proof is too large. Its verifier needs the current trust file.",
+    "Este código contiene la prueba corta, porque la completa es demasiado grande. Para verificarla se necesita el archivo de confianza actual.",
+    "Este código contém a prova curta, porque a completa é grande demais. Para verificá-la é necessário o arquivo de confiança atual.",
+    "Ce code contient la preuve courte, car la preuve complète est trop volumineuse. Sa vérification exige le fichier de confiance actuel.",
+  ],
   qrTooLarge: [
     "This proof is too large for a QR code.",
     "Esta prueba es demasiado grande para un código QR.",
@@ -88,6 +106,12 @@ export const messages = {
     "Não há assinaturas válidas suficientes dos membros nesta prova.",
     "Trop peu de membres ont valablement signé cette preuve.",
   ],
+  "refused.needs-seals": [
+    "This is a short proof, and the trust file does not know its signers. Get the current trust file from a member, or request the whole proof.",
+    "Es una prueba corta, y el archivo de confianza no conoce a sus firmantes. Obtenga de un miembro el archivo de confianza actual, o solicite la prueba completa.",
+    "Esta é uma prova curta, e o arquivo de confiança não conhece seus signatários. Obtenha de um membro o arquivo de confiança atual, ou solicite a prova completa.",
+    "Il s’agit d’une preuve courte, dont le fichier de confiance ne connaît pas les signataires. Obtenez le fichier de confiance actuel auprès d’un membre, ou demandez la preuve complète.",
+  ],
   "refused.damaged": [
     "The file is not a proof, or it was altered or cut.",
     "El archivo no es una prueba, o fue alterado o truncado.",
@@ -107,10 +131,10 @@ export const messages = {
     "Le fichier de confiance est illisible.",
   ],
   "refused.outdated": [
-    "The proof is older than a state that is already known.",
-    "La prueba es anterior a un estado ya conocido.",
-    "A prova é anterior a um estado já conhecido.",
-    "La preuve est antérieure à un état déjà connu.",
+    "The proof is older than a state that is already known, or contradicts that state.",
+    "La prueba es anterior a un estado ya conocido, o lo contradice.",
+    "A prova é anterior a um estado já conhecido, ou o contradiz.",
+    "La preuve est antérieure à un état déjà connu, ou le contredit.",
   ],
   "refused.unproven": [
     "The proof’s claims do not follow from what the members signed.",

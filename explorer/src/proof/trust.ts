@@ -1,6 +1,6 @@
-/** The trust file against which this browser verifies proofs. It is pinned on first use. */
+/** The trust file against which this browser verifies proofs. It is pinned on first use, and extended at each use. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
-import { readTrust, toHex, type Trust } from "precinto";
+import { newestSigners, readTrust, toHex, type Trust } from "precinto";
 import { api, channel, ok, queries } from "../api/client";
 
 const KEY = `trust:${channel ?? "main"}`;
@@ -14,28 +14,38 @@ export interface Pinned {
 const read = (text: string): Trust => readTrust(new TextEncoder().encode(text));
 const write = (file: object): string => JSON.stringify(file, null, 2);
 
-/** Adds the contracts that members installed after the file was pinned. A pinned name or id never changes. */
-async function withNewContracts(text: string): Promise<string> {
+const fetchCurrent = () => ok(api.GET("/v1/trust", { params: { query: { seals: true } } }));
+
+/** Adds the seals and contracts that are newer than the pinned file. A pinned seal, name or id never changes. */
+async function extended(text: string): Promise<string> {
   const { channel, contracts } = read(text);
   // The pinned file also serves while the node is unreachable.
-  const current = await ok(api.GET("/v1/trust")).catch(() => undefined);
+  const current = await fetchCurrent().catch(() => undefined);
   if (current?.channel !== toHex(channel)) return text;
+  const file = JSON.parse(text) as typeof current;
+  const [known, offered] = [file.seals ?? [], current.seals ?? []];
+  const continues = known.every((it, at) => it.seal === offered[at]?.seal);
+  const seals = continues ? [...known, ...offered.slice(known.length)] : known;
   const ids = [...contracts.values()];
   const added = Object.entries(current.contracts ?? {}).filter(
     ([name, id]) => !contracts.has(name) && !ids.includes(id),
   );
-  return write({ ...JSON.parse(text), contracts: Object.fromEntries([...contracts, ...added]) });
+  return write({ ...file, contracts: Object.fromEntries([...contracts, ...added]), seals });
 }
 
 async function load(): Promise<Pinned> {
   const stored = localStorage.getItem(KEY);
-  const text = stored ? await withNewContracts(stored) : write(await ok(api.GET("/v1/trust")));
+  const text = stored ? await extended(stored) : write(await fetchCurrent());
   const trust = read(text);
-  localStorage.setItem(KEY, text);
+  if (text !== stored) {
+    // Throws if a seal is invalid, so that such a seal is never pinned.
+    newestSigners(trust);
+    localStorage.setItem(KEY, text);
+  }
   return { trust, text };
 }
 
-const QUERY = { queryKey: ["governance", "trust"], queryFn: load, staleTime: Infinity };
+const QUERY = { queryKey: ["governance", "trust"], queryFn: load };
 
 export const pinnedTrust = (): Promise<Pinned> => queries.fetchQuery(QUERY);
 export const useTrust = (): UseQueryResult<Pinned> => useQuery(QUERY);

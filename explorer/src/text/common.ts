@@ -53,6 +53,18 @@ export const common = {
   withheld: ["Not shared", "No compartido", "Não compartilhado", "Non partagé"],
   status: ["Status", "Estado", "Situação", "Statut"],
   administration: ["Administration", "Administración", "Administração", "Administration"],
+  leftNetwork: [
+    "Left the network on {day}",
+    "Dejó la red el {day}",
+    "Saiu da rede em {day}",
+    "A quitté le réseau le {day}",
+  ],
+  issuerLeft: [
+    "The issuer left the network on {time}.",
+    "El emisor dejó la red el {time}.",
+    "O emissor saiu da rede em {time}.",
+    "L’émetteur a quitté le réseau le {time}.",
+  ],
   formerMember: ["former member", "antiguo miembro", "ex-membro", "ancien membre"],
   transaction: ["Transaction", "Transacción", "Transação", "Transaction"],
   recorded: ["Recorded at", "Registrado el", "Registrado em", "Enregistré le"],

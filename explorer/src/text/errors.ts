@@ -314,10 +314,10 @@ export const errors = {
 
   // The ledger
   "error.history-not-held": [
-    "This node joined later and does not have this part of the ledger. Ask another administration for it.",
-    "Este nodo se incorporó más tarde y no tiene esta parte del libro mayor. Pídala a otra administración.",
-    "Este nó entrou mais tarde e não tem esta parte do livro-razão. Peça-a a outra administração.",
-    "Ce nœud a rejoint le réseau plus tard et n’a pas cette partie du registre. Demandez-la à une autre administration.",
+    "This node has not fetched the earlier history yet. Try again later, or use another member’s node.",
+    "Este nodo aún no ha obtenido el historial anterior. Reintente más tarde, o use el nodo de otro miembro.",
+    "Este nó ainda não obteve o histórico anterior. Tente mais tarde, ou use o nó de outro membro.",
+    "Ce nœud n’a pas encore récupéré l’historique antérieur. Réessayez plus tard, ou utilisez le nœud d’un autre membre.",
   ],
   "error.unknown-block": [
     "This node has no block with this number. Check the number in the list of blocks.",

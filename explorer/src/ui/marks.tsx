@@ -51,6 +51,8 @@ export interface Members {
   find: (id: string) => Schemas["MemberAnswer"] | undefined;
   /** The member's country, or its official name if another member has the same country. A former member is marked. */
   name: (id: string) => string;
+  /** Says when a former member left; undefined for other members. */
+  left: (id: string) => string | undefined;
   /** The member's colour in tags and charts. */
   colour: (id: string) => string;
   /** The current members, as the options of a `Select`. */
@@ -74,6 +76,10 @@ export function useMembers(): Members {
   return {
     find,
     name,
+    left(id) {
+      const member = former.find((it) => it.id === id);
+      return member && c("leftNetwork", { day: format.day(member.removed_ms) });
+    },
     colour: (id) =>
       `var(--member-${
         Math.max(
@@ -98,6 +104,21 @@ export function Member({ id }: { id: string }): ReactElement {
       )}
       {name(id)}
     </span>
+  );
+}
+
+/** The issuer of an authorization or document, with the day on which it left the network, if it did. */
+export function Issuer({ id }: { id: string }): ReactElement {
+  const left = useMembers().left(id);
+  return (
+    <>
+      <Member id={id} />
+      {left && (
+        <div>
+          <small>{left}</small>
+        </div>
+      )}
+    </>
   );
 }
 

@@ -35,6 +35,8 @@ export function Claim(props: {
   const { claim, timeMs, trust } = props;
   const [t, l] = [useText(messages), useText(ledgerMessages)];
   if (claim.kind === "transaction") return <Transaction of={claim} />;
+  // The result states removals above the claims.
+  if (claim.formerMember) return null;
   if (claim.arrangement) return <Arrangement of={claim.arrangement} />;
   if (claim.aliases) return <Declarations of={claim.aliases} />;
   if (claim.authorizations) {
@@ -192,7 +194,11 @@ function Document({ of }: { of: IssuedDocument }): ReactElement {
         items={[
           [
             c("status"),
-            <Status tone={of.status === "valid" ? "neutral" : "ended"}>{t(`document.${of.status}`)}</Status>,
+            of.status === "valid" && of.issuerLeft !== undefined ? (
+              <Standing standing={of.issuerLeft === "unproven" ? "issuer-unproven" : "issuer-left"} />
+            ) : (
+              <Status tone={of.status === "valid" ? "neutral" : "ended"}>{t(`document.${of.status}`)}</Status>
+            ),
           ],
           [c("administration"), <Member id={of.issuer} />],
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],

@@ -2,6 +2,7 @@
 import {
   type Exported,
   listedVersions,
+  NeedsSeals,
   type Proven,
   type RecordType,
   type RecordVersion,
@@ -52,17 +53,21 @@ export function Result({ name, checked, trust }: { name: string; checked: Checke
   );
 }
 
-function Refusal({ error: { reason, message } }: { error: Refused }): ReactElement {
+function Refusal({ error }: { error: Refused }): ReactElement {
   const [t, p] = [useText(messages), useText(proofMessages)];
+  const isShort = error instanceof NeedsSeals;
+  const reason = isShort ? "needs-seals" : error.reason;
   return (
     <>
-      <Verdict tone="ended" then={t("provesNothing")}>
-        {t("refused")}
+      <Verdict tone="ended" then={!isShort && t("provesNothing")}>
+        {isShort ? `${p("notVerified")}.` : t("refused")}
       </Verdict>
       <Note tone="ended">
-        <p>{reason === "other-network" ? t("otherNetwork") : `${p(`refused.${reason}`)} ${t("advice")}`}</p>
+        <p>
+          {reason === "other-network" ? t("otherNetwork") : `${p(`refused.${reason}`)} ${isShort ? "" : t("advice")}`}
+        </p>
         <p lang="en" className={css.value}>
-          <small>{message}</small>
+          <small>{error.message}</small>
         </p>
       </Note>
     </>
@@ -74,11 +79,11 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
   const { claims, disclosed } = proven;
   const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
   const signers = proven.signedBy.map((it) => it.member);
-  const all = [...new Set([...trust.signers.signers.map((it) => it.member), ...signers])];
+  const all = [...new Set(proven.signers.signers.map((it) => it.member))];
   const time = format.time(Number(proven.timeMs));
   const ofBenefit = claims.some((it) => it.kind === "listing" && it.arrangement);
-  // In a proof of a benefit, only eligibility is green.
-  const tone = ofBenefit ? "neutral" : "valid";
+  // In a proof of a benefit, only eligibility is green. A proof that needs a warning is not green either.
+  const tone = ofBenefit || proven.signersReplaced || proven.removals.size > 0 ? "neutral" : "valid";
   const content =
     exported ??
     (disclosed && {
@@ -97,6 +102,18 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
         </div>
       </div>
       {proven.epoch > 0n && <Note>{p("recovered", { epoch: Number(proven.epoch) })}</Note>}
+      {proven.signersReplaced && (
+        <Note tone="suspended">
+          {t("signersReplaced", { time: format.time(Number(proven.signersReplaced.timeMs)) })}
+        </Note>
+      )}
+      {[...proven.removals].map(([id, removal]) => (
+        <Note key={id} tone="ended">
+          {removal === "unproven"
+            ? t("memberUnproven", { member: members.name(id) })
+            : t("memberLeft", { member: members.name(id), time: format.time(Number(removal)) })}
+        </Note>
+      ))}
       {ofBenefit && <Decisions proven={proven} />}
       {content && (
         <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
@@ -110,7 +127,6 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
           <li>{t("limit.later", { time })}</li>
           <li>{t("limit.true")}</li>
           {claims.some((it) => it.kind === "listing" && it.authorizations) && <li>{t("limit.tag")}</li>}
-          {ofBenefit && <li>{t("limit.removed")}</li>}
         </ul>
       </Section>
     </>

@@ -1,15 +1,16 @@
 /** Takes a proof, an exported record or scanned text, and optionally a trust file. */
 import { useQuery } from "@tanstack/react-query";
-import { readTrust, Refused, toHex, type Trust } from "precinto";
-import { type ReactElement, useEffect, useId, useRef, useState } from "react";
+import { newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
+import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "react";
 import { messages as proofMessages } from "../../proof/messages";
-import { useTrust } from "../../proof/trust";
+import { pinnedTrust, useTrust } from "../../proof/trust";
+import { DownloadTrust, useFingerprints } from "../../proof/TrustFile";
 import { useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, TextArea } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Columns, Facts, Stack } from "../../ui/layout";
-import { Hash, useMembers } from "../../ui/marks";
+import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import css from "./audit.module.css";
 import { check } from "./check";
@@ -17,7 +18,7 @@ import { messages } from "./messages";
 import { Result } from "./Result";
 
 /** Of a larger trust file only the beginning is read, and refused. */
-const MAX_TRUST_BYTES = 1_000_000;
+const MAX_TRUST_BYTES = 8_000_000;
 
 /** A file has no value that a query key could compare, so each choice gets a number. */
 interface Choice {
@@ -29,7 +30,9 @@ const choice = (file: File): Choice => ({ file, serial: ++choices });
 
 async function readChosenTrust(file: File): Promise<Trust | Refused> {
   try {
-    return readTrust(new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer()));
+    const trust = readTrust(new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer()));
+    newestSigners(trust);
+    return trust;
   } catch (error) {
     if (error instanceof Refused) return error;
     throw error;
@@ -45,9 +48,14 @@ const essence = ({ channel, signers, members }: Trust): string =>
     signers.signers.map((it) => [it.node, it.member, toHex(it.key)]),
   ].join("|");
 
-/** An older file agrees with the pinned one although it lacks the contracts that were installed later. */
+const sealsOf = ({ seals = [] }: Trust): string =>
+  seals.map((it) => `${toHex(it.seal)},${it.height},${it.timeMs};`).join("");
+
+/** An older file agrees with the pinned one although it lacks the later contracts and seals. */
 const agrees = (trust: Trust, pinned: Trust): boolean =>
-  essence(trust) === essence(pinned) && [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id);
+  essence(trust) === essence(pinned) &&
+  [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&
+  sealsOf(pinned).startsWith(sealsOf(trust));
 
 export function Verify(): ReactElement {
   const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
@@ -63,16 +71,18 @@ export function Verify(): ReactElement {
   const read = trustFile ? chosen.data : pinned.data?.trust;
   const trust = read instanceof Refused || !read ? undefined : read;
   const foreign = trust && (!pinned.data || !agrees(trust, pinned.data.trust));
-  const signers = [...new Set(trust?.signers.signers.map((it) => it.member))];
+  const signers = useMemo(() => [...new Set(trust && newestSigners(trust).signers.map((it) => it.member))], [trust]);
+  const fingerprints = useFingerprints(trust);
   const margin = (
     <>
       <Facts
         items={[
           [t("trust"), trustFile?.file.name ?? t("pinned")],
           [t("signers"), format.list(signers.map(members.name))],
-          [p("fingerprint"), trust && <Hash value={toHex(trust.channel)} whole />],
+          ...fingerprints,
         ]}
       />
+      {trust && !trustFile && <DownloadTrust />}
       {trustFile && (
         <Button kind="link" onClick={() => setTrustFile(undefined)}>
           {t("usePinned")}
@@ -108,14 +118,21 @@ export function Verify(): ReactElement {
         )}
         {foreign && <Note tone="suspended">{t("foreign")}</Note>}
       </Stack>
-      {proof && trust && <Check key={`${proof.serial}-${trustFile?.serial}`} file={proof.file} trust={trust} />}
+      {proof && trust && (
+        <Check key={`${proof.serial}-${trustFile?.serial}`} file={proof.file} trust={trust} isPinned={!trustFile} />
+      )}
     </Columns>
   );
 }
 
 /** Verifies one file against one trust file, and takes the focus so that the result is seen and read out. */
-function Check({ file, trust }: { file: File; trust: Trust }): ReactElement {
-  const query = useQuery({ queryKey: ["check", useId()], queryFn: () => check(file, trust), gcTime: 0 });
+function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
+  const query = useQuery({
+    queryKey: ["check", useId()],
+    // The signers may have changed since the page was opened.
+    queryFn: async () => check(file, isPinned ? (await pinnedTrust()).trust : trust),
+    gcTime: 0,
+  });
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => frame.current?.focus(), []);
   return (

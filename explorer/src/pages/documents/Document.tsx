@@ -10,7 +10,7 @@ import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
-import { Day, Hash, Member, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
+import { Day, Hash, Issuer, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
 import { messages } from "./messages";
@@ -73,6 +73,7 @@ function Answer({ found, checked }: { found: View; checked: boolean }): ReactEle
   const values = {
     issuer: members.name(found.issuer),
     issued: format.day(found.issued_ms),
+    day: found.issuer_left_ms ? format.day(found.issuer_left_ms) : "",
     from: format.day(found.valid_from),
     until: found.valid_until ? format.day(found.valid_until) : "",
   };
@@ -148,6 +149,7 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
     [proven.digest, shown.document],
     [proven.kind, shown.kind],
     [proven.issuer, shown.issuer],
+    [proven.issuerLeft?.toString(), shown.issuer_left_ms?.toString()],
     [documentStanding(proven, BigInt(shown.as_of.time_ms)), shown.standing],
     [day(proven.validFrom), shown.valid_from],
     [day(proven.validUntil), shown.valid_until],
@@ -169,7 +171,14 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
   return (
     <>
       <Seal
-        queryKey={[digest, found?.standing, found?.title?.number, found?.replaced_by, found?.movements]}
+        queryKey={[
+          digest,
+          found?.standing,
+          found?.issuer_left_ms,
+          found?.title?.number,
+          found?.replaced_by,
+          found?.movements,
+        ]}
         name={`document-${digest.slice(0, 8)}`}
         limits={found?.goods && t("proofLimits")}
         load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
@@ -181,9 +190,8 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
             [
               t("issuer"),
               <>
-                <Member id={found.issuer} />
-                <br />
-                {members.find(found.issuer)?.name}
+                <Issuer id={found.issuer} />
+                <div>{members.find(found.issuer)?.name}</div>
               </>,
             ],
             [c("recorded"), <Time at={found.issued_ms} />],

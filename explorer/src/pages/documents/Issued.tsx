@@ -7,7 +7,7 @@ import { useText } from "../../text";
 import { common } from "../../text/common";
 import { Button, DayInput, Input, Select } from "../../ui/fields";
 import { Row, Stack } from "../../ui/layout";
-import { Day, Hash, Member, Time, useMembers } from "../../ui/marks";
+import { Day, Hash, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./documents.module.css";
@@ -55,10 +55,10 @@ export function Issued(): ReactElement {
           },
           {
             title: c("status"),
-            text: (it) => t.code("standing", it.standing),
+            text: (it) => [t.code("standing", it.standing), members.left(it.issuer)].filter(Boolean).join(". "),
             cell: (it) => <Standing standing={it.standing} />,
           },
-          { title: t("issuer"), text: (it) => it.issuer, cell: (it) => <Member id={it.issuer} /> },
+          { title: t("issuer"), text: (it) => it.issuer, cell: (it) => <Issuer id={it.issuer} /> },
           {
             title: c("recorded"),
             text: (it) => new Date(it.issued_ms).toISOString(),

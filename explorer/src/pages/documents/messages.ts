@@ -99,6 +99,18 @@ export const messages = {
   "standing.revoked": ["Revoked", "Revocado", "Revogado", "Révoqué"],
   "standing.replaced": ["Replaced", "Sustituido", "Substituído", "Remplacé"],
   "standing.surrendered": ["Surrendered", "Devuelto al emisor", "Devolvido ao emissor", "Restitué"],
+  "standing.issuer-left": [
+    "Issuer has left",
+    "El emisor dejó la red",
+    "O emissor saiu da rede",
+    "Émetteur sorti du réseau",
+  ],
+  "verdict.issuer-left": [
+    "Not in force: {issuer} left the network on {day}.",
+    "Sin vigencia: {issuer} dejó la red el {day}.",
+    "Sem vigência: {issuer} saiu da rede em {day}.",
+    "Sans effet : {issuer} a quitté le réseau le {day}.",
+  ],
   "verdict.valid": [
     "Valid: issued by {issuer} on {issued}.",
     "Vigente: emitido el {issued} ({issuer}).",

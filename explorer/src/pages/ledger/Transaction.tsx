@@ -2,12 +2,12 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Proven } from "precinto";
 import type { ReactElement } from "react";
-import { api, ok, type Schemas } from "../../api/client";
+import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
-import { Loaded, Note } from "../../ui/feedback";
+import { ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Events } from "./Events";
@@ -51,6 +51,7 @@ export function Transaction({ id }: { id: string }): ReactElement {
 
 function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
+  if (status === "unknown" && code) return <ErrorNote error={new ApiError(code, message ?? "")} />;
   const tone = status === "committed" ? "valid" : ["rejected", "expired"].includes(status) ? "ended" : "neutral";
   return (
     <Stack>

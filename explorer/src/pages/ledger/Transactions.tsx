@@ -1,8 +1,9 @@
 /** The list of transactions, newest first. */
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { DAY_MS, useText } from "../../text";
 import { common } from "../../text/common";
+import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { Hash, Time, useMembers } from "../../ui/marks";
@@ -29,6 +30,7 @@ export function useColumns(): Column<Listed>[] {
 export function Transactions(): ReactElement {
   const [t, c, members, columns] = [useText(messages), useText(common), useMembers(), useColumns()];
   const filters = useFilters("member", "contract", "status", "from", "until");
+  const [heldFrom, setHeldFrom] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
   const statuses = ["committed", "rejected"].map((it) => [it, t.code("status", it)] as const);
   const { from, until, ...others } = filters.value;
@@ -52,6 +54,7 @@ export function Transactions(): ReactElement {
         <DayInput label={t("from")} {...filters.bind("from")} />
         <DayInput label={t("until")} {...filters.bind("until")} />
       </Row>
+      {heldFrom > 0 && <Note tone="suspended">{t("history.partial", { height: heldFrom })}</Note>}
       <List<Listed>
         label={t("transactions")}
         queryKey={["transactions", query]}
@@ -59,6 +62,7 @@ export function Transactions(): ReactElement {
         empty={t("noTransactions")}
         load={async (cursor) => {
           const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor } } }));
+          setHeldFrom(page.history_from ?? 0);
           return { rows: page.transactions, next: page.next };
         }}
         columns={[

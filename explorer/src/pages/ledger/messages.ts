@@ -224,6 +224,12 @@ export const messages = {
     "Desde o bloco {height, number}",
     "Depuis le bloc {height, number}",
   ],
+  "history.partial": [
+    "This list starts at block {height, number}, because this node has not fetched the earlier history yet.",
+    "Esta lista empieza en el bloque {height, number}, porque este nodo aún no ha obtenido el historial anterior.",
+    "Esta lista começa no bloco {height, number}, porque este nó ainda não obteve o histórico anterior.",
+    "Cette liste commence au bloc {height, number}, car ce nœud n’a pas encore récupéré l’historique antérieur.",
+  ],
   "history.unknown": ["Unknown", "Desconocido", "Desconhecido", "Inconnu"],
   lastSigned: [
     "Last signed the ledger",

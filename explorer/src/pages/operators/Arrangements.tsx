@@ -95,17 +95,19 @@ export function Arrangements(): ReactElement {
 }
 
 function Parties({ mra }: { mra: Mra }): ReactElement[] {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
   return mra.parties.map((member) => {
     const left = mra.departures.find((it) => it.member === member);
+    const removed = members.left(member);
     const accepted = nextStep(mra, member) === "leave";
     return (
       <div key={member}>
         <Member id={member} />{" "}
-        <Status tone={left ? "ended" : accepted ? "valid" : "neutral"}>
-          {left
-            ? t("party.left", { day: format.day(left.effective_ms) })
-            : t(accepted ? "party.accepted" : "party.awaited")}
+        <Status tone={removed || left ? "ended" : accepted ? "valid" : "neutral"}>
+          {removed ??
+            (left
+              ? t("party.left", { day: format.day(left.effective_ms) })
+              : t(accepted ? "party.accepted" : "party.awaited"))}
         </Status>
       </div>
     );

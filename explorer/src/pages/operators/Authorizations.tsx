@@ -5,7 +5,7 @@ import { useText } from "../../text";
 import { common } from "../../text/common";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
-import { Day, Member, useMembers } from "../../ui/marks";
+import { Day, Issuer, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import { messages } from "./messages";
@@ -15,12 +15,14 @@ export function Authorizations(): ReactElement {
   const [t, c, members] = [useText(messages), useText(common), useMembers()];
   const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
   const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
+  // Only a proof can leave the issuer unproven.
+  const standings = t.options("standing").filter(([it]) => it !== "issuer-unproven");
   const days = filters.value.ends_within_days;
   return (
     <>
       <Row>
         <Select label={t("issuer")} blank={c("all")} options={members.filterOptions} {...filters.bind("member")} />
-        <Select label={c("status")} blank={c("all")} options={t.options("standing")} {...filters.bind("standing")} />
+        <Select label={c("status")} blank={c("all")} options={standings} {...filters.bind("standing")} />
         <Select label={t("role")} blank={c("all")} options={t.options("role")} {...filters.bind("role")} />
         <Select label={t("expiring")} blank={c("all")} options={periods} {...filters.bind("ends_within_days")} />
         <DayInput label={t("asOf")} {...filters.bind("effective")} />
@@ -36,7 +38,7 @@ export function Authorizations(): ReactElement {
 type Filters = { member?: string; standing?: string; role?: string; ends_within_days?: number; effective?: string };
 
 export function AuthorizationList({ filters, empty }: { filters: Filters; empty: string }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c, members] = [useText(messages), useText(common), useMembers()];
   const identifier = (it: Schemas["StandingAnswer"]): string => {
     const known = it.identifier ?? it.details?.identifiers[0];
     return known ? identifierText(known) : "";
@@ -61,10 +63,10 @@ export function AuthorizationList({ filters, empty }: { filters: Filters; empty:
         },
         {
           title: c("status"),
-          text: (it) => t.code("standing", it.standing),
+          text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
           cell: (it) => <Standing standing={it.standing} />,
         },
-        { title: t("issuer"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
+        { title: t("issuer"), text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
         { title: t("number"), text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
         { title: t("identifier"), text: identifier, cell: (it) => <code>{identifier(it)}</code> },
         { title: t("types"), text: (it) => it.types.join(", ") },

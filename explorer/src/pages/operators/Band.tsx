@@ -9,8 +9,10 @@ import { Standing, toneOf } from "./parts";
 /** The marker must rest this long before the page asks the node. */
 const REST_MS = 250;
 
+type Period = { from: number; standing: string };
+
 /** Returns the times at which the status changes, in order. */
-function periods(history: Schemas["HistoryEntry"][]): { from: number; standing: string }[] {
+function periods(history: Schemas["HistoryEntry"][]): Period[] {
   const latest = history.at(-1)?.authorization;
   if (!latest) return [];
   const start = Date.parse(latest.valid_from);
@@ -32,15 +34,23 @@ function periods(history: Schemas["HistoryEntry"][]): { from: number; standing: 
   ];
 }
 
+/** Applies the issuer's removal, after which only the statuses of an ended authorization remain. */
+function withRemoval(all: Period[], leftMs: number | null | undefined): Period[] {
+  const ended = all.filter((it) => toneOf(it.standing) === "ended");
+  if (!leftMs || ended.some((it) => it.from <= leftMs)) return all;
+  return [...all.filter((it) => it.from < leftMs), { from: leftMs, standing: "issuer-left" }, ...ended];
+}
+
 export function Band(props: {
   history: Schemas["HistoryEntry"][];
+  leftMs?: number | null;
   shownMs: number;
   onChange: (day: string) => void;
 }): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
   const [dragged, setDragged] = useState<number>();
   const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
-  const [today, all] = [dayOf(Date.now()), periods(props.history)];
+  const [today, all] = [dayOf(Date.now()), withRemoval(periods(props.history), props.leftMs)];
   const days = [today, ...all.map((it) => dayOf(it.from))];
   const margin = Math.max(7, Math.round((Math.max(...days) - Math.min(...days)) / 12));
   const [first, last] = [Math.min(...days) - margin, Math.max(...days) + margin];
@@ -73,7 +83,7 @@ export function Band(props: {
       <ol>
         {all.map((it) => (
           <li key={it.from}>
-            {it.standing === "expired" && dayOf(it.from) > today ? (
+            {it.standing === "expired" && dayOf(it.from) > today && !props.leftMs ? (
               t("lastDay", { day: format.day(it.from - DAY_MS) })
             ) : (
               <>

@@ -93,7 +93,7 @@ export function Operator(path: Id): ReactElement {
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
                 <Answer state={state} />
-                {!state.day && (
+                {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
                     own={path.member === member && can("officer") ? path.number : undefined}
@@ -102,6 +102,7 @@ export function Operator(path: Id): ReactElement {
                 <div className={css.timeline}>
                   <Band
                     history={state.history}
+                    leftMs={state.authorization.issuer_left_ms}
                     shownMs={state.asOf.effective_ms}
                     onChange={(on) => filters.set({ on })}
                   />
@@ -129,16 +130,23 @@ export function Operator(path: Id): ReactElement {
 
 function Answer({ state: { authorization, arrangements } }: { state: State }): ReactElement {
   const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
-  const { standing, since_ms, valid_from } = authorization;
+  const c = useText(common);
+  const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
   const values = {
     issuer: members.name(authorization.member),
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   };
   const benefits = t(arrangements.some((it) => it.due) ? "eligibleVerdict" : "notEligibleVerdict");
   return (
-    <Verdict tone={toneOf(standing)} then={authorization.member !== member && benefits}>
-      {t(`verdict.${standing}` as "verdict.valid", values)}
-    </Verdict>
+    <>
+      {" "}
+      <Verdict tone={toneOf(standing)} then={authorization.member !== member && benefits}>
+        {t(`verdict.${standing}` as "verdict.valid", values)}
+      </Verdict>
+      {issuer_left_ms && standing !== "issuer-left" && (
+        <Note tone="ended">{c("issuerLeft", { time: format.time(issuer_left_ms) })}</Note>
+      )}
+    </>
   );
 }
 
@@ -220,6 +228,7 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
   const found = all.find((it) => it.member === shown.member && it.number === shown.number);
   const proven = found?.standing(BigInt(asOf.effective_ms), BigInt(asOf.time_ms));
   if (!found || !proven) return false;
+  if (String(found.issuerLeft ?? "") !== String(shown.issuer_left_ms ?? "")) return false;
   const { types, roles, validUntil, identifier } = proven.terms;
   const day = (days: number | null): string | undefined => (days === null ? undefined : isoDay(days * DAY_MS));
   const inProof = [
@@ -248,7 +257,7 @@ function Provenance({ state }: { state: State }): ReactElement {
   return (
     <>
       <Seal
-        queryKey={[member, number, last?.transaction, state.day]}
+        queryKey={[member, number, last?.transaction, state.day, state.authorization.issuer_left_ms]}
         name={`${member}-${number}`}
         limits={t("proofLimits")}
         load={() =>

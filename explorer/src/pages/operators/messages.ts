@@ -63,6 +63,12 @@ export const messages = {
     "Autorização expirada desde {day} ({issuer}).",
     "Autorisation expirée depuis le {day} ({issuer}).",
   ],
+  "verdict.issuer-left": [
+    "Not in force: {issuer} left the network on {day}.",
+    "Sin vigencia: {issuer} dejó la red el {day}.",
+    "Sem vigência: {issuer} saiu da rede em {day}.",
+    "Sans effet : {issuer} a quitté le réseau le {day}.",
+  ],
   "verdict.revoked": [
     "Revoked by {issuer} on {day}.",
     "Autorización revocada el {day} ({issuer}).",

@@ -9,6 +9,18 @@ export const terms = {
   "standing.revoked": ["Revoked", "Revocada", "Revogada", "Révoquée"],
   "standing.withdrawn": ["Withdrawn", "Retirada", "Retirada", "Retirée"],
   "standing.annulled": ["Annulled", "Anulada", "Anulada", "Annulée"],
+  "standing.issuer-left": [
+    "Issuer has left",
+    "El emisor dejó la red",
+    "O emissor saiu da rede",
+    "Émetteur sorti du réseau",
+  ],
+  "standing.issuer-unproven": [
+    "Issuer may have left",
+    "El emisor puede haber dejado la red",
+    "O emissor pode ter saído da rede",
+    "Émetteur peut-être sorti du réseau",
+  ],
   "action.certify": ["Certification", "Certificación", "Certificação", "Certification"],
   "action.amend": ["Amendment", "Modificación", "Alteração", "Modification"],
   "action.suspend": ["Suspension", "Suspensión", "Suspensão", "Suspension"],

@@ -8,7 +8,7 @@ import { useText } from "../../text";
 import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Page, Section } from "../../ui/layout";
-import { Member } from "../../ui/marks";
+import { Issuer, Member } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
@@ -64,7 +64,7 @@ function Results({ found }: { found: Found }): ReactElement {
             columns={[
               { title: o("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
               { title: c("status"), cell: (it) => <Standing standing={it.standing} /> },
-              { title: o("issuer"), cell: (it) => <Member id={it.member} /> },
+              { title: o("issuer"), cell: (it) => <Issuer id={it.member} /> },
               { title: o("number"), cell: (it) => <code>{it.number}</code> },
               { title: o("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },
             ]}
