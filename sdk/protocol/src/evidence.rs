@@ -162,6 +162,26 @@ impl Evidence {
         nodes: &'n [Node],
         check: CheckSignature<'_>,
     ) -> Result<Option<&'n Node>, ProofError> {
+        self.check_misconduct(channel, &SignerSet::of(1, None, nodes), check)?;
+        self.accused(nodes)
+    }
+
+    /// Checks that the holder of [`Evidence::key`] committed the misconduct. An outvoting majority must be of
+    /// `signers`. The caller determines whose key it is.
+    ///
+    /// # Errors
+    /// [`ProofError`].
+    #[cfg(feature = "signatures")]
+    pub fn verify_key(&self, channel: &Hash, signers: &SignerSet) -> Result<(), ProofError> {
+        self.check_misconduct(channel, signers, &crate::keys::verify_signature)
+    }
+
+    fn check_misconduct(
+        &self,
+        channel: &Hash,
+        signers: &SignerSet,
+        check: CheckSignature<'_>,
+    ) -> Result<(), ProofError> {
         let case = Case { accused: self, channel, check };
         match &self.misconduct {
             Misconduct::TwoHistories { first, second, path } => {
@@ -178,10 +198,10 @@ impl Evidence {
                     conflict,
                     "its checkpoint does not contradict the one that the others signed",
                 )?;
-                case.majority(other, cosignatures, nodes)?;
+                case.majority(other, cosignatures, signers)?;
             }
         }
-        self.accused(nodes)
+        Ok(())
     }
 
     fn accused<'n>(&self, nodes: &'n [Node]) -> Result<Option<&'n Node>, ProofError> {
@@ -253,15 +273,14 @@ impl Case<'_> {
         guilty_if(!good, "the block item shows no violation")
     }
 
-    /// That more than half of the members of `nodes` signed it.
+    /// That more than half of the members of `signers` signed it.
     fn majority(
         &self,
         checkpoint: &Checkpoint,
         cosignatures: &[Cosignature],
-        nodes: &[Node],
+        signers: &SignerSet,
     ) -> Result<(), ProofError> {
-        let signers = SignerSet::of(1, None, nodes);
-        let found = count_members(checkpoint, cosignatures, &signers, self.check)?;
+        let found = count_members(checkpoint, cosignatures, signers, self.check)?;
         let needed = signers.majority();
         if found < needed { Err(ProofError::TooFewMembers { found, needed }) } else { Ok(()) }
     }

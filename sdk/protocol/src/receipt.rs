@@ -22,6 +22,7 @@ use crate::{
     log::{
         LogProofError, consistency_path, leaf_hash, root_from_inclusion, roots_from_consistency,
     },
+    proof::{MAX_BUNDLE_BYTES, Seal},
     statement::{Statement, StatementError},
 };
 
@@ -215,23 +216,67 @@ pub struct TransparentStatement {
 impl TransparentStatement {
     /// The statement's COSE_Sign1 with the receipts in its unprotected header.
     pub fn encode(&self) -> Vec<u8> {
-        let receipts = self.receipts.iter().map(|receipt| receipt.encode().into()).collect();
-        self.statement.encode_with(Receipts { receipts })
+        self.encode_with(&[])
     }
 
-    /// Decodes a transparent statement, canonical and within limits. Nothing is verified.
+    fn encode_with(&self, seals: &[Seal]) -> Vec<u8> {
+        let receipts = self.receipts.iter().map(|receipt| receipt.encode().into()).collect();
+        let encoded = || seals.iter().map(|seal| cbor::encode(seal).into()).collect();
+        self.statement.encode_with(Receipts { receipts, seals: (!seals.is_empty()).then(encoded) })
+    }
+
+    /// Decodes a transparent statement, canonical and within limits. Nothing is verified, and the seals of a
+    /// [`SealedStatement`] are dropped.
     ///
     /// # Errors
     /// All but those of verification.
     pub fn decode(bytes: &[u8]) -> Result<TransparentStatement, ReceiptError> {
+        Ok(SealedStatement::decode(bytes)?.transparent)
+    }
+}
+
+/// A transparent statement with the seals that link its signers to the genesis.
+/// [`Verifier::receipts`](crate::proof::Verifier::receipts) verifies it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SealedStatement {
+    /// The statement and its receipts.
+    pub transparent: TransparentStatement,
+    /// All seals since the genesis, or none.
+    pub seals: Vec<Seal>,
+}
+
+impl SealedStatement {
+    /// Adds the seals to a transparent statement.
+    pub fn new(transparent: TransparentStatement, seals: Vec<Seal>) -> SealedStatement {
+        SealedStatement { transparent, seals }
+    }
+
+    /// Returns the statement's COSE_Sign1, with the receipts and the seals in its unprotected header.
+    pub fn encode(&self) -> Vec<u8> {
+        self.transparent.encode_with(&self.seals)
+    }
+
+    /// Decodes a transparent statement with or without seals. Nothing is verified.
+    ///
+    /// # Errors
+    /// All but those of verification.
+    pub fn decode(bytes: &[u8]) -> Result<SealedStatement, ReceiptError> {
+        if bytes.len() > MAX_BUNDLE_BYTES {
+            return Err(CborError::Malformed.into());
+        }
         let sign1: Sign1<'_, Receipts> = cbor::decode(bytes)?;
-        let encoded = &sign1.unprotected.receipts;
-        if encoded.is_empty() || encoded.len() > MAX_RECEIPTS {
+        let Receipts { receipts, seals } = &sign1.unprotected;
+        if receipts.is_empty() || receipts.len() > MAX_RECEIPTS {
             return Err(ReceiptError::Count);
         }
-        let receipts = encoded.iter().map(|receipt| Receipt::decode(receipt));
-        let receipts = receipts.collect::<Result<_, _>>()?;
-        Ok(TransparentStatement { statement: Statement::from_sign1(&sign1)?, receipts })
+        if seals.as_ref().is_some_and(Vec::is_empty) {
+            return Err(CborError::NotCanonical.into());
+        }
+        let receipts = receipts.iter().map(|it| Receipt::decode(it)).collect::<Result<_, _>>()?;
+        let seals = seals.iter().flatten().map(|it| cbor::decode(it)).collect::<Result<_, _>>()?;
+        let statement = Statement::from_sign1(&sign1)?;
+        Ok(SealedStatement { transparent: TransparentStatement { statement, receipts }, seals })
     }
 }
 
@@ -279,4 +324,7 @@ struct Proofs {
 struct Receipts {
     #[n(394)]
     receipts: Vec<ByteVec>,
+    /// Labels below -65536 are for private use.
+    #[n(-65537)]
+    seals: Option<Vec<ByteVec>>,
 }

@@ -1,6 +1,7 @@
 //! Is a benefit due? The answer of mutual recognition, with its reason.
 
 use alloc::{
+    collections::BTreeSet,
     format,
     string::{String, ToString},
 };
@@ -8,7 +9,9 @@ use alloc::{
 use minicbor::{Decode, Encode};
 
 use super::{AeoType, AsOf, Date, Mra, Standing, StandingAuthorization, SupplyChainRole};
-use crate::{governance::FormerMember, hash::Hash, identity::MemberId, names::named};
+use crate::{
+    governance::FormerMember, hash::Hash, identity::MemberId, names::named, proof::Removals,
+};
 
 /// Query `benefit`: whether `member` owes a benefit to an operator that `partner` authorized. The
 /// result is [`BenefitAnswer`].
@@ -299,6 +302,17 @@ pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
         }
     };
     format!("Not eligible for MRA benefits: {reason}.")
+}
+
+/// Returns [`explain`], followed by a sentence for each of the two members that is known to have left the network.
+pub fn explain_with(query: &BenefitQuery, answer: &BenefitAnswer, removals: &Removals) -> String {
+    let mut text = explain(query, answer);
+    for member in BTreeSet::from([&query.member, &query.partner]) {
+        if let Some(removed_ms) = removals.removed_ms(member, answer.as_of.recorded_ms) {
+            text += &format!(" {member} left the network on {}.", day(removed_ms));
+        }
+    }
+    text
 }
 
 /// A time for people, in UTC.

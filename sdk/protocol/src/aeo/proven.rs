@@ -14,7 +14,7 @@ use super::{
 use crate::{
     cbor,
     hash::Hash,
-    proof::{Claim, Listing, ProofBundle, RecordValue},
+    proof::{Listing, ProofBundle, RecordValue, Removals},
     state::RecordLogEntry,
 };
 
@@ -24,6 +24,7 @@ use crate::{
 pub struct ProvenOperators {
     histories: BTreeMap<Hash, Vec<Vec<Recorded>>>,
     aliases: BTreeMap<Hash, Vec<Alias>>,
+    removals: Removals,
 }
 
 /// The result of a [`Question`] under one arrangement.
@@ -41,16 +42,24 @@ pub struct Decision {
 impl ProvenOperators {
     /// Reads the listings of a verified bundle, in which the `aeo` contract has the id `contract`.
     /// A listing that cannot be decoded counts as omitted.
+    /// Call [`ProvenOperators::with_removals`] to detect the omitted listing of a former member.
     pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
-        let mut proven = ProvenOperators::default();
-        for claim in &bundle.claims {
-            if let Claim::Listing(listing) = claim
-                && listing.prefix.contract() == contract
-            {
-                proven.add(listing);
-            }
+        let mut proven = ProvenOperators::default().with_removals(Removals::listed(bundle));
+        for listing in bundle.listings().filter(|it| it.prefix.contract() == contract) {
+            proven.add(listing);
         }
         proven
+    }
+
+    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle.
+    #[must_use]
+    pub fn with_removals(self, removals: Removals) -> ProvenOperators {
+        ProvenOperators { removals, ..self }
+    }
+
+    /// Returns the removals that decisions use.
+    pub fn removals(&self) -> &Removals {
+        &self.removals
     }
 
     fn add(&mut self, listing: &Listing) -> Option<()> {
@@ -80,7 +89,7 @@ impl ProvenOperators {
     }
 
     /// Returns the authorizations to which an identifier leads `viewer`, or any member if `viewer` is
-    /// absent, sorted by operator, issuer and number.
+    /// absent, sorted by operator, issuer and number. [`Removals::authorization`] returns the status to report.
     pub fn authorizations(
         &self,
         tag: Hash,
@@ -103,7 +112,6 @@ impl ProvenOperators {
     }
 
     /// Decides a question under an arrangement; `None` is an arrangement that is proven absent.
-    /// A proof does not show whether a party was removed from the network.
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
         let mut results = Vec::new();
@@ -126,14 +134,24 @@ impl ProvenOperators {
                 if issued.is_empty() {
                     issued.push(None);
                 }
-                let evaluate = |it| question.evaluate(mra, (party, issuer), it, &[]);
+                let evaluate =
+                    |it| question.evaluate(mra, (party, issuer), it, self.removals.former());
                 results.extend(issued.into_iter().filter_map(evaluate));
             }
         }
-        let complete = self.aliases.get(&tag).is_some_and(|aliases| {
-            let targets = aliases.iter().filter(|it| parties.contains(&it.member));
-            targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
+        let evaluated = results.len();
+        results.retain(|Eligibility { query, answer, .. }| {
+            answer.reason <= BenefitReason::MraEnded
+                || ![&query.member, &query.partner].iter().any(|it| self.removals.is_unproven(it))
         });
+        let complete = results.len() == evaluated
+            && self.aliases.get(&tag).is_some_and(|aliases| {
+                let targets = aliases.iter().filter(|it| parties.contains(&it.member));
+                targets
+                    .map(|it| it.operator)
+                    .chain([tag])
+                    .all(|it| self.histories.contains_key(&it))
+            });
         let reason = results.iter().map(|it| it.answer.reason).max();
         Decision { reason: reason.unwrap_or(BenefitReason::UnknownOperator), complete, results }
     }

@@ -13,7 +13,7 @@
 //! a transaction was executed ([`TransactionClaim`]), or *all* records under a prefix of state keys
 //! ([`Listing`]), perhaps none. Who may sign is the [`SignerSet`] in force, to which the
 //! [`Seal`]s lead from the one of the genesis. A [`Disclosure`] adds fields of a private record whose
-//! commitment is among what is listed.
+//! commitment is among what is listed. A [`Verifier`] that knows the seals also accepts bundles without them.
 //!
 //! # Invariants
 //! * Nothing is stated twice: roots and checkpoints are computed from what is shown, never taken from
@@ -24,15 +24,24 @@
 //!
 //! Signatures are checked by a function that the caller gives: contracts ask their host.
 
+#[cfg(feature = "signatures")]
+mod attested;
+mod chain;
 mod claim;
+mod contents;
 mod disclosed;
 mod file;
+mod former;
 mod head;
 mod seal;
 pub mod trace;
 
+#[cfg(feature = "signatures")]
+pub use attested::Attested;
+pub use chain::{ChainError, DatedSeal, Verifier};
 pub use claim::{BlockInclusion, Claim, Found, Listing, Record, RecordValue, TransactionClaim};
 pub(crate) use file::FileFormat;
+pub use former::{ISSUER_LEFT, ISSUER_UNPROVEN, Removals};
 pub(crate) use head::count_members;
 pub use head::{Cosignature, Head};
 pub use seal::Seal;
@@ -105,7 +114,7 @@ impl Trust {
 /// damage; it is no protection from lies.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProofBundle {
-    /// From the signer set of the genesis to the one that signed the head, without a gap.
+    /// From the signer set of the genesis to the one that signed the head, without a gap; empty in a short proof.
     #[n(0)]
     pub seals: Vec<Seal>,
     /// What the claims are proven against.
@@ -257,22 +266,26 @@ impl ProofBundle {
         trust: &Trust,
         check: CheckSignature<'_>,
     ) -> Result<Proven, ProofError> {
-        let mut signers = trust.signers.clone();
-        let mut pinned = trust.pin.is_none_or(|pin| pin.fits(&signers));
-        for seal in &self.seals {
-            let needed = trust.needed(&signers);
-            signers = seal.verify(&trust.channel, &signers, needed, check)?.clone();
-            pinned |= trust.pin.is_some_and(|pin| pin.fits(&signers));
-        }
-        let needed = trust.needed(&signers);
-        let checkpoint = self.head.verify(&trust.channel, &signers, needed, check)?;
-        if !pinned || trust.pin.is_some_and(|pin| pin.refuses(&checkpoint)) {
-            return Err(ProofError::BehindPin);
-        }
+        Verifier::new(trust.clone()).bundle_with(self, check).map_err(|error| match error {
+            ChainError::Proof(error) => error,
+            _ => ProofError::WrongSigners,
+        })
+    }
+
+    /// Returns the short proof: the bundle without its seals, for a [`Verifier`] that knows them.
+    #[must_use]
+    pub fn short(self) -> ProofBundle {
+        ProofBundle { seals: Vec::new(), ..self }
+    }
+
+    fn verify_claims(
+        &self,
+        checkpoint: &Checkpoint,
+        check: CheckSignature<'_>,
+    ) -> Result<(), ProofError> {
         self.check_order()?;
-        self.claims.iter().try_for_each(|claim| claim.verify(&self.head, &checkpoint, check))?;
-        self.disclosed()?;
-        Ok(Proven { checkpoint, signers })
+        self.claims.iter().try_for_each(|claim| claim.verify(&self.head, checkpoint, check))?;
+        self.disclosed().map(drop)
     }
 
     /// The version of a record that the disclosed fields are of, if there are any.

@@ -76,11 +76,11 @@ const CASES: &[(&str, &[(&str, &str)])] = &[
     ("h/silent m/south", &[("", "no-consent")]),
 ];
 
-fn day(number: u64) -> u64 {
+pub(crate) fn day(number: u64) -> u64 {
     START_MS + number * DAY_MS
 }
 
-fn key(listing: &str) -> StateKey {
+pub(crate) fn key(listing: &str) -> StateKey {
     let (kind, name) = listing.split_once('/').unwrap();
     match kind.as_bytes() {
         aeo::MRA => {
@@ -90,7 +90,7 @@ fn key(listing: &str) -> StateKey {
     }
 }
 
-fn arrangements() -> [Mra; 2] {
+pub(crate) fn arrangements() -> [Mra; 2] {
     let date = |number| Date::of_ms(day(number));
     let accepted = [("uy-dna", 15), ("br-rfb", 16), ("pe-sunat", 16), ("cl-sna", 26)];
     let south = Mra {
@@ -132,7 +132,7 @@ fn arrangements() -> [Mra; 2] {
     [Mra { id: "open".into(), terms, acceptances, departures: vec![], ..south.clone() }, south]
 }
 
-fn world() -> World {
+pub(crate) fn world() -> World {
     let mut world = World::with_operators();
     world.change("another", Action::Withdraw, AeoStatus::Withdrawn);
     world.certify("annulled");
@@ -168,7 +168,7 @@ fn world() -> World {
     world
 }
 
-fn question(name: &str, text: &str) -> Question {
+pub(crate) fn question(name: &str, text: &str) -> Question {
     let field = |prefix: &str| text.split(' ').find_map(|it| it.strip_prefix(prefix));
     let time = |prefix: &str| day(field(prefix).map_or(30, |it| it.parse().unwrap()));
     let as_of = AsOf { effective_ms: time("effective="), recorded_ms: time("known=") };
@@ -181,7 +181,7 @@ fn question(name: &str, text: &str) -> Question {
 }
 
 /// Party, issuer, number, reason, since, types and roles, separated by commas.
-fn row(it: &Eligibility) -> String {
+pub(crate) fn row(it: &Eligibility) -> String {
     let number = it.authorization.as_ref().map_or("", |it| &it.authorization.number);
     let since = it.answer.since_ms.map(|it| it.to_string()).unwrap_or_default();
     let types = it.types.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");

@@ -35,7 +35,7 @@ fn member(id: &str, root: u8) -> Member {
 }
 
 /// Bolivia runs no node, so its root key is no signer.
-fn genesis() -> Genesis {
+pub(crate) fn genesis() -> Genesis {
     let members = [
         ("bo-an", BOLIVIA),
         ("br-rfb", BRAZIL),
@@ -56,20 +56,20 @@ fn cosign(head: &mut Head, signers: &[(NodeId, SigningKey)]) {
 }
 
 /// A bundle that proves the channel's first transaction.
-fn bundle(world: &World, nodes: &[NodeId]) -> ProofBundle {
+pub(crate) fn bundle(world: &World, nodes: &[NodeId]) -> ProofBundle {
     world.bundle(nodes, vec![Claim::Transaction(world.transaction(world.transactions()[0]))])
 }
 
 /// The same channel after each of its changes.
-struct History {
-    founded: World,
-    admitted: World,
+pub(crate) struct History {
+    pub(crate) founded: World,
+    pub(crate) admitted: World,
     removed: World,
-    rotated: World,
+    pub(crate) rotated: World,
 }
 
 impl History {
-    fn new() -> History {
+    pub(crate) fn new() -> History {
         let mut world = World::founded(genesis());
         world.certify("valid");
         let founded = world.clone();
@@ -97,24 +97,24 @@ impl History {
         world
     }
 
-    fn rightly_recovered(&self) -> World {
+    pub(crate) fn rightly_recovered(&self) -> World {
         let roots = [(1, BRAZIL_ROTATED), (2, PERU), (3, URUGUAY)];
         self.recovered(&roots.map(|(at, seed)| (ROOT + at, key(seed))))
     }
 
     /// The lost nodes continue epoch 0, beyond the size of the recovered log.
-    fn forked(&self) -> World {
+    pub(crate) fn forked(&self) -> World {
         let mut world = self.rotated.clone();
         (0..5).for_each(|_| world.close());
         world
     }
 }
 
-fn trust(pin: Option<Pin>) -> Trust {
+pub(crate) fn trust(pin: Option<Pin>) -> Trust {
     Trust { pin, ..Trust::in_genesis(&genesis()) }
 }
 
-fn pin_of(world: &World, nodes: &[NodeId]) -> Option<Pin> {
+pub(crate) fn pin_of(world: &World, nodes: &[NodeId]) -> Option<Pin> {
     Some(bundle(world, nodes).verify(&trust(None)).unwrap().pin())
 }
 

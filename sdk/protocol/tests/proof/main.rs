@@ -4,8 +4,10 @@
 
 mod benefits;
 mod bundles;
+mod chain;
 mod evidence;
 mod forgeries;
+mod former;
 mod governance;
 #[path = "../kept/mod.rs"]
 mod kept;

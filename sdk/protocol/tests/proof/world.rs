@@ -183,7 +183,7 @@ impl World {
         self.log.size() - 1
     }
 
-    fn path(&self, index: u64, size: u64) -> Vec<Hash> {
+    pub(crate) fn path(&self, index: u64, size: u64) -> Vec<Hash> {
         inclusion_proof(index, size, |level, index| self.log_nodes.get(&(level, index)).copied())
             .unwrap()
     }

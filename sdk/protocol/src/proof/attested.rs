@@ -1,0 +1,153 @@
+//! Receipts and signed notes. They do not name their signer set, so the verifier searches the chain for it.
+
+use alloc::{collections::BTreeSet, vec::Vec};
+
+use super::{ChainError, ProofError, Verifier, chain::Chain};
+use crate::{
+    checkpoint::{Checkpoint, Note},
+    identity::KeyId,
+    keys::{PublicKey, verify_signature},
+    receipt::{Evidence, SealedStatement},
+    registry::{Signer, SignerSet},
+};
+
+/// The signatures of enough members of one signer set.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Attested {
+    /// The newest set in which enough members signed.
+    pub signers: SignerSet,
+    /// Whether a seal replaced that set.
+    pub replaced: bool,
+    /// The nodes of that set that signed, each with its checkpoint.
+    pub signed: Vec<(Signer, Checkpoint)>,
+}
+
+impl Attested {
+    /// Returns the members that signed.
+    pub fn members(&self) -> BTreeSet<&str> {
+        self.signed.iter().map(|(signer, _)| signer.member.as_str()).collect()
+    }
+
+    /// Returns the lowest signed epoch, so that no single node can claim a recovery.
+    pub fn epoch(&self) -> u64 {
+        self.signed.iter().map(|(_, checkpoint)| checkpoint.epoch).min().unwrap_or(0)
+    }
+}
+
+/// A valid signature by a node of the chain.
+struct Signature {
+    key: [u8; 32],
+    checkpoint: Checkpoint,
+    is_abandoned: bool,
+}
+
+impl Verifier {
+    /// Verifies that enough members of one signer set issued a receipt for the statement.
+    ///
+    /// # Errors
+    /// See [`ChainError`].
+    pub fn receipts(&self, file: &SealedStatement) -> Result<Attested, ChainError> {
+        let receipts = &file.transparent.receipts;
+        if let Some(other) = receipts.iter().find(|it| it.genesis != self.trust.channel) {
+            return Err(ProofError::WrongChannel(other.genesis).into());
+        }
+        let chain = self.chain(&file.seals, &verify_signature)?;
+        let (leaf, nodes) = (file.transparent.statement.encode(), nodes(&chain));
+        let mut signatures = Vec::new();
+        for receipt in receipts {
+            let signer = nodes.iter().find(|(_, key)| KeyId::of(key) == receipt.key_id);
+            let Some(&(node, key)) = signer else { continue };
+            let public = PublicKey::from_bytes(&key).ok();
+            let signed = public.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
+            let (Some(checkpoint), Evidence::Inclusion { index, .. }) = (signed, &receipt.evidence)
+            else {
+                return Err(ProofError::BadSignature(node).into());
+            };
+            let is_abandoned = chain.is_abandoned(checkpoint.epoch, index + 1);
+            signatures.push(Signature { key, checkpoint, is_abandoned });
+        }
+        self.attested(&chain, &signatures)
+    }
+
+    /// Verifies that enough members of one signer set cosigned the checkpoint of a note, and returns it.
+    /// [`Checkpoint::cosigned`] verifies the lines of witnesses.
+    ///
+    /// # Errors
+    /// See [`ChainError`].
+    pub fn note(&self, note: &Note) -> Result<(Checkpoint, Attested), ChainError> {
+        let checkpoint =
+            Checkpoint::parse_body(&note.text).map_err(|_| ProofError::UnknownFormat)?;
+        if checkpoint.genesis != self.trust.channel {
+            return Err(ProofError::WrongChannel(checkpoint.genesis).into());
+        }
+        if self.precedes_pin(&checkpoint) {
+            return Err(ProofError::BehindPin.into());
+        }
+        let chain = self.chain(&[], &verify_signature)?;
+        let is_abandoned = chain.is_abandoned(checkpoint.epoch, checkpoint.size);
+        let mut signatures = Vec::new();
+        for (node, key) in nodes(&chain) {
+            let cosigner = checkpoint.cosigner_key(node, &key);
+            if cosigner.line(note).is_some() {
+                checkpoint.cosigned(&cosigner, note).ok_or(ProofError::BadSignature(node))?;
+                signatures.push(Signature { key, checkpoint, is_abandoned });
+            }
+        }
+        Ok((checkpoint, self.attested(&chain, &signatures)?))
+    }
+
+    /// Finds the newest set that accepts the signatures. The error is that of the newest set in which enough
+    /// members signed, or else of the newest set.
+    fn attested(
+        &self,
+        chain: &Chain<'_>,
+        signatures: &[Signature],
+    ) -> Result<Attested, ChainError> {
+        let is_too_few = |it: &_| matches!(it, ChainError::Proof(ProofError::TooFewMembers { .. }));
+        let newest = chain.sets.len() - 1;
+        let mut result = self.attested_by(chain, newest, signatures);
+        for index in (0..newest).rev() {
+            let Err(refusal) = &result else { break };
+            match self.attested_by(chain, index, signatures) {
+                Err(error) if is_too_few(&error) || !is_too_few(refusal) => {}
+                better => result = better,
+            }
+        }
+        result
+    }
+
+    fn attested_by(
+        &self,
+        chain: &Chain<'_>,
+        index: usize,
+        signatures: &[Signature],
+    ) -> Result<Attested, ChainError> {
+        let signers = chain.sets[index];
+        let counting = |counts: &dyn Fn(&Signature) -> bool| {
+            let signed = signatures.iter().filter(|it| counts(it)).filter_map(|it| {
+                Some((signers.nodes().find(|node| node.key == it.key)?.clone(), it.checkpoint))
+            });
+            let replaced = index + 1 < chain.sets.len();
+            Attested { signers: signers.clone(), replaced, signed: signed.collect() }
+        };
+        let (found, needed) = (counting(&|_| true).members().len(), self.trust.needed(signers));
+        if found < needed {
+            return Err(ProofError::TooFewMembers { found, needed }.into());
+        }
+        chain.usable(index)?;
+        if counting(&|it| !it.is_abandoned).members().len() < needed {
+            return Err(ChainError::Abandoned);
+        }
+        let attested = counting(&|it| !it.is_abandoned && chain.follows_pin(index, &it.checkpoint));
+        if attested.members().len() < needed {
+            return Err(ProofError::BehindPin.into());
+        }
+        Ok(attested)
+    }
+}
+
+/// Returns the id and the key of every node of the chain.
+fn nodes(chain: &Chain<'_>) -> BTreeSet<(u64, [u8; 32])> {
+    chain.sets.iter().flat_map(|set| set.nodes()).map(|it| (it.node, it.key)).collect()
+}

@@ -1,0 +1,215 @@
+//! The chain of signer sets, built from the seals of a trust file and of the verified file (docs/FORMATS.md).
+
+use alloc::{collections::BTreeMap, string::String, vec::Vec};
+
+use minicbor::Encode;
+
+use super::{CheckSignature, ProofBundle, ProofError, Proven, Seal, Trust};
+use crate::{
+    cbor,
+    checkpoint::Checkpoint,
+    hash::{Hash, tagged},
+    registry::SignerSet,
+};
+
+/// A seal with the block in which it took effect. No signature covers the height and the time.
+#[derive(Clone, PartialEq, Eq, Debug, Encode)]
+#[non_exhaustive]
+pub struct DatedSeal {
+    /// The seal.
+    #[n(0)]
+    pub seal: Seal,
+    /// Height of the first block of the new signer set.
+    #[n(1)]
+    pub height: u64,
+    /// Ledger time of that block, Unix time in milliseconds.
+    #[n(2)]
+    pub time_ms: u64,
+}
+
+impl DatedSeal {
+    /// Creates a seal with the height and time of its entry in the record log `seals`.
+    pub fn new(seal: Seal, height: u64, time_ms: u64) -> DatedSeal {
+        DatedSeal { seal, height, time_ms }
+    }
+}
+
+/// A verifier of proofs, receipts and signed notes, with the content of a trust file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Verifier {
+    /// The genesis signer set, the required number of members, and the pin.
+    pub trust: Trust,
+    /// The seals since the genesis, as far as they are known. Each verification checks them.
+    pub seals: Vec<DatedSeal>,
+    /// Sizes and roots of logs that are known to be prefixes of the pinned log.
+    pub linked: Vec<(u64, Hash)>,
+}
+
+/// Why a [`Verifier`] refused a file.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ChainError {
+    /// The file or a seal is invalid.
+    #[error(transparent)]
+    Proof(#[from] ProofError),
+    /// A short proof is signed by a set beyond the known seals.
+    #[error(
+        "this short proof is signed by signer set {needed}, but the genesis or trust file only reaches set {known}"
+    )]
+    NeedsSeals {
+        /// Version of the set that signed.
+        needed: u64,
+        /// Version of the newest known set.
+        known: u64,
+    },
+    /// The file and the trust file have different seals for the set with this version.
+    #[error("the file and the trust file disagree about the change to signer set {0}")]
+    OtherSeals(u64),
+    /// The set with this version signed a block from after its replacement.
+    #[error("signer set {0} had already been replaced at the height or time that the proof claims")]
+    AfterReplacement(u64),
+    /// The signatures cover a part of the log that a recovery cut off.
+    #[error("the file is about a part of the log that the members abandoned in a recovery")]
+    Abandoned,
+}
+
+impl Verifier {
+    /// Creates a verifier that knows no seals.
+    pub fn new(trust: Trust) -> Verifier {
+        Verifier { trust, seals: Vec::new(), linked: Vec::new() }
+    }
+
+    /// Returns the fingerprint of the trust file that has these contract ids. It excludes the pin and its links.
+    pub fn fingerprint(&self, contracts: &BTreeMap<String, u32>) -> Hash {
+        let Trust { channel, signers, members, .. } = &self.trust;
+        let content = (channel, signers.digest(), members, &self.seals, Vec::from_iter(contracts));
+        tagged("precinto/trust", &[&cbor::encode(&content)])
+    }
+
+    /// Returns the known seal that replaced `signers`.
+    pub fn replacement(&self, signers: &SignerSet) -> Option<&DatedSeal> {
+        self.seals.iter().find(|it| it.seal.head.block.signer_set_version == signers.version)
+    }
+
+    /// Verifies the known seals, and returns all signer sets, oldest first.
+    ///
+    /// # Errors
+    /// [`ChainError::Proof`] if a seal is invalid.
+    #[cfg(feature = "signatures")]
+    pub fn signer_sets(&self) -> Result<Vec<&SignerSet>, ChainError> {
+        Ok(self.chain(&[], &crate::keys::verify_signature)?.sets)
+    }
+
+    /// Verifies a whole or a short proof. See [`Verifier::replacement`] for whether its signers are still in force.
+    ///
+    /// # Errors
+    /// See [`ChainError`].
+    #[cfg(feature = "signatures")]
+    pub fn bundle(&self, bundle: &ProofBundle) -> Result<Proven, ChainError> {
+        self.bundle_with(bundle, &crate::keys::verify_signature)
+    }
+
+    pub(super) fn bundle_with(
+        &self,
+        bundle: &ProofBundle,
+        check: CheckSignature<'_>,
+    ) -> Result<Proven, ChainError> {
+        let (trust, block) = (&self.trust, &bundle.head.block);
+        if block.channel != trust.channel {
+            return Err(ProofError::WrongChannel(block.channel).into());
+        }
+        let chain = self.chain(&bundle.seals, check)?;
+        let index = match bundle.seals.len() {
+            0 => chain.index_of(block.signer_set_version)?,
+            seals => seals,
+        };
+        let signers = chain.usable(index)?;
+        let checkpoint =
+            bundle.head.verify(&trust.channel, signers, trust.needed(signers), check)?;
+        let is_late = |it: &DatedSeal| block.height >= it.height || block.time_ms >= it.time_ms;
+        if self.replacement(signers).is_some_and(is_late) {
+            return Err(ChainError::AfterReplacement(signers.version));
+        }
+        if chain.is_abandoned(checkpoint.epoch, checkpoint.size) {
+            return Err(ChainError::Abandoned);
+        }
+        if !chain.follows_pin(index, &checkpoint) || self.precedes_pin(&checkpoint) {
+            return Err(ProofError::BehindPin.into());
+        }
+        bundle.verify_claims(&checkpoint, check)?;
+        Ok(Proven { checkpoint, signers: signers.clone() })
+    }
+
+    /// Whether the pin refuses this log for its size and root.
+    pub(super) fn precedes_pin(&self, checkpoint: &Checkpoint) -> bool {
+        !self.is_linked(checkpoint) && self.trust.pin.is_some_and(|pin| pin.refuses(checkpoint))
+    }
+
+    fn is_linked(&self, checkpoint: &Checkpoint) -> bool {
+        self.linked.contains(&(checkpoint.size, checkpoint.root))
+    }
+
+    /// Merges the known seals with those that a file carries, and verifies them.
+    pub(super) fn chain<'a>(
+        &'a self,
+        carried: &'a [Seal],
+        check: CheckSignature<'_>,
+    ) -> Result<Chain<'a>, ChainError> {
+        let known = self.seals.iter().map(|it| &it.seal);
+        if let Some((seal, _)) = known.clone().zip(carried).find(|(a, b)| a != b) {
+            return Err(ChainError::OtherSeals(seal.next.version));
+        }
+        let seals: Vec<&Seal> = known.chain(carried.iter().skip(self.seals.len())).collect();
+        let mut signers = &self.trust.signers;
+        let mut sets = Vec::from([signers]);
+        for seal in &seals {
+            // A higher requirement concerns only the seals before the set that signed: see `Chain::usable`.
+            let needed = self.trust.needed(signers).min(signers.majority());
+            signers = seal.verify(&self.trust.channel, signers, needed, check)?;
+            sets.push(signers);
+        }
+        Ok(Chain { verifier: self, seals, sets })
+    }
+}
+
+/// Verified seals. `seals[n]` replaces `sets[n]` with `sets[n + 1]`.
+pub(super) struct Chain<'a> {
+    verifier: &'a Verifier,
+    seals: Vec<&'a Seal>,
+    pub(super) sets: Vec<&'a SignerSet>,
+}
+
+impl Chain<'_> {
+    fn index_of(&self, needed: u64) -> Result<usize, ChainError> {
+        let known = self.sets[self.seals.len()].version;
+        if needed > known {
+            return Err(ChainError::NeedsSeals { needed, known });
+        }
+        Ok(self.sets.iter().position(|it| it.version == needed).ok_or(ProofError::WrongSigners)?)
+    }
+
+    /// Returns the set at `index`, if the required number of members signed every seal that leads to it.
+    pub(super) fn usable(&self, index: usize) -> Result<&SignerSet, ProofError> {
+        for (seal, signers) in self.seals[..index].iter().zip(&self.sets) {
+            let (found, needed) =
+                (seal.head.cosignatures.len(), self.verifier.trust.needed(signers));
+            if found < needed {
+                return Err(ProofError::WeakSeal { version: seal.next.version, found, needed });
+            }
+        }
+        Ok(self.sets[index])
+    }
+
+    /// Whether a recovery cut the log of `epoch` below `size`.
+    pub(super) fn is_abandoned(&self, epoch: u64, size: u64) -> bool {
+        self.seals.iter().any(|it| u64::from(it.head.block.epoch) > epoch && it.head.size <= size)
+    }
+
+    /// Whether the pin, if any, allows the set at `index` to sign `checkpoint`.
+    pub(super) fn follows_pin(&self, index: usize, checkpoint: &Checkpoint) -> bool {
+        let pin = self.verifier.trust.pin;
+        pin.is_none_or(|pin| self.sets[..=index].iter().any(|it| pin.fits(it)))
+            || self.verifier.is_linked(checkpoint)
+    }
+}

@@ -1,0 +1,102 @@
+//! The effect of a member's removal on what it issued, for nodes and verifiers (docs/FORMATS.md).
+
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
+
+use super::{Listing, ProofBundle, RecordValue};
+use crate::{
+    aeo::{AsOf, Standing, StandingAuthorization},
+    cbor,
+    documents::{DocumentAnswer, DocumentStanding},
+    governance::FormerMember,
+    identity::MemberId,
+    registry::{RegistryKey, SignerSet},
+};
+
+/// Status of an authorization or a document that has not ended, but whose issuer was removed from the network.
+pub const ISSUER_LEFT: &str = "issuer-left";
+
+/// Status of an authorization or a document in a proof that does not show whether its issuer is still a member.
+pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
+
+/// What a node or a proof knows about the removal of members.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Removals {
+    former: Vec<FormerMember>,
+    /// The members for which `former` is complete; `None` stands for all.
+    covered: Option<BTreeSet<MemberId>>,
+}
+
+impl Removals {
+    /// Takes the complete list of former members.
+    pub fn new(former: Vec<FormerMember>) -> Removals {
+        Removals { former, covered: None }
+    }
+
+    /// Reads the listings of a verified bundle, whose head `signers` signed.
+    pub fn proven(bundle: &ProofBundle, signers: &SignerSet) -> Removals {
+        let listed = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
+        let covered = listed.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
+        Removals { covered: Some(covered), ..Removals::listed(bundle) }
+    }
+
+    /// Reads the listings of a verified bundle, and assumes that none was omitted.
+    pub(crate) fn listed(bundle: &ProofBundle) -> Removals {
+        Removals::new(bundle.listings().filter_map(|it| Removals::read_listing(it)?.1).collect())
+    }
+
+    /// Returns the member of a `former-member` listing, with its removal if there is one.
+    pub fn read_listing(listing: &Listing) -> Option<(MemberId, Option<FormerMember>)> {
+        let id = String::from_utf8(listing.prefix.components().nth(1)?).ok()?;
+        if listing.prefix != RegistryKey::former_member(&id).ok()? {
+            return None;
+        }
+        match listing.records().first().map(|it| &it.value) {
+            None => Some((id, None)),
+            Some(RecordValue::Plain(value)) => Some((id, Some(cbor::decode(value).ok()?))),
+            Some(RecordValue::Log(_)) => None,
+        }
+    }
+
+    /// Returns the known former members.
+    pub fn former(&self) -> &[FormerMember] {
+        &self.former
+    }
+
+    /// Returns the time of a member's removal, if it was at or before `by_ms`.
+    pub fn removed_ms(&self, member: &str, by_ms: u64) -> Option<u64> {
+        let former = self.former.iter().find(|it| it.member.id == member)?;
+        Some(former.removed_ms).filter(|it| *it <= by_ms)
+    }
+
+    /// Whether a proof leaves open that the member was removed.
+    pub fn is_unproven(&self, member: &str) -> bool {
+        self.covered.as_ref().is_some_and(|covered| !covered.contains(member))
+    }
+
+    /// Returns the name of an authorization's status, and the time since which the status applies.
+    pub fn authorization(&self, of: &StandingAuthorization, as_of: AsOf) -> (&'static str, u64) {
+        use Standing::{NotYetValid, Suspended, Valid};
+        match (of.standing, self.issuer_status(&of.authorization.member, as_of)) {
+            (NotYetValid | Valid | Suspended, Some((status, since_ms))) => {
+                (status, since_ms.unwrap_or(of.since_ms))
+            }
+            _ => (of.standing.name(), of.since_ms),
+        }
+    }
+
+    /// Returns the name of a document's status.
+    pub fn document(&self, of: &DocumentAnswer, as_of: AsOf) -> &'static str {
+        match (of.standing, self.issuer_status(&of.document.issuer, as_of)) {
+            (DocumentStanding::NotYetValid | DocumentStanding::Valid, Some((status, _))) => status,
+            _ => of.standing.name(),
+        }
+    }
+
+    fn issuer_status(&self, issuer: &str, as_of: AsOf) -> Option<(&'static str, Option<u64>)> {
+        match self.removed_ms(issuer, as_of.effective_ms.min(as_of.recorded_ms)) {
+            Some(removed_ms) => Some((ISSUER_LEFT, Some(removed_ms))),
+            None => self.is_unproven(issuer).then_some((ISSUER_UNPROVEN, None)),
+        }
+    }
+}
