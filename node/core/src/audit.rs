@@ -153,6 +153,15 @@ impl Audit {
         self.replay.go_on(executed)
     }
 
+    /// Stores an executed block with its history; see [`Replay::commit`].
+    pub(crate) fn commit(
+        &mut self,
+        executed: Executed,
+        bytes: Vec<u8>,
+    ) -> Result<(), StorageError> {
+        self.replay.commit(executed, bytes)
+    }
+
     /// The node that signs blocks with this key. Its keys never change, and it keeps its entry when it
     /// retires.
     ///

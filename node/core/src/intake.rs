@@ -278,15 +278,16 @@ impl Desk<'_> {
             return refused.into();
         };
         let id = transaction.id();
-        let executed = || ledger.view().outcome(&id.0).is_ok_and(|outcome| outcome.is_some());
-        if pending.contains(&id) || executed() {
+        // One view for both look-ups: the backfill may add the transaction's block between them.
+        let (is_pending, view) = (pending.contains(&id), ledger.view());
+        if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {
             return AdmissionError::Duplicate(id).into();
         }
         let expires_ms = transaction.statement.call().expires_ms;
         if expires_ms >= self.last_ms {
             return IntakeError::ExpiredByClock;
         }
-        match may_be_before_snapshot(ledger.view(), expires_ms) {
+        match may_be_before_snapshot(view, expires_ms) {
             Ok(true) => IntakeError::BeforeSnapshot,
             Ok(false) => refused.into(),
             Err(error) => error.into(),

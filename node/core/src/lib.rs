@@ -18,6 +18,7 @@
 //!  what is on disk  --> open::open                            --> an executor that goes on from there
 //!  a ledger's blocks --> replay::Replay                       --> the ledger that they give
 //!                    --> audit::Audit                         --> and whether members signed the same
+//!                    --> backfill::Backfill                   --> the history before a snapshot
 //! ```
 //!
 //! # Invariants
@@ -33,6 +34,7 @@ mod ahead;
 pub mod apply;
 pub mod attest;
 pub mod audit;
+pub mod backfill;
 pub mod boundary;
 mod budget;
 mod compare;

@@ -23,7 +23,7 @@ pub enum Whole {
 pub fn whole_blocks(view: &LedgerView, from: u64, max_bytes: usize) -> Result<Whole, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
     // Of the block that a snapshot stands at there is a summary alone.
-    let begin = view.summaries(0, 1)?.first().map_or(0, |summary| summary.height);
+    let begin = view.base()?;
     if from <= begin {
         return Ok(Whole::Elsewhere { first: begin + 1 });
     }

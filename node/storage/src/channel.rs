@@ -6,11 +6,14 @@
 //! ledger-<index>/     the ledger that starts at this Raft index: 0 from the genesis on, more
 //!                     from a snapshot on
 //! ledger-<index>.tmp/ a ledger being filled from a snapshot
+//! ledger-<index>.keep marks a replaced ledger whose blocks are still needed
+//! history-<height>/   the blocks after this height, while they are executed again
+//! archive/            a ledger from a backup, as a source of blocks
 //! snapshots/          snapshots to serve to peers
 //! ```
 //!
 //! Replacing the file `ledger.current` is the moment at which another ledger takes over. Whatever
-//! is not named by it is left over from an interruption and removed at the next start.
+//! is neither named by it nor marked is left over from an interruption and removed at the next start.
 
 use std::{
     io,
@@ -36,7 +39,7 @@ use crate::{
 
 const RAFT: &str = "raft";
 const RAFT_TEMPORARY: &str = "raft.tmp";
-const CURRENT: &str = "ledger.current";
+pub(crate) const CURRENT: &str = "ledger.current";
 const SNAPSHOTS: &str = "snapshots";
 pub(crate) const LEDGER_PREFIX: &str = "ledger-";
 
@@ -76,6 +79,20 @@ impl ChannelDirectory {
         self.volume.path().join(SNAPSHOTS)
     }
 
+    /// Returns the directory of the Raft log, whose lock a running node holds.
+    pub fn raft_path(&self) -> PathBuf {
+        self.path().join(RAFT)
+    }
+
+    /// Returns the directory of the ledger in use.
+    ///
+    /// # Errors
+    /// [`StorageError::Missing`], [`StorageError::Corrupt`] and I/O errors.
+    pub fn ledger_path(&self) -> Result<PathBuf, StorageError> {
+        let missing = || StorageError::Missing { path: self.path().join(CURRENT) };
+        Ok(self.path().join(self.current()?.ok_or_else(missing)?))
+    }
+
     /// Whether a node lives here. The Raft log is created last.
     pub fn exists(&self) -> bool {
         self.volume.exists(RAFT)
@@ -105,9 +122,24 @@ impl ChannelDirectory {
         volume.remove_directory(&temporary)?;
         drop(Ledger::create_on(volume.create_store(&temporary, LEDGER_TABLES)?, identity)?);
         volume.publish(&temporary, &name)?;
-        volume.replace(CURRENT, name.as_bytes())?;
+        self.finish_creation(identity, None)
+    }
+
+    /// Puts `ledger-0` into use, with an empty Raft log that starts after `mark`.
+    pub(crate) fn finish_creation(
+        &self,
+        identity: StorageIdentity,
+        mark: Option<SnapshotMark>,
+    ) -> Result<(RaftLog, Ledger), StorageError> {
+        let volume = &self.volume;
+        self.use_ledger(&ledger_name(0))?;
         volume.remove_directory(RAFT_TEMPORARY)?;
-        drop(RaftLog::create_on(volume.create_store(RAFT_TEMPORARY, RAFT_TABLES)?, identity)?);
+        let raft_log =
+            RaftLog::create_on(volume.create_store(RAFT_TEMPORARY, RAFT_TABLES)?, identity)?;
+        if mark.is_some() {
+            raft_log.append(&[LogBatch { snapshot: mark, sync: true, ..LogBatch::default() }])?;
+        }
+        drop(raft_log);
         volume.publish(RAFT_TEMPORARY, RAFT)?;
         self.open(identity.node, &identity.genesis)
     }
@@ -162,7 +194,7 @@ impl ChannelDirectory {
         Ok(LedgerInstall { directory: self.clone(), loader, store })
     }
 
-    /// Removes ledgers that are not in use. For use at start, and after an installation once all
+    /// Removes ledgers that are neither in use nor kept. For use at start, and after an installation once all
     /// handles and views of the replaced ledger are dropped.
     ///
     /// # Errors
@@ -170,14 +202,21 @@ impl ChannelDirectory {
     pub fn remove_leftovers(&self) -> Result<(), StorageError> {
         let current = self.current()?;
         for name in self.volume.directories()? {
-            if name.starts_with(LEDGER_PREFIX) && current.as_deref() != Some(&*name) {
+            if name.starts_with(LEDGER_PREFIX)
+                && current.as_deref() != Some(&*name)
+                && !self.is_kept(&name)
+            {
                 self.volume.remove_directory(&name)?;
             }
         }
         Ok(())
     }
 
-    fn open_ledger(&self, name: &str, identity: &StorageIdentity) -> Result<Ledger, StorageError> {
+    pub(crate) fn open_ledger(
+        &self,
+        name: &str,
+        identity: &StorageIdentity,
+    ) -> Result<Ledger, StorageError> {
         let store = self.volume.open_store(name, LEDGER_TABLES)?;
         Ledger::open(store, &self.volume.path().join(name), identity)
     }
@@ -281,8 +320,8 @@ impl StagedLedger {
     /// node's own and a few renames. A crash at any point leaves the one or the other in use.
     ///
     /// The caller then resets the Raft log with a [`LogBatch`] that has the same mark; should it
-    /// not get there, [`ChannelDirectory::open`] does it. `old` takes no more writes; its
-    /// directory is removed by [`ChannelDirectory::remove_leftovers`] or at the next start.
+    /// not get there, [`ChannelDirectory::open`] does it. `old` takes no more writes; it stays as a
+    /// [segment](crate::Segment) if it has blocks, and is otherwise a leftover.
     ///
     /// # Errors
     /// [`StorageError::BadSnapshot`] if the node is past the snapshot; I/O errors, after which the
@@ -303,6 +342,7 @@ impl StagedLedger {
             ));
         }
         loaded.take_over(old)?;
+        directory.keep_current(old)?;
         assert!(store.is_sole(), "no view of the new ledger is kept while it is moved");
         drop(store);
         Ok(Swap { directory, raft_log: raft_log.clone(), mark })

@@ -6,7 +6,8 @@
 //! leaves. The [ledger](Ledger) holds what execution made of it: one atomic batch per block, not
 //! synced, because what a power failure takes is replayed from the Raft log. Readers look at a
 //! [view](LedgerView) of one height. A [snapshot](snapshot) carries the state to a node that fell
-//! too far behind; the ledger made from it takes the old one's place in one atomic step.
+//! too far behind; the ledger made from it takes the old one's place in one atomic step. The earlier
+//! blocks are then added from [segments](Segment).
 //!
 //! Storage does not look into what it stores: keys, blocks, leaves and outcomes are byte strings.
 //! Only [`verify`], which checks a stopped node's disk, knows what they are. Views of an open ledger
@@ -30,6 +31,7 @@
 //! Any crate of the workspace but `precinto-protocol` and `precinto-durability`; async, clocks or
 //! randomness: the storage id comes from the caller.
 
+pub mod archive;
 mod channel;
 mod engine;
 mod error;
@@ -43,6 +45,7 @@ mod pages;
 mod raft_log;
 mod rebuild;
 mod reindex;
+mod segment;
 pub mod snapshot;
 pub mod verify;
 mod volume;
@@ -58,6 +61,7 @@ pub use ledger::{
 };
 pub use raft_log::{HardState, LogBatch, LogEntry, RaftLog, SnapshotMark};
 pub use rebuild::Rebuild;
+pub use segment::Segment;
 
 #[cfg(test)]
 mod tests;

@@ -96,7 +96,10 @@ fn grow(
     Ok(nodes)
 }
 
-fn outcomes(view: &LedgerView, summary: &BlockSummary) -> Result<Vec<Hash>, StorageError> {
+pub(crate) fn outcomes(
+    view: &LedgerView,
+    summary: &BlockSummary,
+) -> Result<Vec<Hash>, StorageError> {
     let outcomes = view.outcomes(summary.height, 0, summary.outcomes as usize)?;
     if outcomes.len() != summary.outcomes as usize {
         return Err(damaged(summary.height, "an outcome is missing"));

@@ -56,6 +56,11 @@ pub const MUTATIONS: &[Mutation] = &[
     ),
     bug("split-commit", 100, "A block's head is written apart from what the block changes."),
     bug("apply-twice", 100, "A node that starts executes its last entry again."),
+    bug(
+        "skip-backfill",
+        100,
+        "A node that started from a snapshot takes its history for complete.",
+    ),
     bug("lose-replay-entries", 100, "A snapshot is built without the replay entries."),
     bug(
         "campaign-while-installing",

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod audit;
+mod backfill;
 mod blame;
 mod determinism;
 mod modules;

@@ -35,7 +35,7 @@ fn world() -> World {
     World { tools, identity, ledger, blocks }
 }
 
-fn execute(ledger: &Ledger, blocks: &[Block], tools: &Tools) {
+pub(crate) fn execute(ledger: &Ledger, blocks: &[Block], tools: &Tools) {
     let mut replay = Replay::begin(ledger.clone(), &genesis(), tools).unwrap();
     for block in blocks {
         let prepared = PreparedBlock::new(block.clone(), &tools.keys);

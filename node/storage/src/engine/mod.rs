@@ -8,9 +8,12 @@ pub(crate) mod options;
 pub(crate) mod rocks;
 pub(crate) mod value;
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicBool, Ordering},
+use std::{
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use crate::error::StorageError;
@@ -128,6 +131,8 @@ pub(crate) trait Engine: Send + Sync {
     fn sync(&self) -> Result<(), StorageError>;
     fn view(&self) -> Arc<dyn Reader>;
     fn figures(&self) -> StoreFigures;
+    /// Writes a consistent copy to a new directory.
+    fn copy_to(&self, to: &Path) -> Result<(), StorageError>;
     /// Whether a view keeps it open.
     fn is_read(&self) -> bool;
     /// Whether a write copies the tables that a live view shows.
@@ -191,6 +196,10 @@ impl Store {
             self.disable_writes();
         }
         result
+    }
+
+    pub(crate) fn copy_to(&self, to: &Path) -> Result<(), StorageError> {
+        self.engine.copy_to(to)
     }
 
     pub(crate) fn figures(&self) -> StoreFigures {

@@ -5,6 +5,7 @@ use std::{path::Path, sync::Arc};
 use precinto_durability::{VerifyError, Watermark};
 use rocksdb::{
     ColumnFamily, DB, Direction, IteratorMode, ReadOptions, Snapshot, WriteBatch, WriteOptions,
+    checkpoint::Checkpoint,
     perf::{PerfStatsLevel, set_perf_stats},
 };
 
@@ -69,6 +70,20 @@ impl RocksEngine {
             })?;
         }
         Self::with_options(path, tables, false)
+    }
+
+    /// Opens a database that nobody writes to, without changing or locking it.
+    pub(crate) fn open_read_only(
+        path: &Path,
+        tables: &'static [Table],
+    ) -> Result<RocksEngine, StorageError> {
+        if !exists(path) {
+            return Err(StorageError::Missing { path: path.into() });
+        }
+        let families = tables.iter().map(|table| table.descriptor());
+        let db =
+            DB::open_cf_descriptors_read_only(&options::database(false), path, families, false)?;
+        Ok(RocksEngine { db: Arc::new(db), tables, watermark: None })
     }
 
     fn with_options(
@@ -148,6 +163,10 @@ impl Engine for RocksEngine {
             write_stalled: sum("rocksdb.is-write-stopped") > 0
                 || sum("rocksdb.actual-delayed-write-rate") > 0,
         }
+    }
+
+    fn copy_to(&self, to: &Path) -> Result<(), StorageError> {
+        Ok(Checkpoint::new(&*self.db)?.create_checkpoint(to)?)
     }
 
     fn is_read(&self) -> bool {

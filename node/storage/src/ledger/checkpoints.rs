@@ -142,6 +142,8 @@ impl Ledger {
     /// takes no more writes, so that no checkpoint is signed here of which the other knows nothing.
     pub(crate) fn hand_over(&self, successor: &Store) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        // The Raft log is about to be reset, so it no longer has the unsynced blocks.
+        self.shared.store.sync()?;
         self.shared.store.disable_writes();
         let view = self.view();
         let mut batch = Batch::default();

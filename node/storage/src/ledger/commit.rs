@@ -181,7 +181,7 @@ pub(crate) fn put_snapshot_head(
     put_head(batch, head);
 }
 
-fn put_head(batch: &mut Batch, head: &Head) {
+pub(super) fn put_head(batch: &mut Batch, head: &Head) {
     let record = HeadRecord {
         height: head.block.height,
         applied: head.applied,

@@ -7,6 +7,7 @@
 mod checkpoints;
 mod commit;
 mod current;
+mod history;
 mod recent;
 mod registry;
 mod types;
@@ -143,6 +144,14 @@ impl Ledger {
     /// A consistent view of this moment. Cheap; but an old one keeps replaced values on disk.
     pub fn view(&self) -> LedgerView {
         self.shared.current.view()
+    }
+
+    /// Writes a consistent copy to the new directory `to`, which shares its large files with the ledger by hard links.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn copy_to(&self, to: &Path) -> Result<(), StorageError> {
+        self.shared.store.copy_to(to)
     }
 
     /// Figures of its database.

@@ -188,6 +188,10 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Engine for MemoryDisk {
+    fn copy_to(&self, _: &std::path::Path) -> Result<(), StorageError> {
+        Err(StorageError::Io("a simulated disk has no files to copy".into()))
+    }
+
     fn figures(&self) -> StoreFigures {
         StoreFigures::default()
     }

@@ -75,8 +75,13 @@ impl Behind {
         assert_eq!(log.announced_install().unwrap(), None);
         let names = fs::read_dir(self.place.directory.path().join("channel")).unwrap();
         let names = names.map(|name| name.unwrap().file_name().into_string().unwrap());
-        let ledgers = names.filter(|name| name.starts_with("ledger-")).count();
-        assert_eq!(ledgers, 1);
+        let ledgers =
+            names.filter(|name| name.starts_with("ledger-") && !name.ends_with(".keep")).count();
+        let segments = self.place.channel().segments().unwrap();
+        let kept: Vec<_> = segments.iter().map(|it| (it.base, it.end)).collect();
+        let is_replaced = ledger.view().base().unwrap() > 0;
+        assert_eq!(kept, Vec::from_iter(is_replaced.then_some((0, Some(2)))));
+        assert_eq!(ledgers, 1 + kept.len());
         let refused = ledger.save_own_checkpoint(&own(5, b"signed"));
         assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 6, .. })));
     }

@@ -1,0 +1,404 @@
+//! Completing the history of a ledger that started from a snapshot.
+//!
+//! ```text
+//! peers, archive --blocks--> audit --> replay segment --same log root at the base?--> the ledger in use, newest block first
+//!                                      a ledger that a snapshot replaced ----------->
+//! ```
+//! Sources supply only blocks. The node executes them as an auditor does, from the genesis or from the end of a replaced ledger,
+//! so outcomes and events are its own. Nothing reaches the ledger in use before the replay has that ledger's log root.
+//!
+//! A registered node can sign a false history, which shows only at the end of the replay, or when no source continues it. The
+//! replay then starts again with other sources. All progress is in the segments, so a restart loses only the order of sources.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    fmt,
+};
+
+use precinto_execution::{Fatal, PreparedBlock};
+use precinto_protocol::{
+    block::{Block, ExecutedBlock},
+    genesis::Genesis,
+    hash::Hash,
+    identity::NodeId,
+};
+use precinto_storage::{ChannelDirectory, Ledger, LedgerView, Segment, StorageError};
+
+use crate::{
+    Whole,
+    audit::{Audit, AuditError, Refusal},
+    mutated::mutated,
+    open::{OpenError, Tools},
+    replay::ReplayError,
+    whole_blocks,
+};
+
+/// Failures after which the node doubts its own data: a replay that no source continues, or a replaced ledger.
+const DOUBT_AFTER: u32 = 3;
+
+/// The reachable peers, each with its [`LedgerView::history_from`].
+pub type Holders = BTreeMap<NodeId, u64>;
+
+/// A supplier of blocks.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Source {
+    /// The channel's archive directory.
+    Archive,
+    /// Another node.
+    Peer(NodeId),
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Source::Archive => f.write_str("the archive"),
+            Source::Peer(node) => write!(f, "node {node}"),
+        }
+    }
+}
+
+/// The result of a step, and what the caller does before the next one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Step {
+    /// The ledger has the whole history, until another snapshot replaces it.
+    Complete,
+    /// The step made progress.
+    Worked,
+    /// Request [`whole_blocks`] from a peer, and pass the reply to [`Backfill::receive`].
+    Fetch {
+        /// The peer.
+        peer: NodeId,
+        /// Height of the first block.
+        from: u64,
+    },
+    /// Obtain this contract module. If that fails, call [`Backfill::receive`] without blocks.
+    Module(Hash),
+    /// Pause, for this reason.
+    Waiting(&'static str),
+}
+
+/// The reason why a step failed. The caller pauses and continues.
+#[derive(Debug, thiserror::Error)]
+pub enum BackfillError {
+    /// A source supplied a block that does not continue the replay.
+    #[error("refused block {height} from {from}: {reason}")]
+    Refused {
+        /// The source.
+        from: Source,
+        /// Height of the block.
+        height: u64,
+        /// The failed check.
+        reason: String,
+    },
+    /// The blocks from these sources, or from an earlier run, belong to another history.
+    #[error("discarded earlier blocks that do not lead to this node's ledger (sources: {0:?})")]
+    OtherHistory(Vec<Source>),
+    /// The archive is unusable.
+    #[error("failed to read the archive: {0}")]
+    Archive(StorageError),
+    /// Storage failed.
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    /// A segment does not open, or execution failed on it.
+    #[error(transparent)]
+    Segment(#[from] OpenError),
+}
+
+/// The segment that leads to the ledger's base.
+struct Work {
+    segment: Segment,
+    ledger: Ledger,
+    /// The base of the ledger in use, which a snapshot changes.
+    target: u64,
+    /// Opened for the first block, because it holds a second state tree in memory.
+    audit: Option<Audit>,
+    /// The source of `blocks`.
+    source: Source,
+    blocks: VecDeque<ExecutedBlock>,
+    /// Sources of the executed blocks, in order.
+    suppliers: Vec<Source>,
+    /// Sources that failed to supply the next block in this round.
+    failed: BTreeSet<Source>,
+    /// Well-formed blocks that were refused at the next height.
+    contradictions: u32,
+}
+
+/// The backfill of one channel.
+pub struct Backfill {
+    directory: ChannelDirectory,
+    genesis: Genesis,
+    tools: Tools,
+    work: Option<Work>,
+    /// `Some(None)` if the archive is unusable.
+    archive: Option<Option<LedgerView>>,
+    /// Sources that have failed, the most recent last. The others are preferred.
+    demoted: Vec<Source>,
+    /// Attempts that were given up since the history last grew.
+    setbacks: u32,
+}
+
+impl Backfill {
+    /// Continues from the segments in `directory`. Reads nothing yet.
+    pub fn new(directory: ChannelDirectory, genesis: Genesis, tools: Tools) -> Backfill {
+        Backfill {
+            directory,
+            genesis,
+            tools,
+            work: None,
+            archive: None,
+            demoted: Vec::new(),
+            setbacks: 0,
+        }
+    }
+
+    /// Returns the height that the present replay has reached; 0 without one.
+    pub fn replayed(&self) -> u64 {
+        self.work.as_ref().map_or(0, |work| height(&work.ledger))
+    }
+
+    /// Opens a segment, executes one block, or copies one batch into `ledger`, the ledger in use. Adds no data while
+    /// `has_room` is false.
+    ///
+    /// # Errors
+    /// See [`BackfillError`].
+    pub fn step(
+        &mut self,
+        ledger: &Ledger,
+        holders: &Holders,
+        has_room: &dyn Fn() -> bool,
+    ) -> Result<Step, BackfillError> {
+        use {BackfillError as Error, StorageError as Storage};
+        let error = match self.advance(ledger, holders, has_room) {
+            Ok(step) => return Ok(step),
+            Err(Error::Segment(OpenError::Storage(error))) => Error::Storage(error),
+            Err(error) => error,
+        };
+        let is_spoilt = match &error {
+            Error::Segment(OpenError::Execution(Fatal::MissingCode(hash))) => {
+                return Ok(Step::Module(*hash));
+            }
+            Error::Storage(Storage::InUse { .. } | Storage::WritesDisabled) => {
+                return Ok(Step::Waiting("a snapshot is replacing the ledger"));
+            }
+            Error::Refused { .. } | Error::Archive(_) => return Err(error),
+            Error::Storage(error) => matches!(error, Storage::Corrupt { .. }),
+            Error::Segment(error) => !matches!(error, OpenError::Execution(Fatal::Runtime(_))),
+            Error::OtherHistory(suppliers) => {
+                // Later suppliers may have continued a false start in good faith.
+                suppliers.iter().rev().for_each(|it| self.demote(*it));
+                true
+            }
+        };
+        self.setbacks = self.setbacks.saturating_add(1);
+        let segment = self.work.take().map(|work| work.segment);
+        if let Some(replay) = segment.filter(|it| is_spoilt && it.end.is_none()) {
+            self.directory.remove_segment(&replay)?;
+        }
+        Err(error)
+    }
+
+    /// Takes the reply to [`Step::Fetch`]. Without blocks, the next step turns to another source.
+    pub fn receive(&mut self, blocks: Vec<ExecutedBlock>) {
+        let Some(work) = &mut self.work else { return };
+        work.blocks = blocks.into();
+        if work.blocks.is_empty() {
+            let source = work.source;
+            work.failed.insert(source);
+            self.demote(source);
+        }
+    }
+
+    fn demote(&mut self, source: Source) {
+        self.demoted.retain(|it| *it != source);
+        self.demoted.push(source);
+    }
+
+    fn advance(
+        &mut self,
+        ledger: &Ledger,
+        holders: &Holders,
+        has_room: &dyn Fn() -> bool,
+    ) -> Result<Step, BackfillError> {
+        let base = ledger.view().base()?;
+        self.work.take_if(|work| work.target != base || work.segment.base >= base);
+        if self.work.is_none() {
+            self.remove_covered(ledger, base)?;
+        }
+        if base == 0 || mutated("skip-backfill") {
+            return Ok(Step::Complete);
+        }
+        if !has_room() {
+            return Ok(Step::Waiting("the disk has too little free space"));
+        }
+        let Some(work) = &mut self.work else {
+            self.work = Some(self.plan(ledger, base, holders, has_room)?);
+            return Ok(Step::Worked);
+        };
+        if work.segment.end.is_some() || height(&work.ledger) >= base {
+            work.audit = None;
+            if !ledger.extend_history(&work.ledger.view())? {
+                return Err(BackfillError::OtherHistory(work.suppliers.clone()));
+            }
+            (work.target, self.setbacks) = (ledger.view().base()?, 0);
+            return Ok(Step::Worked);
+        }
+        if work.blocks.is_empty() {
+            return self.request(holders);
+        }
+        let Some(reason) = work.execute(&self.genesis, &self.tools)? else {
+            return Ok(Step::Worked);
+        };
+        let (from, height) = (work.source, height(&work.ledger) + 1);
+        self.receive(Vec::new());
+        Err(BackfillError::Refused { from, height, reason })
+    }
+
+    /// Removes the segments and the archive whose blocks are all in the ledger.
+    fn remove_covered(&mut self, ledger: &Ledger, base: u64) -> Result<(), BackfillError> {
+        for segment in self.directory.segments()?.iter().filter(|it| it.base >= base) {
+            // This fails if `ledger` has become a segment itself.
+            ledger.sync()?;
+            self.directory.remove_segment(segment)?;
+        }
+        if base == 0
+            && let Some(archive) = self.archive()?
+            && let Some(head) = archive.head().map_err(BackfillError::Archive)?
+            && ledger.view().agrees_at(&archive, head.block.height)?
+        {
+            ledger.sync()?;
+            self.archive = None;
+            self.directory.remove_archive()?;
+        }
+        Ok(())
+    }
+
+    /// Returns the archive, which an operator may add at any time. An unusable one is reported once.
+    fn archive(&mut self) -> Result<Option<LedgerView>, BackfillError> {
+        if !self.directory.has_archive() {
+            self.archive = None;
+        } else if self.archive.is_none() {
+            let opened = self.directory.open_archive(&self.genesis.hash());
+            self.archive = Some(opened.as_ref().ok().cloned());
+            opened.map_err(BackfillError::Archive)?;
+        }
+        Ok(self.archive.clone().flatten())
+    }
+
+    /// Opens the newest replaced ledger if it reaches `base`, otherwise the replay that continues it or the genesis.
+    fn plan(
+        &self,
+        ledger: &Ledger,
+        base: u64,
+        holders: &Holders,
+        has_room: &dyn Fn() -> bool,
+    ) -> Result<Work, StorageError> {
+        let (directory, identity) = (&self.directory, ledger.identity());
+        let segments = directory.segments()?;
+        let has_other_source = directory.has_archive() || holders.values().any(|from| *from == 0);
+        let is_doubted = self.setbacks >= DOUBT_AFTER && has_other_source;
+        let usable = |it: &&Segment| !is_doubted && it.base < base && it.end > Some(it.base);
+        let replaced = segments.iter().filter(usable).max_by_key(|it| it.end);
+        let segment = match replaced {
+            Some(it) if it.end >= Some(base) => it.clone(),
+            _ => Segment::replay(replaced.and_then(|it| it.end).unwrap_or(0)),
+        };
+        if !segments.contains(&segment) {
+            let start = replaced.map(|it| directory.open_segment(it, identity)).transpose()?;
+            directory.create_segment(
+                &segment,
+                identity,
+                start.map(|it| it.view()).as_ref(),
+                has_room,
+            )?;
+        }
+        let opened = directory.open_segment(&segment, identity);
+        if opened.is_err() && segment.end.is_none() {
+            directory.remove_segment(&segment)?;
+        }
+        Ok(Work {
+            segment,
+            ledger: opened?,
+            target: base,
+            audit: None,
+            source: Source::Archive,
+            blocks: VecDeque::new(),
+            suppliers: Vec::new(),
+            failed: BTreeSet::new(),
+            contradictions: 0,
+        })
+    }
+
+    /// Chooses the source of the next blocks.
+    fn request(&mut self, holders: &Holders) -> Result<Step, BackfillError> {
+        let (from, archive) = (self.replayed() + 1, self.archive()?);
+        let work = self.work.as_mut().expect("blocks are requested for a replay");
+        let peers = holders.iter().filter(|it| *it.1 <= from).map(|it| Source::Peer(*it.0));
+        let sources = archive.iter().map(|_| Source::Archive).chain(peers);
+        let rank = |source: &Source| self.demoted.iter().position(|it| it == source);
+        let Some(source) = sources.filter(|it| !work.failed.contains(it)).min_by_key(rank) else {
+            if work.contradictions >= DOUBT_AFTER {
+                return Err(BackfillError::OtherHistory(work.suppliers.clone()));
+            }
+            work.failed.clear();
+            return Ok(Step::Waiting("no reachable node or archive supplies the next block"));
+        };
+        work.source = source;
+        if let Source::Peer(peer) = source {
+            return Ok(Step::Fetch { peer, from });
+        }
+        // One block at a time, so that a peer can take over before blocks that a recovery cut off.
+        match archive.map(|it| whole_blocks(&it, from, 0)).transpose() {
+            Ok(Some(Whole::Here(range))) if !range.blocks.is_empty() => {
+                self.receive(range.blocks);
+                Ok(Step::Worked)
+            }
+            other => {
+                self.receive(Vec::new());
+                other.map_err(BackfillError::Archive)?;
+                self.request(holders)
+            }
+        }
+    }
+}
+
+impl Work {
+    /// Executes and stores the first of `blocks`. Returns the reason if the block is refused.
+    fn execute(&mut self, genesis: &Genesis, tools: &Tools) -> Result<Option<String>, OpenError> {
+        let audit = match &mut self.audit {
+            Some(audit) => audit,
+            none => none.insert(Audit::open(self.ledger.clone(), genesis, tools)?),
+        };
+        let next = &self.blocks[0];
+        let executed = Block::decode(&next.block)
+            .map_err(|error| Refusal::Invalid(error).into())
+            .and_then(|it| audit.execute(&PreparedBlock::new(it, &tools.keys), next.state_root));
+        let reason = match executed {
+            Ok(executed) if executed.effects.state_root == next.state_root => {
+                let next = self.blocks.pop_front().expect("the block was just executed");
+                audit.commit(executed, next.block)?;
+                if !self.suppliers.contains(&self.source) {
+                    self.suppliers.push(self.source);
+                }
+                (self.failed, self.contradictions) = (BTreeSet::new(), 0);
+                return Ok(None);
+            }
+            Ok(_) => "its execution gives another state root".into(),
+            Err(AuditError::Refused(Refusal::Invalid(error))) => {
+                return Ok(Some(error.to_string()));
+            }
+            Err(AuditError::Refused(refusal)) => refusal.to_string(),
+            Err(AuditError::Failed(error)) => match error {
+                ReplayError::Execution(it @ Fatal::UnsupportedProtocol(_)) => it.to_string(),
+                ReplayError::Execution(error) => return Err(error.into()),
+                ReplayError::View(error) => return Err(Fatal::View(error).into()),
+                ReplayError::Storage(error) => return Err(error.into()),
+            },
+        };
+        self.contradictions += 1;
+        Ok(Some(reason))
+    }
+}
+
+fn height(ledger: &Ledger) -> u64 {
+    ledger.head().map_or(0, |head| head.block.height)
+}

@@ -1,0 +1,76 @@
+//! Copies of a ledger, as backups contain them.
+//!
+//! A channel's `archive/` has the layout of a channel's directory, but needs no Raft log. A node only reads blocks from it.
+
+use std::path::Path;
+
+use precinto_protocol::hash::Hash;
+
+use crate::{
+    ChannelDirectory, Ledger, LedgerView, RaftLog, SnapshotMark, StorageError, StorageIdentity,
+    channel::{CURRENT, ledger_name},
+    engine::{Store, Table, options::LEDGER_TABLES, rocks::RocksEngine},
+};
+
+/// Name of the archive in a channel's directory.
+pub const DIRECTORY: &str = "archive";
+
+/// Returns the name of the file that names an archive's ledger, and that ledger's name in a backup.
+pub fn layout() -> (&'static str, String) {
+    (CURRENT, ledger_name(0))
+}
+
+/// Opens the ledger database at `path`, which nobody writes to, without changing it.
+///
+/// # Errors
+/// [`StorageError::Foreign`] if it belongs to another network; [`StorageError::Missing`], [`StorageError::Corrupt`] and I/O
+/// errors.
+pub fn read(path: &Path, genesis: &Hash) -> Result<LedgerView, StorageError> {
+    let store = Store::new(RocksEngine::open_read_only(path, LEDGER_TABLES)?);
+    let identity = StorageIdentity::read(&store, Table::Meta)?;
+    identity.check(identity.node, genesis, path)?;
+    Ok(LedgerView::new(store.view()))
+}
+
+impl ChannelDirectory {
+    /// Whether the channel has an archive.
+    pub fn has_archive(&self) -> bool {
+        self.volume().exists(DIRECTORY)
+    }
+
+    /// Opens the archive.
+    ///
+    /// # Errors
+    /// As [`read`].
+    pub fn open_archive(&self, genesis: &Hash) -> Result<LedgerView, StorageError> {
+        read(&ChannelDirectory::new(self.path().join(DIRECTORY)).ledger_path()?, genesis)
+    }
+
+    /// Removes the archive; of a symbolic link, only the link.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn remove_archive(&self) -> Result<(), StorageError> {
+        Ok(self.volume().remove_directory(DIRECTORY)?)
+    }
+
+    /// Creates storage whose ledger is the archive from a backup, with an empty Raft log that starts after that ledger.
+    ///
+    /// # Errors
+    /// [`StorageError::Exists`] if the directory has storage; otherwise as [`read`].
+    pub fn create_from_archive(
+        &self,
+        identity: StorageIdentity,
+    ) -> Result<(RaftLog, Ledger), StorageError> {
+        if self.exists() || self.current()?.is_some() {
+            return Err(StorageError::Exists { path: self.path().into() });
+        }
+        let head = self.open_archive(&identity.genesis)?.head()?;
+        let mark = head.map(|it| SnapshotMark { index: it.applied.index, term: it.applied.term });
+        let name = ledger_name(0);
+        self.volume().publish(&format!("{DIRECTORY}/{name}"), &name)?;
+        self.remove_archive()?;
+        identity.write(&self.volume().open_store(&name, LEDGER_TABLES)?, Table::Meta)?;
+        self.finish_creation(identity, mark.filter(|it| it.index > 0))
+    }
+}

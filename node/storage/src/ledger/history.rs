@@ -1,0 +1,132 @@
+//! Adding earlier blocks to a ledger that started from a snapshot.
+//!
+//! A ledger's *base* is its oldest summary: that of the genesis, or of a snapshot's block. Each extension is one atomic batch,
+//! and leaves exactly the rows of a ledger that started from an earlier snapshot. Readers, `fsck` and earlier releases
+//! therefore meet no intermediate state.
+
+use std::sync::PoisonError;
+
+use precinto_protocol::{cbor, log::leaf_hash};
+
+use super::{
+    BlockSummary, Ledger, LedgerView, LogNode, commit::put_head, put_log_nodes, put_positions,
+};
+use crate::{
+    engine::{Batch, Table},
+    error::StorageError,
+    keys, pages, reindex,
+};
+
+/// Blocks of one extension at most. The next block's commit waits for that write.
+const MAX_BLOCKS: u64 = 256;
+
+/// Bytes of blocks after which an extension ends.
+const MAX_BYTES: usize = 256 * 1024;
+
+impl LedgerView {
+    /// Returns the height after which the ledger has every block: 0, or the height of a snapshot.
+    pub fn base(&self) -> Result<u64, StorageError> {
+        Ok(self.summaries(0, 1)?.first().map_or(0, |summary| summary.height))
+    }
+
+    /// Returns 0 if the ledger has the whole history, otherwise the height of its first block.
+    pub fn history_from(&self) -> Result<u64, StorageError> {
+        self.base().map(|base| if base == 0 { 0 } else { base + 1 })
+    }
+
+    /// Whether both ledgers have a summary at `height`, with the same log root. That root covers every block, outcome and
+    /// state root up to there.
+    pub fn agrees_at(&self, other: &LedgerView, height: u64) -> Result<bool, StorageError> {
+        let both = self.summary(height)?.zip(other.summary(height)?);
+        Ok(both.is_some_and(|(own, other)| own.log_root == other.log_root))
+    }
+
+    /// Returns the head and the base of a ledger that starts at this view's newest block.
+    pub(crate) fn head_as_base(&self) -> Result<Batch, StorageError> {
+        let head = self.head()?.ok_or_else(|| missing(Table::Meta, 0))?;
+        let mut batch = Batch::default();
+        self.put_base(&mut batch, &head.block)?;
+        put_head(&mut batch, &head);
+        Ok(batch)
+    }
+
+    fn put_base(&self, batch: &mut Batch, base: &BlockSummary) -> Result<(), StorageError> {
+        batch.put(Table::Summaries, keys::number(base.height), &cbor::encode(base));
+        if base.height == 0 {
+            let genesis = self.block(0)?.ok_or_else(|| missing(Table::Blocks, 0))?;
+            batch.put(Table::Blocks, keys::number(0), &genesis);
+        }
+        if let Some(last) = base.log_size.checked_sub(1) {
+            let (leaf, nodes) = self.leaf_with_nodes(last)?;
+            pages::put(batch, Table::Leaves, &[], last, &[leaf]);
+            put_log_nodes(batch, nodes);
+        }
+        Ok(())
+    }
+
+    /// Returns what a snapshot that ends with the leaf `index` has of the log.
+    fn leaf_with_nodes(&self, index: u64) -> Result<(Vec<u8>, Vec<LogNode>), StorageError> {
+        let leaf = self.leaf(index)?.ok_or_else(|| missing(Table::Leaves, index))?;
+        let mut log = self.frontier(index)?.ok_or_else(|| missing(Table::LogNodes, index))?;
+        let mut nodes: Vec<_> =
+            log.nodes().map(|(level, index, hash)| LogNode { level, index, hash }).collect();
+        log.append_with(leaf_hash(&leaf), |level, index, &hash| {
+            nodes.push(LogNode { level, index, hash });
+        });
+        Ok((leaf, nodes))
+    }
+}
+
+impl Ledger {
+    /// Copies some blocks up to the base from `source`, which this node executed itself. Not synced. Returns `false`, and
+    /// changes nothing, if `source` lacks the base's block or has another log root there.
+    ///
+    /// # Errors
+    /// [`StorageError::Corrupt`] and I/O errors.
+    pub fn extend_history(&self, source: &LedgerView) -> Result<bool, StorageError> {
+        let (base, lowest) = (self.view().base()?, source.base()?);
+        if lowest >= base || !self.view().agrees_at(source, base)? {
+            return Ok(false);
+        }
+        let summary =
+            |height| source.summary(height)?.ok_or_else(|| missing(Table::Summaries, height));
+        let (old, mut batch) = (summary(base)?, Batch::default());
+        // The old base's pages would overlap those of the blocks.
+        batch.delete(Table::Leaves, keys::page(&[], old.log_size - 1));
+        for node in source.leaf_with_nodes(old.log_size - 1)?.1 {
+            batch.delete(Table::LogNodes, keys::page(&[node.level], node.index));
+        }
+        let (mut new, mut bytes) = (old.clone(), 0);
+        while new.height > lowest && base - new.height < MAX_BLOCKS && bytes < MAX_BYTES {
+            let height = new.height;
+            let block = source.block(height)?.ok_or_else(|| missing(Table::Blocks, height))?;
+            batch.put(Table::Blocks, keys::number(height), &block);
+            put_positions(&mut batch, height, reindex::outcomes(source, &new)?);
+            bytes += block.len();
+            new = summary(height - 1)?;
+        }
+        source.put_base(&mut batch, &new)?;
+        // No page spans two blocks.
+        let mut copy = |table, prefix: &[u8], from: u64, to: u64| {
+            let (from, to) = (keys::page(prefix, from), keys::page(prefix, to));
+            source.view.rows(table, from, Some(to)).try_for_each(|row| {
+                let row = row?;
+                row.body.map(|body| batch.put(table, row.key, &body))
+            })
+        };
+        for table in [Table::Summaries, Table::Outcomes, Table::Events] {
+            copy(table, &[], new.height + 1, base + 1)?;
+        }
+        copy(Table::Leaves, &[], new.log_size, old.log_size)?;
+        for level in (0..64).take_while(|level| new.log_size >> level < old.log_size >> level) {
+            copy(Table::LogNodes, &[level], new.log_size >> level, old.log_size >> level)?;
+        }
+        // A hand-over holds this lock, so the base of a replaced ledger is final.
+        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        self.shared.current.write(batch, None).map(|()| true)
+    }
+}
+
+fn missing(table: Table, number: u64) -> StorageError {
+    StorageError::corrupt(table.name(), &keys::number(number), "the row is missing")
+}

@@ -1,0 +1,138 @@
+//! Ledgers beside the one in use, with blocks from before its snapshot. This node executed all of them itself.
+
+use std::mem;
+
+use crate::{
+    ChannelDirectory, Ledger, LedgerView, StorageError, StorageIdentity,
+    engine::{Durability, Table, options::LEDGER_TABLES},
+};
+
+const REPLAY_PREFIX: &str = "history-";
+const UNFINISHED: &str = "history.tmp";
+
+/// Rows of the state that are copied in one write.
+const COPIED_ROWS: usize = 1024;
+
+/// A ledger that a snapshot replaced, or one into which missing blocks are replayed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Segment {
+    name: String,
+    /// The height after which it has blocks.
+    pub base: u64,
+    /// The last height of a replaced ledger; `None` for a replay.
+    pub end: Option<u64>,
+}
+
+impl Segment {
+    /// Returns the segment for the replay of the blocks after `base`.
+    pub fn replay(base: u64) -> Segment {
+        Segment { name: format!("{REPLAY_PREFIX}{base}"), base, end: None }
+    }
+}
+
+/// Returns the name of the file that keeps a replaced ledger. Its content is the base and the last height.
+fn marker(name: &str) -> String {
+    format!("{name}.keep")
+}
+
+impl ChannelDirectory {
+    pub(crate) fn is_kept(&self, name: &str) -> bool {
+        self.volume().exists(&marker(name))
+    }
+
+    /// Keeps the ledger in use after its replacement: no other node may have its blocks.
+    pub(crate) fn keep_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
+        let (base, end) = (ledger.view().base()?, ledger.head().map_or(0, |it| it.block.height));
+        if let Some(name) = self.current()?.filter(|_| base < end) {
+            self.volume().replace(&marker(&name), format!("{base} {end}").as_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// Lists the segments.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn segments(&self) -> Result<Vec<Segment>, StorageError> {
+        let (current, mut found) = (self.current()?, Vec::new());
+        for name in self.volume().directories()? {
+            if let Some(base) = name.strip_prefix(REPLAY_PREFIX).and_then(|it| it.parse().ok()) {
+                found.push(Segment::replay(base));
+            } else if current.as_ref() != Some(&name) && self.is_kept(&name) {
+                let text = self.volume().read(&marker(&name))?;
+                let range =
+                    text.split_once(' ').and_then(|it| it.0.parse().ok().zip(it.1.parse().ok()));
+                // With a damaged marker, the segment is unused, and stays until the history is whole.
+                let (base, end) = range.unwrap_or((0, 0));
+                found.push(Segment { name, base, end: Some(end) });
+            }
+        }
+        Ok(found)
+    }
+
+    /// Opens a segment.
+    ///
+    /// # Errors
+    /// [`StorageError::InUse`] while readers still hold a replaced ledger; otherwise as [`ChannelDirectory::open`].
+    pub fn open_segment(
+        &self,
+        segment: &Segment,
+        identity: &StorageIdentity,
+    ) -> Result<Ledger, StorageError> {
+        self.open_ledger(&segment.name, identity)
+    }
+
+    /// Creates the segment of a replay: empty, or with the state of `start`.
+    ///
+    /// # Errors
+    /// [`StorageError::DiskFull`] once `has_room` is false; [`StorageError::Corrupt`] and I/O errors.
+    pub fn create_segment(
+        &self,
+        segment: &Segment,
+        identity: &StorageIdentity,
+        start: Option<&LedgerView>,
+        has_room: &dyn Fn() -> bool,
+    ) -> Result<(), StorageError> {
+        let volume = self.volume();
+        let fill = || {
+            let store = volume.create_store(UNFINISHED, LEDGER_TABLES)?;
+            if let Some(start) = start {
+                let mut batch = start.head_as_base()?;
+                for table in [Table::State, Table::RecordLogs, Table::RecordEntries] {
+                    for pair in start.tables().scan_all(table) {
+                        let (key, value) = pair?;
+                        batch.put(table, key, &value);
+                        if batch.ops.len() >= COPIED_ROWS {
+                            if !has_room() {
+                                return Err(StorageError::DiskFull(
+                                    "no space for a copy of the state".into(),
+                                ));
+                            }
+                            store.write(mem::take(&mut batch), Durability::Buffered)?;
+                        }
+                    }
+                }
+                store.write(batch, Durability::Buffered)?;
+            }
+            // This write syncs the earlier ones.
+            identity.write(&store, Table::Meta)
+        };
+        volume.remove_directory(UNFINISHED)?;
+        match fill() {
+            Ok(()) => Ok(volume.publish(UNFINISHED, &segment.name)?),
+            Err(error) => {
+                volume.remove_directory(UNFINISHED)?;
+                Err(error)
+            }
+        }
+    }
+
+    /// Removes a segment that is not open.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn remove_segment(&self, segment: &Segment) -> Result<(), StorageError> {
+        self.volume().remove_directory(&segment.name)?;
+        Ok(self.volume().remove_file(&marker(&segment.name))?)
+    }
+}
