@@ -1,10 +1,10 @@
-//! `precinto node backup`, `check-backup`, `restore` and `prepare`.
+//! `precinto node backup`, `check-backup`, `archive`, `restore` and `prepare`.
 
 use std::path::PathBuf;
 
 use clap::Args;
 use precinto_admin::setup::{
-    backup::{self, Description},
+    backup::{self, Description, SavedLedger},
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
 use precinto_server::node_config::MAIN_CHANNEL;
@@ -26,6 +26,19 @@ pub struct BackupArgs {
     /// Encrypt the backup to the age public keys in this file, one per line; may be repeated
     #[arg(long, value_name = "FILE")]
     recipients_file: Vec<PathBuf>,
+    /// Include the ledger of every channel, with its history
+    #[arg(long)]
+    ledger: bool,
+}
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct ArchiveArgs {
+    #[command(flatten)]
+    backup: CheckArgs,
+    /// Directory to create
+    #[arg(long)]
+    to: PathBuf,
 }
 
 #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -68,7 +81,7 @@ pub struct PrepareArgs {
 /// Creates a backup.
 pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     let recipients = backup::recipients(&args.recipient, &args.recipients_file)?;
-    let (saved, mut warnings) = backup::create(&args.node_dir, &args.to, &recipients)?;
+    let (saved, mut warnings) = backup::create(&args.node_dir, &args.to, &recipients, args.ledger)?;
     if recipients.is_empty() {
         warnings.push(
             "the backup is not encrypted. With the vault key, which it includes if the key is a file, the backup opens \
@@ -103,6 +116,40 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Extracts the ledger archive of a backup.
+pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
+    let CheckArgs { file, identity } = &args.backup;
+    let saved = backup::extract_archive(file, identity.as_deref(), &args.to)?;
+    let (mut fields, to) = (fields(&saved, &file.display().to_string()), args.to.display());
+    fields["archive"] = json!(to.to_string());
+    output::result(
+        json,
+        &fields,
+        format_args!(
+            "Created the archive {to}:\n{}Verify it with a genesis that you trust: precinto audit --from {to} --genesis FILE \
+             --to DIR",
+            ledgers(&saved)
+        ),
+    );
+    Ok(())
+}
+
+/// Returns one line for each ledger of a backup.
+fn ledgers(saved: &Description) -> String {
+    let lines = saved.channels.iter().filter_map(|channel| {
+        let SavedLedger { bytes, height, history_from } = channel.ledger.as_ref()?;
+        let history = match history_from {
+            0 => "from the genesis".to_owned(),
+            first => format!("WITHOUT the blocks before height {first}"),
+        };
+        let name = output::plain(&channel.name);
+        Some(format!(
+            "  channel {name}: the ledger up to height {height} ({bytes} bytes), {history}\n"
+        ))
+    });
+    lines.collect()
+}
+
 fn fields(saved: &Description, file: &str) -> Value {
     json!({
         "node": saved.node,
@@ -128,7 +175,11 @@ fn summary(saved: &Description) -> String {
             if channel.vault_key { "with" } else { "without" }
         );
     }
-    text + "Not included: the ledger, the node's signing keys, the member's root and admin keys, plaintext tokens"
+    let ledgers = ledgers(saved);
+    let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
+    format!(
+        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens"
+    )
 }
 
 /// Creates a node from a backup.

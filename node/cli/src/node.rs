@@ -25,7 +25,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    backup::{self, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
+    backup::{self, ArchiveArgs, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
     network, output, statement,
     target::{Target, TargetArgs},
 };
@@ -58,6 +58,8 @@ pub enum NodeCommand {
     Backup(BackupArgs),
     /// Read a whole backup, verify its digests and show what it contains
     CheckBackup(CheckArgs),
+    /// Extract the ledger of a backup into a directory without keys or private records, for an audit or a recovery
+    Archive(ArchiveArgs),
     /// Create a new node from a backup, to replace the node that was backed up
     Restore(RestoreArgs),
     /// Create a new node from the directory of the node that it replaces
@@ -120,6 +122,7 @@ pub async fn run(
             Ok(())
         }
         NodeCommand::Backup(args) => backup::backup(&args, json),
+        NodeCommand::Archive(args) => backup::archive(&args, json),
         NodeCommand::CheckBackup(args) => backup::check(&args, json),
         NodeCommand::Restore(args) => backup::restore(&args, json),
         NodeCommand::Prepare(args) => backup::prepare(&args, json),

@@ -1,4 +1,4 @@
-//! How `precinto node backup` gets a vault that does not change while the command reads it.
+//! How `precinto node backup` gets a vault, or a ledger, that does not change while the command reads it.
 //!
 //! The command locks the vault of a stopped node. A running node creates a copy on request:
 //!
@@ -9,6 +9,8 @@
 //! ```
 //! The copy holds record keys that an erasure must wipe. The node therefore removes the copy as soon as nobody holds the
 //! lock, and declares no erasure until then.
+//!
+//! A ledger is requested in the same way, with `data/snapshots/` in the place of `vault/`.
 
 use std::{
     fs::{self, DirBuilder, File, Permissions, TryLockError},
@@ -21,6 +23,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use precinto_exchange::Vault;
+use precinto_storage::{ChannelDirectory, Ledger};
 
 use crate::{files, keyfile};
 
@@ -31,6 +34,8 @@ pub const REQUEST_FILE: &str = "backup.request";
 pub const COPY_DIRECTORY: &str = "backup-copy";
 
 const CONTENT: &str = "content";
+const VAULT: &str = "vault";
+const LEDGER: &str = "ledger";
 
 /// Interval at which the node looks for a request.
 pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -49,11 +54,29 @@ pub(crate) fn exists(vault: &Vault) -> bool {
     vault.directory().join(COPY_DIRECTORY).join(CONTENT).exists()
 }
 
-/// Creates the copy that is requested, and removes a copy that is not. Keeps no state, so a restart changes nothing.
+/// Serves the requests for a copy of the vault.
 pub(crate) fn serve(vault: &Vault) -> io::Result<()> {
-    let copy = vault.directory().join(COPY_DIRECTORY);
+    serve_in(vault.directory(), |to| Ok(vault.copy_to(&to.join(VAULT))?))
+}
+
+/// Serves the requests for a copy of the ledger.
+pub(crate) fn serve_ledger(
+    directory: &ChannelDirectory,
+    ledger: &Ledger,
+    has_room: impl Fn() -> bool,
+) -> io::Result<()> {
+    serve_in(&directory.snapshots(), |to| {
+        // The copy flushes the ledger, and a flush that fails ends the node.
+        ensure!(has_room(), "the disk is full");
+        Ok(ledger.copy_to(&to.join(LEDGER))?)
+    })
+}
+
+/// Creates the copy that is requested, and removes a copy that is not. Keeps no state, so a restart changes nothing.
+fn serve_in(place: &Path, copy_into: impl FnOnce(&Path) -> anyhow::Result<()>) -> io::Result<()> {
+    let copy = place.join(COPY_DIRECTORY);
     let content = copy.join(CONTENT);
-    let id = match requested(vault.directory()) {
+    let id = match requested(place) {
         Ok(Some(id)) => id,
         other => return remove(&copy).and(other.map(drop)),
     };
@@ -64,7 +87,7 @@ pub(crate) fn serve(vault: &Vault) -> io::Result<()> {
     remove(&copy)?;
     DirBuilder::new().recursive(true).mode(0o700).create(&content)?;
     let mut failure = String::new();
-    if let Err(error) = vault.copy_to(&content.join("vault")) {
+    if let Err(error) = copy_into(&content) {
         failure = error.to_string();
         remove(&content)?;
     }
@@ -126,7 +149,7 @@ impl Drop for Request {
     }
 }
 
-/// A vault, or a copy of it, that stays unchanged until this value is dropped.
+/// A vault or a ledger, or a copy of it, that stays unchanged until this value is dropped.
 pub struct Frozen {
     /// Directory to read; `None` if the node has no vault yet.
     pub directory: Option<PathBuf>,
@@ -155,21 +178,49 @@ impl Frozen {
         if is_empty {
             return Ok(Frozen { directory: None, _request: None, _locks: vec![turn] });
         }
-        let (copy, start) = (vault.join(COPY_DIRECTORY), Instant::now());
+        let mut frozen = Frozen::wait(vault, vault, VAULT, || Ok(vault.to_owned()))?;
+        frozen._locks.push(turn);
+        Ok(frozen)
+    }
+
+    /// Does the same for the ledger in `data`, while this value keeps other backups out.
+    ///
+    /// # Errors
+    /// If there is no ledger, or the node does not deliver a copy.
+    pub fn ledger(&self, data: &Path) -> anyhow::Result<Frozen> {
+        let directory = ChannelDirectory::new(data);
+        // The ledger of a node that lost its Raft log is still worth a backup.
+        let locked =
+            if directory.exists() { directory.raft_path() } else { directory.ledger_path()? };
+        Frozen::wait(&locked, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
+    }
+
+    /// Returns `original` once the database `locked` can be locked, or the node's copy of `kind` in `place`.
+    fn wait(
+        locked: &Path,
+        place: &Path,
+        kind: &str,
+        original: impl FnOnce() -> anyhow::Result<PathBuf>,
+    ) -> anyhow::Result<Frozen> {
+        let name = locked.display();
+        let (copy, start) = (place.join(COPY_DIRECTORY), Instant::now());
         let mut request: Option<Request> = None;
         loop {
-            if let Some(lock) = Vault::lock(vault).with_context(|| format!("cannot lock {name}"))? {
-                let directory = Some(vault.to_owned());
-                return Ok(Frozen { directory, _request: None, _locks: vec![lock, turn] });
+            if let Some(lock) =
+                Vault::lock(locked).with_context(|| format!("cannot lock {name}"))?
+            {
+                let directory = Some(original()?);
+                return Ok(Frozen { directory, _request: None, _locks: vec![lock] });
             }
             let pending = match request.take() {
                 Some(pending) => pending,
-                None => Request::new(vault).context("cannot request a copy of the vault")?,
+                None => Request::new(place)
+                    .with_context(|| format!("cannot request a copy of the {kind}"))?,
             };
             if let Ok(failure) = files::read_small_text(&copy.join(&pending.id)) {
-                ensure!(failure.is_empty(), "the node failed to copy {name}: {failure}");
-                let directory = Some(copy.join(CONTENT).join("vault"));
-                return Ok(Frozen { directory, _request: Some(pending), _locks: vec![turn] });
+                ensure!(failure.is_empty(), "the node failed to copy the {kind}: {failure}");
+                let directory = Some(copy.join(CONTENT).join(kind));
+                return Ok(Frozen { directory, _request: Some(pending), _locks: Vec::new() });
             }
             request = Some(pending);
             ensure!(
@@ -180,7 +231,7 @@ impl Frozen {
             );
             ensure!(
                 start.elapsed() < FINISHED_WITHIN,
-                "the node did not finish copying {name} within {} seconds: see the node's log",
+                "the node did not finish copying the {kind} within {} seconds: see the node's log",
                 FINISHED_WITHIN.as_secs()
             );
             sleep(Duration::from_millis(50));

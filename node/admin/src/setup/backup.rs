@@ -1,11 +1,12 @@
 //! `precinto node backup`: one file with everything of a node that its peers cannot supply.
 //!
 //! `contents` selects the files, `archive` writes and reads the present format, and `first` reads format 1. A backup never
-//! has the ledger or the node's signing keys: a restored node is a new node.
+//! has the Raft log or the node's signing keys: a restored node is a new node, and only reads blocks from a backup's `ledger`.
 
 mod archive;
 pub(super) mod contents;
 mod first;
+mod ledger;
 #[cfg(test)]
 mod tests;
 
@@ -27,8 +28,11 @@ use precinto_server::{
 };
 use serde::{Deserialize, Serialize};
 
-pub use self::archive::{Recipient, recipients};
 use self::contents::Contents;
+pub use self::{
+    archive::{Recipient, recipients},
+    ledger::{SavedLedger, extract_archive},
+};
 use super::directory::now_ms;
 
 /// Format that this release writes. It reads all earlier formats too.
@@ -62,6 +66,9 @@ pub struct SavedChannel {
     pub vault_files: u64,
     /// Whether the backup has the vault's key.
     pub vault_key: bool,
+    /// The ledger, if the backup has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ledger: Option<SavedLedger>,
 }
 
 /// Writes a backup of the node in `dir`, running or not, to the new file `to`. Returns the description and warnings.
@@ -72,6 +79,7 @@ pub fn create(
     dir: &Path,
     to: &Path,
     recipients: &[Recipient],
+    with_ledger: bool,
 ) -> anyhow::Result<(Description, Vec<String>)> {
     ensure!(!to.exists(), "{} already exists: a backup is never overwritten", to.display());
     let main = ChannelFiles::read(dir)?;
@@ -91,8 +99,13 @@ pub fn create(
             let files = ChannelFiles::read(&place)?;
             let frozen = Frozen::new(&place, &files.config.vault)?;
             contents.configuration(&place, &files, &prefix)?;
-            let saved = contents.vault(&name, &files, &frozen, &prefix)?;
-            anyhow::Ok((saved, frozen))
+            let mut saved = contents.vault(&name, &files, &frozen, &prefix)?;
+            // After the vault, so that the ledger has the commitment of every notarized record.
+            let ledger = with_ledger.then(|| frozen.ledger(&files.config.data)).transpose()?;
+            if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
+                saved.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
+            }
+            anyhow::Ok((saved, (ledger, frozen)))
         };
         let (saved, frozen) = add().context(failed)?;
         channels.push(saved);
@@ -141,7 +154,7 @@ pub(super) fn unpack(
 ) -> anyhow::Result<Description> {
     match Kind::of(file).with_context(|| format!("cannot read {}", file.display()))? {
         Kind::First | Kind::Other => first::unpack(file, to, accept),
-        kind => archive::read(file, kind == Kind::Encrypted, identity, to, accept)
+        kind => archive::read(file, kind == Kind::Encrypted, identity, &|_| to, accept)
             .with_context(|| format!("failed to read the backup {}", file.display())),
     }
 }

@@ -3,7 +3,7 @@
 //! ```text
 //! <dir>/node.toml             as the old one's, with the new id and addresses
 //!       keys/                 new keys; the channel's lookup key; the vault key of a backup
-//!       data/                 an empty ledger under a new storage id
+//!       data/                 an empty ledger under a new storage id; in archive/, a backup's ledger as a source of blocks
 //!       genesis.cbor  code/   the directory stands by itself
 //!       replace-node.cbor     what the member's admin signs to register it
 //!       nodes.cbor            written then: whom it may connect to
@@ -179,11 +179,11 @@ fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
 }
 
 /// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure, removes all that was created.
-fn build(
+pub(super) fn build<T>(
     dir: &Path,
-    fill: impl FnOnce(&Path) -> anyhow::Result<Successor>,
-) -> anyhow::Result<Successor> {
-    ensure!(!dir.exists(), "{} already exists: a new node needs its own directory", dir.display());
+    fill: impl FnOnce(&Path) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    ensure!(!dir.exists(), "{} already exists: specify a new directory", dir.display());
     let unfinished = dir.with_extension("unfinished");
     if unfinished.exists() {
         fs::remove_dir_all(&unfinished)?;

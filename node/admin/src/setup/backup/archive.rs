@@ -22,6 +22,9 @@ use super::{
 /// An age public key: X25519, or post-quantum.
 pub type Recipient = Box<dyn age::Recipient>;
 
+/// Returns the directory below which the file with this name is extracted; `None` if the file is only checked.
+type Destination<'a> = &'a dyn Fn(&str) -> Option<&'a Path>;
+
 const DESCRIPTION: &str = "backup.json";
 const MANIFEST: &str = "SHA256SUMS";
 
@@ -143,7 +146,7 @@ pub(super) fn read(
     file: &Path,
     is_encrypted: bool,
     identity: Option<&Path>,
-    to: Option<&Path>,
+    to: Destination<'_>,
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     let mut input = BufReader::with_capacity(BUFFER_BYTES, File::open(file)?);
@@ -168,7 +171,7 @@ pub(super) fn read(
 
 fn read_entries(
     input: &mut dyn Read,
-    to: Option<&Path>,
+    to: Destination<'_>,
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     const DAMAGED: &str = "the backup is damaged or truncated";
@@ -202,7 +205,7 @@ fn read_entries(
             bail!("the backup contains a path outside the node's directory: {name:?}");
         };
         ensure!(!is_signing_key(Path::new(below)), "the backup contains the signing key {name:?}");
-        let mut output: Box<dyn Write> = match to {
+        let mut output: Box<dyn Write> = match to(below) {
             Some(dir) => Box::new(create_below(dir, below)?),
             None => Box::new(io::sink()),
         };

@@ -72,7 +72,7 @@ pub(in crate::setup) struct Item {
     source: Source,
 }
 
-enum Source {
+pub(super) enum Source {
     File(PathBuf),
     /// A file that grows, up to its last whole line.
     Lines(PathBuf),
@@ -116,7 +116,7 @@ pub(in crate::setup) struct Contents {
 }
 
 impl Contents {
-    fn add(&mut self, name: String, source: Source) {
+    pub(super) fn add(&mut self, name: String, source: Source) {
         self.items.push(Item { name, source });
     }
 
@@ -263,14 +263,10 @@ impl Contents {
         }
         let (mut vault_bytes, mut vault_files) = (0, 0);
         if let Some(vault) = &frozen.directory {
-            // Reading `LOCK` would release the lock on a stopped node's vault.
-            let is_data = |it: &(String, PathBuf)| {
-                it.1.is_file() && it.0 != "LOCK" && !it.0.starts_with("LOG")
-            };
             let contents = list(&vault.join("files"))?;
             vault_files = contents.len() as u64;
             let contents = contents.into_iter().map(|it| (format!("files/{}", it.0), it.1));
-            for (file, path) in list(vault)?.into_iter().filter(is_data).chain(contents) {
+            for (file, path) in database_files(vault)?.into_iter().chain(contents) {
                 vault_bytes += fs::metadata(&path).with_context(|| unreadable(&path))?.len();
                 self.add(format!("{prefix}{VAULT_DIRECTORY}/{file}"), Source::File(path));
             }
@@ -278,7 +274,7 @@ impl Contents {
         let registered = channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
         let addresses = registered.map(|it| it.addresses).unwrap_or_default();
         let (name, vault_key) = (name.to_owned(), key.is_some());
-        Ok(SavedChannel { name, addresses, vault_bytes, vault_files, vault_key })
+        Ok(SavedChannel { name, addresses, vault_bytes, vault_files, vault_key, ledger: None })
     }
 
     /// Writes all files below `dir`.
@@ -301,6 +297,14 @@ pub(super) fn token_digests(dir: &Path) -> anyhow::Result<BTreeMap<String, Strin
         }
     }
     Ok(digests)
+}
+
+/// Returns the files that make up a RocksDB database.
+pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
+    let mut files = list(dir)?;
+    // Reading `LOCK` would release the lock on a stopped node's database.
+    files.retain(|it| it.1.is_file() && it.0 != "LOCK" && !it.0.starts_with("LOG"));
+    Ok(files)
 }
 
 /// Returns the entries of a directory, sorted by name; none if the directory does not exist.

@@ -77,9 +77,9 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     // The node listens on all interfaces, so only its registered address can be advertised.
     let settings = text(old.join(NODE_FILE)).replace("127.0.0.1:7701", "0.0.0.0:7701");
     fs::write(old.join(NODE_FILE), settings).unwrap();
-    create(old, &scene.file, &[]).unwrap();
+    create(old, &scene.file, &[], false).unwrap();
     assert_eq!(fs::metadata(&scene.file).unwrap().permissions().mode() & 0o777, 0o600);
-    assert!(create(old, &scene.file, &[]).is_err(), "a backup is never overwritten");
+    assert!(create(old, &scene.file, &[], false).is_err(), "a backup is never overwritten");
     scene.refused(None, &["nobody"], "does not exist");
     let too_low = successor::restore(&scene.file, None, &[], &new_node(1), &new);
     assert!(format!("{:#}", too_low.unwrap_err()).contains("must be greater"));
@@ -115,10 +115,10 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
 fn a_backup_has_no_token_signing_key_or_earlier_backup() {
     let scene = Scene::new();
     let old = &scene.old;
-    create(old, &old.join("earlier"), &[]).unwrap();
+    create(old, &old.join("earlier"), &[], false).unwrap();
     symlink(old.join("tokens/admin"), old.join("token")).unwrap();
     symlink(old.join("keys/network.key"), old.join("key")).unwrap();
-    let (_, warnings) = create(old, &scene.file, &[]).unwrap();
+    let (_, warnings) = create(old, &scene.file, &[], false).unwrap();
     assert_eq!(warnings.len(), 3, "{warnings:?}");
     let archive = fs::read(&scene.file).unwrap();
     let archive = String::from_utf8_lossy(&archive);
@@ -136,7 +136,7 @@ fn damage_truncation_and_a_wrong_identity_are_refused() {
     let ((identity, recipient), (stranger, _)) = (scene.identity("own"), scene.identity("other"));
     for recipients in [Vec::new(), vec![recipient]] {
         let _ = fs::remove_file(&scene.file);
-        create(&scene.old, &scene.file, &recipients).unwrap();
+        create(&scene.old, &scene.file, &recipients, false).unwrap();
         let whole = fs::read(&scene.file).unwrap();
         let key = text(scene.old.join("keys/vault.key"));
         let found = whole.windows(key.len()).position(|it| it == key.as_bytes());
@@ -207,4 +207,32 @@ fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
     new.address.push("node.example:7705".into());
     assert!(successor::prepare(old, &new, &to).unwrap().warnings[0].contains("copy vault/"));
     assert_eq!(text(to.join("tokens/admin")), text(old.join("tokens/admin")));
+}
+
+#[test]
+fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
+    let scene = Scene::new();
+    let (plain, archive) = (scene.root.path().join("plain"), scene.root.path().join("archive"));
+    create(&scene.old, &plain, &[], false).unwrap();
+    let refused = extract_archive(&plain, None, &archive).unwrap_err();
+    assert!(format!("{refused:#}").contains("--ledger") && !archive.exists());
+
+    create(&scene.old, &scene.file, &[], true).unwrap();
+    assert!(check(&scene.file, None).unwrap().channels[0].ledger.is_some());
+    extract_archive(&scene.file, None, &archive).unwrap();
+    let mut names: Vec<_> =
+        fs::read_dir(&archive).unwrap().map(|it| it.unwrap().file_name()).collect();
+    names.sort();
+    assert_eq!(names, ["code", "data", "genesis.cbor", "node.toml"]);
+    scene.restore(None, &[]).unwrap();
+    let [old, archived, restored] = [&scene.old, &archive, &scene.to()].map(|dir| {
+        let files = ChannelFiles::read(dir).unwrap();
+        let data = precinto_storage::ChannelDirectory::new(&files.config.data);
+        (
+            data.open(files.config.node, &files.genesis.hash()).unwrap().0.storage_id(),
+            data.has_archive(),
+        )
+    });
+    assert_eq!(archived, ([0; 16], false));
+    assert!(restored.0 != old.0 && restored.1);
 }

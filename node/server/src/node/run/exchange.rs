@@ -2,8 +2,10 @@
 
 use std::sync::{Arc, atomic::AtomicBool};
 
+use precinto_core::LedgerCell;
 use precinto_exchange::{Vault, VaultError};
 use precinto_records::{Checker, Tables};
+use precinto_storage::ChannelDirectory;
 use tokio::{
     sync::{Notify, broadcast, watch},
     time::sleep,
@@ -12,6 +14,7 @@ use tokio::{
 use super::Shared;
 use crate::{
     node::{
+        disk::Disk,
         exchange::{self, Exchange, Quotas},
         own_calls::OwnCalls,
         owner,
@@ -71,7 +74,15 @@ impl Shared {
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         owner::spawn_task("indexing", exchange.clone().complete_index());
-        owner::spawn_task("backups", serve_copies(exchange.vault.clone()));
+        owner::spawn_task(
+            "backups",
+            serve_copies(
+                exchange.vault.clone(),
+                self.ledger.clone(),
+                ChannelDirectory::new(&config.data),
+                self.disk.clone(),
+            ),
+        );
         // What the last run has left of a rotation.
         let rewrapping = exchange.clone();
         owner::spawn("vault", move || rewrapping.rewrap());
@@ -79,14 +90,24 @@ impl Shared {
     }
 }
 
-/// Creates and removes the vault's copies for `precinto node backup`, for the life of the node.
-async fn serve_copies(vault: Arc<Vault>) {
+/// Creates and removes the copies of the vault and the ledger for `precinto node backup`, for the life of the node.
+async fn serve_copies(
+    vault: Arc<Vault>,
+    ledger: LedgerCell,
+    directory: ChannelDirectory,
+    disk: Arc<Disk>,
+) {
     let mut is_failing = false;
     loop {
-        let vault = vault.clone();
-        let served = owner::blocking(move || vault_copy::serve(&vault)).await;
+        let (vault, ledger, directory, disk) =
+            (vault.clone(), ledger.get(), directory.clone(), disk.clone());
+        let served = owner::blocking(move || {
+            vault_copy::serve(&vault)
+                .and(vault_copy::serve_ledger(&directory, &ledger, || disk.has_room_for(0)))
+        })
+        .await;
         if !is_failing && let Err(error) = &served {
-            tracing::error!(%error, "failed to create or remove the vault's copy for a backup");
+            tracing::error!(%error, "failed to create or remove a copy for a backup");
         }
         is_failing = served.is_err();
         sleep(vault_copy::POLL_EVERY).await;

@@ -1,0 +1,116 @@
+//! The ledger in a backup, and the archive that `precinto node archive` extracts from it.
+
+use std::{fs, path::Path};
+
+use anyhow::{Context, ensure};
+use precinto_protocol::identity::NodeId;
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    node::ChannelFiles,
+    node_config::{CHANNELS_DIRECTORY, NODE_FILE},
+};
+use precinto_storage::{ChannelDirectory, StorageIdentity, archive};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Description, Kind,
+    contents::{Contents, Source, database_files},
+};
+use crate::setup::successor;
+
+/// The ledger of one channel in a backup.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SavedLedger {
+    /// Size of its files.
+    pub bytes: u64,
+    /// Height of its newest block.
+    pub height: u64,
+    /// 0 if it has the whole history, otherwise the height of its first block.
+    pub history_from: u64,
+}
+
+impl Contents {
+    /// Adds the unchanging ledger database in `directory` as the channel's archive.
+    pub(super) fn ledger(
+        &mut self,
+        name: &str,
+        channel: &ChannelFiles,
+        directory: &Path,
+        prefix: &str,
+    ) -> anyhow::Result<SavedLedger> {
+        let view = archive::read(directory, &channel.genesis.hash())?;
+        let height = view.head()?.map_or(0, |head| head.block.height);
+        let (history_from, mut bytes) = (view.history_from()?, 0);
+        if history_from > 0 || height == 0 {
+            self.warnings.push(format!(
+                "the node has not fetched the history of channel {name} yet: keep earlier backups, and repeat this one later"
+            ));
+        }
+        let (place, (pointer, ledger)) =
+            (format!("{prefix}data/{}", archive::DIRECTORY), archive::layout());
+        for (file, path) in database_files(directory)? {
+            bytes += fs::metadata(&path)?.len();
+            self.add(format!("{place}/{ledger}/{file}"), Source::File(path));
+        }
+        self.add(format!("{place}/{pointer}"), Source::Bytes(ledger.into_bytes().into()));
+        Ok(SavedLedger { bytes, height, history_from })
+    }
+}
+
+/// Extracts the ledgers, geneses and modules of a backup into the new directory `dir`, in the layout of a stopped node. No
+/// secret is written, and the storage id is zero, so no node starts from the directory.
+///
+/// # Errors
+/// If the backup is unusable or has no ledger. Nothing is left behind then.
+pub fn extract_archive(
+    file: &Path,
+    identity: Option<&Path>,
+    dir: &Path,
+) -> anyhow::Result<Description> {
+    let name = file.display();
+    let unfit = format!(
+        "{name} is not a backup with a ledger: create one with `precinto node backup --ledger`"
+    );
+    let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
+    ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{unfit}");
+    successor::build(dir, |place| {
+        let accept = |saved: &Description| {
+            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{unfit}");
+            Ok(())
+        };
+        let to = |name: &str| is_archived(name).then_some(place);
+        let saved = super::archive::read(file, kind == Kind::Encrypted, identity, &to, accept)
+            .with_context(|| format!("failed to read the backup {name}"))?;
+        complete(place, saved.node, "code")?;
+        for channel in saved.channels.iter().skip(1) {
+            complete(&place.join(CHANNELS_DIRECTORY).join(&channel.name), saved.node, "../../code")
+                .with_context(|| format!("failed to extract channel {}", channel.name))?;
+        }
+        Ok(saved)
+    })
+}
+
+fn is_archived(name: &str) -> bool {
+    let parts: Vec<&str> = name.split('/').collect();
+    let ([CHANNELS_DIRECTORY, _, below @ ..] | below) = parts.as_slice();
+    matches!(below, [GENESIS_FILE] | ["code", _] | ["data", archive::DIRECTORY, ..])
+}
+
+/// Turns the extracted files of one channel into a directory that opens like a stopped node's.
+fn complete(place: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
+    let genesis = read_genesis(&place.join(GENESIS_FILE))?.hash();
+    let identity = StorageIdentity { storage_id: [0; 16], node, genesis };
+    ChannelDirectory::new(place.join("data")).create_from_archive(identity)?;
+    let settings = format!(
+        r#"# A ledger archive. No node can run from this directory.
+node = {node}
+genesis = "{GENESIS_FILE}"
+code = "{code}"
+data = "data"
+keys = "keys"
+p2p = "127.0.0.1:7701"
+api = "127.0.0.1:8701"
+"#
+    );
+    Ok(fs::write(place.join(NODE_FILE), settings)?)
+}
