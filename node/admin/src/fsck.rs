@@ -127,8 +127,9 @@ impl Stopped {
             return Ok(timed);
         };
         if examination.begins_at() != Some(0) {
-            timed.unchecked =
-                Some("the ledger started from a snapshot, so earlier blocks are not stored".into());
+            timed.unchecked = Some(
+                "the ledger started from a snapshot, and earlier blocks are not fetched yet".into(),
+            );
             return Ok(timed);
         }
         let rebuild = self.execute(examination, height)?;

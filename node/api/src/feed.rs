@@ -42,6 +42,11 @@ impl Feed {
         Ok(Cursor { height, index: 0 })
     }
 
+    /// Whether the events before [`Feed::first`] are on their way.
+    pub(crate) fn expects_history(&self) -> bool {
+        matches!(self, Feed::Ledger(node) if node.expects_history())
+    }
+
     /// The height of the newest events: changes when there are more, and ends when the node stops.
     pub(crate) fn heights(&self) -> watch::Receiver<u64> {
         match self {

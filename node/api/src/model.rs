@@ -31,10 +31,11 @@ pub(crate) struct TransactionAnswer {
     /// transaction. Present after execution.
     #[serde(skip_serializing_if = "Option::is_none")]
     attested: Option<bool>,
-    /// Error code, if the transaction was rejected.
+    /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held` says that the
+    /// transaction may be in an earlier block that this node lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
-    /// The contract's message about the rejection.
+    /// The contract's message about the rejection, or the explanation of `history-not-held`.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
     /// Height of the transaction's block.
@@ -96,6 +97,17 @@ pub(crate) struct OnBehalfAnswer {
 }
 
 impl TransactionAnswer {
+    /// Qualifies the status `unknown` if the node has only the blocks from height `first` on.
+    pub(crate) fn searched_from(mut self, first: u64) -> TransactionAnswer {
+        if first > 1 && self.status == Status::Unknown.to_string() {
+            self.code = Some(crate::codes::HISTORY_NOT_HELD.into());
+            self.message = Some(format!(
+                "the transaction may be in a block before height {first}, which this node lacks"
+            ));
+        }
+        self
+    }
+
     /// Whether the status can no longer change; otherwise the answer is "accepted" (202).
     pub(crate) fn is_final(&self) -> bool {
         self.status != Status::Pending.to_string() && self.status != Status::Unknown.to_string()

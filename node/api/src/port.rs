@@ -120,8 +120,11 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// [`NodePort::first_height`] are refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Height of the first block that the node has, or will have: a snapshot takes the place of all before it.
+    /// Height of the first block that the node has, or will have. A snapshot raises it, and the backfill lowers it again.
     fn first_height(&self) -> PortFuture<'_, u64>;
+
+    /// Whether the blocks below [`NodePort::first_height`] are on their way.
+    fn expects_history(&self) -> bool;
 
     /// The applied height: changes after the block's events can be read. Closed when the node
     /// stops.

@@ -276,7 +276,7 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
     output::line(format_args!("\nNode {node}{height}: {verdict}"));
     if let Some(begin) = report.heights.0.filter(|begin| *begin > 0) {
         output::line(format_args!(
-            "The ledger starts from a snapshot at block {begin}; this node has no earlier history"
+            "The ledger starts from a snapshot at block {begin}; this node has not fetched the earlier history yet"
         ));
     }
     if let Some(reason) = &report.halted {

@@ -73,6 +73,10 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
         TxCommand::Show { id, proof } => {
             let answer = client.transaction(id).await?;
             print(&answer, json);
+            if let (Status::Unknown, Some(message)) = (answer.status, &answer.message) {
+                let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
+                return Err(Failure::retry("history-not-held", message.clone(), hint).into());
+            }
             proof.write(&client, ProofOf::Transaction(&id.to_string())).await
         }
         TxCommand::Submit { file, no_wait } => {

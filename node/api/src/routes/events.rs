@@ -150,7 +150,7 @@ pub(crate) struct ClosedData {
 ///
 /// Each message has the id `<height>-<index>` and an `EventData` as data. If the node cannot continue
 /// the stream, the last message has the type `closed` and a `ClosedData` as data. A node that was
-/// restored from a snapshot responds with `history-not-held` for older events.
+/// restored from a snapshot responds with `history-not-held` for older events, until it has fetched them.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "follow_events", tag = "events",
     params(

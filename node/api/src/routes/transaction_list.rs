@@ -48,6 +48,9 @@ pub(crate) struct TransactionListAnswer {
     /// although more results follow, because one request examines a limited number of transactions.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// Height of the first block that was searched, if this node still lacks earlier blocks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history_from: Option<u64>,
 }
 
 /// An executed transaction.
@@ -89,7 +92,8 @@ impl From<TransactionOutline> for ListedTransaction {
 
 /// Lists executed transactions, newest first.
 ///
-/// A node that was restored from a snapshot lists only the transactions since that snapshot.
+/// A node that was restored from a snapshot lists only the transactions since that snapshot, until it has
+/// fetched the earlier history.
 #[utoipa::path(
     get, path = "/v1/transactions", operation_id = "list_transactions", tag = "transactions", params(TransactionListParams),
     responses(
@@ -127,10 +131,12 @@ pub(crate) async fn list(
     check_member(&*state.node, "member", filter.member.as_deref()).await?;
     check_contract(&*state.node, filter.contract.as_deref()).await?;
     check_range(("from_ms", filter.from_ms), ("until_ms", filter.until_ms))?;
+    let history_from = Some(state.node.first_height().await?).filter(|first| *first > 1);
     let page = state.search.transactions(filter).await?;
     reading.record(asked, None, page.transactions.len())?;
     Ok(Json(TransactionListAnswer {
         transactions: page.transactions.into_iter().map(ListedTransaction::from).collect(),
         next: page.next.map(|it| it.to_string()),
+        history_from,
     }))
 }

@@ -361,7 +361,8 @@ async fn events_of(
 
 /// Returns the status of a transaction, as known to this node.
 ///
-/// If the node has never seen the id, the status is `unknown`: the transaction may still arrive.
+/// If the node has never seen the id, the status is `unknown`: the transaction may still arrive. A node that has not
+/// fetched the whole history yet adds the code `history-not-held`.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}", operation_id = "show_transaction", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), ShowParams),
@@ -380,6 +381,8 @@ pub(crate) async fn show(
 ) -> Result<Response, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let wait = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms };
+    // Read before and after the look-up: the backfill or a snapshot may change it meanwhile.
+    let first = node.first_height().await?;
     let view = match wait.limit()? {
         None => node.transaction(id).await?,
         Some(limit) => node.wait(vec![id], limit).await?.pop().ok_or_else(miscounted)?,
@@ -392,7 +395,9 @@ pub(crate) async fn show(
                 Some(height) => events_of(&*node, id, height).await?,
                 None => None,
             };
-            Ok(Json(ShownTransaction { transaction: view.into(), events }).into_response())
+            let first = first.max(node.first_height().await?);
+            let transaction = TransactionAnswer::from(view).searched_from(first);
+            Ok(Json(ShownTransaction { transaction, events }).into_response())
         }
         Some(ProofParam::Bundle) => {
             let what = vec![ProofOf::Transaction(id)];

@@ -8,7 +8,7 @@ use std::{
 use precinto_protocol::hash::Hash;
 use reqwest::{Response, StatusCode, header};
 use serde::Serialize;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::{
     signature,
@@ -36,6 +36,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 /// Longest pause that a receiver can ask for with `Retry-After`.
 const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_secs(60 * 60);
+
+/// Longest wait for events that the node is still fetching. Newer events wait behind them.
+const HISTORY_WITHIN: Duration = Duration::from_secs(5 * 60);
 
 /// The receiver answered 410 Gone: it wants no more deliveries.
 struct Gone;
@@ -150,13 +153,29 @@ impl Delivery {
                     }
                 }
                 Err(error) if error.code == codes::HISTORY_NOT_HELD => {
-                    match self.feed.first().await {
-                        Ok(first) => self.report_missed(first).await?,
+                    match self.await_history().await {
+                        Ok(None) => {}
+                        Ok(Some(first)) => self.report_missed(first).await?,
                         Err(error) => self.pause_after(&error).await,
                     }
                 }
                 Err(error) => self.pause_after(&error).await,
             }
+        }
+    }
+
+    /// Waits for the events at the cursor. Returns the node's first position if they do not arrive.
+    async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
+        let until = Instant::now() + HISTORY_WITHIN;
+        loop {
+            let first = self.feed.first().await?;
+            if first.height <= self.webhook.cursor.height.max(1) {
+                return Ok(None);
+            }
+            if !self.feed.expects_history() || Instant::now() >= until {
+                return Ok(Some(first));
+            }
+            sleep(FIRST_PAUSE).await;
         }
     }
 

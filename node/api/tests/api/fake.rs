@@ -58,6 +58,8 @@ pub(crate) struct Seen {
     pub(crate) heights: Vec<u64>,
     /// First height whose events it has.
     pub(crate) first_height: u64,
+    /// Whether the earlier blocks arrive as soon as somebody waits for them.
+    pub(crate) backfills: bool,
     pub(crate) backlog: Backlog,
     events: Vec<EventView>,
 }
@@ -476,6 +478,14 @@ impl NodePort for FakeNode {
         }
         let found = seen.events.iter().filter(|view| view.cursor >= from).take(limit).cloned();
         ready(Ok(found.collect()))
+    }
+
+    fn expects_history(&self) -> bool {
+        let mut seen = self.seen();
+        if seen.backfills {
+            seen.first_height = 1;
+        }
+        seen.backfills
     }
 
     fn first_height(&self) -> PortFuture<'_, u64> {

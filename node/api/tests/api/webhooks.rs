@@ -185,6 +185,18 @@ async fn what_the_node_does_not_have_is_told_as_missed_and_the_rest_follows() {
 }
 
 #[tokio::test]
+async fn events_that_the_backfill_brings_are_not_missed() {
+    let receiver = Receiver::default();
+    let url = format!("http://{}/hook", receiver.start().await);
+    let api = api();
+    api.node.seen().first_height = HEIGHT + 1;
+    api.node.seen().backfills = true;
+    api.node.emit(HEIGHT, 0, "aeo.suspended");
+    add(&api, json!({ "url": url, "from": "7-1" })).await;
+    assert_eq!(receiver.until(1).await, [[format!("{HEIGHT}-0")]]);
+}
+
+#[tokio::test]
 async fn many_events_come_in_few_deliveries() {
     let api = api();
     for index in 0..250 {

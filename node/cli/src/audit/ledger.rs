@@ -118,7 +118,7 @@ pub(crate) fn explained(error: anyhow::Error) -> anyhow::Error {
             )
             .into(),
             Unusable::BlocksElsewhere { .. } => {
-                let hint = "this node started from a snapshot: audit another member's node";
+                let hint = "this node started from a snapshot: let it run until it has fetched the history, or audit another node";
                 Failure::failed("history-not-held", message, hint).into()
             }
         };

@@ -102,6 +102,11 @@ impl Disk {
         self.free().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
+    /// Whether twice the reserve is free. Work that can wait stops there, so that it never causes writes to be refused.
+    pub(super) fn has_spare_room(&self) -> bool {
+        self.has_room_for(self.reserve)
+    }
+
     /// Makes sure that what must be written now finds room, if it takes the ballast.
     ///
     /// # Errors

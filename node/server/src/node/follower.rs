@@ -251,9 +251,10 @@ impl<T: Tracker> Follower<T> {
         if self.next_event >= end {
             return Ok(true);
         }
-        // After a snapshot the blocks in between are not there.
-        let block =
-            view.summary(self.next_event.height).map_err(|error| internal(&error.into()))?;
+        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        let block = view
+            .summary(self.next_event.height.saturating_sub(1))
+            .map_err(|error| internal(&error.into()))?;
         if self.day.is_none() || block.is_none() {
             (self.pass, self.next_event) = (Some(Pass::default()), end);
         }

@@ -56,6 +56,9 @@ pub(super) enum PeerRequest {
         #[n(2)]
         index: u32,
     },
+    /// Requests the height of the node's first block. The reply is that number, 0 for the whole history, or null if unknown.
+    #[n(10)]
+    History,
 }
 
 /// Transactions to be endorsed.
@@ -118,6 +121,16 @@ pub(super) enum SnapshotRequest {
         /// Number of the chunk, from 0.
         #[n(1)]
         chunk: u32,
+    },
+    /// Requests consecutive blocks. The reply is an array of [`precinto_protocol::block::ExecutedBlock`].
+    #[n(1)]
+    Blocks {
+        /// Height of the first block, which is sent whatever its size.
+        #[n(0)]
+        from: u64,
+        /// Limit of the blocks' total size.
+        #[n(1)]
+        max_bytes: u32,
     },
 }
 

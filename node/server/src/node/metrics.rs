@@ -21,13 +21,14 @@ use self::{
 
 /// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
 /// Each needs a rule in `ops/prometheus/alerts.yml`.
-const ALARMS: [&str; 19] = [
+const ALARMS: [&str; 20] = [
     "raft-message",
     "block",
     "two-blocks",
     "stalled",
     "snapshot",
     "no-snapshot",
+    "history",
     "contradiction",
     "misconduct",
     "split",

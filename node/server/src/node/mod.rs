@@ -23,6 +23,7 @@ mod exchange;
 mod follower;
 mod governance;
 mod halt;
+mod history;
 mod host;
 mod housekeeping;
 mod ledger_state;

@@ -43,6 +43,7 @@ use super::{
     boot::CodeDirectory,
     endorse::Collector,
     halt::Halt,
+    history::History,
     raft::RaftHandle,
     reporter::{Docket, Exhibit},
     roster::Registered,
@@ -96,6 +97,8 @@ pub(super) struct Port {
     pub docket: watch::Receiver<Docket>,
     /// Whether the node halted.
     pub halt: Halt,
+    /// Who holds which blocks.
+    pub history: Arc<History>,
     /// The channel's lookup key.
     pub lookup_key: Zeroizing<[u8; 32]>,
 }
@@ -351,6 +354,10 @@ impl NodePort for SharedPort {
         self.read(|_, view| first_height(&view))
     }
 
+    fn expects_history(&self) -> bool {
+        !self.0.history.is_stalled()
+    }
+
     fn heights(&self) -> watch::Receiver<u64> {
         self.0.heights.clone()
     }
@@ -380,7 +387,7 @@ fn head(view: &LedgerView) -> anyhow::Result<Head> {
 
 /// Of the block that a snapshot stands at there is a summary alone.
 fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
-    Ok(view.summaries(0, 1)?.first().map_or(0, |summary| summary.height) + 1)
+    Ok(view.base()? + 1)
 }
 
 fn not_held(first: u64) -> NodeError {
@@ -451,7 +458,7 @@ fn node_view(port: &Port, node: Node) -> NodeView {
         votes: raft.membership.voters.contains(&node.id),
         lag,
         refused: peer.and_then(|peer| peer.refusal).map(|refusal| refusal.to_string()),
-        history_from: None,
+        history_from: port.history.of(node.id),
         node,
     }
 }

@@ -11,6 +11,7 @@ use super::{
     clock::{ClockAnswer, wall_clock_ms},
     endorse::Endorser,
     exchange::Exchange,
+    history::History,
     messages::PeerRequest,
     modules::Modules,
     submit::Submitter,
@@ -25,9 +26,10 @@ pub(super) async fn answer_requests(
     exchange: Arc<Exchange>,
     tlog: Arc<Tlog>,
     modules: Modules,
+    history: Arc<History>,
 ) {
     while let Some(request) = requests.recv().await {
-        let (submitter, endorser) = (submitter.clone(), endorser.clone());
+        let (submitter, endorser, history) = (submitter.clone(), endorser.clone(), history.clone());
         let (exchange, tlog, modules) = (exchange.clone(), tlog.clone(), modules.clone());
         // The asker counts as no answer, and sends again if it must, what it gets no answer for.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
@@ -80,6 +82,9 @@ pub(super) async fn answer_requests(
             }
             Ok(PeerRequest::Protocol) => {
                 let _ = request.respond.respond(cbor::encode(&NEWEST_VERSION));
+            }
+            Ok(PeerRequest::History) => {
+                let _ = request.respond.respond(cbor::encode(&history.own()));
             }
             Err(error) => {
                 tracing::warn!(from = request.from, %error, "malformed request from a peer")

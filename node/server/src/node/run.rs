@@ -13,8 +13,8 @@ use anyhow::Context;
 use precinto_api::Router;
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
-    LedgerCell, LogPort, StatePort, apply::Applier as Steps, attest::Attester, intake::Intake,
-    open::applied, pending::Pending, provable::Provable,
+    LedgerCell, LogPort, StatePort, apply::Applier as Steps, attest::Attester, backfill::Backfill,
+    intake::Intake, open::applied, pending::Pending, provable::Provable,
 };
 use precinto_execution::{Ledger as Executor, Registry};
 use precinto_network::{Frame, Hello, Inbox, NetworkHandle};
@@ -33,6 +33,7 @@ use super::{
     endorse::{Endorser, Present},
     exchange::Exchange,
     halt::Halt,
+    history::{Fetcher, History},
     host::{ChannelFiles, Host},
     housekeeping::House,
     log_writer::{self, LogParts},
@@ -93,6 +94,7 @@ struct Shared {
     metrics: Arc<Metrics>,
     network: NetworkHandle,
     modules: Modules,
+    history: Arc<History>,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
     registered: Registered,
@@ -148,13 +150,15 @@ impl Running {
         let code = Arc::new(CodeDirectory(config.code.clone()));
         let modules =
             Modules { code, runtime: host.tools.runtime.clone(), network: network.clone() };
+        let ledger = LedgerCell::new(ledger);
         let shared = Shared {
+            history: History::new(node.id, ledger.clone(), registered.clone(), network.clone()),
             modules,
             host,
             genesis,
             origin,
             node,
-            ledger: LedgerCell::new(ledger),
+            ledger,
             pending: Arc::default(),
             waiters: Arc::default(),
             provable: Provable::default(),
@@ -168,7 +172,7 @@ impl Running {
         };
         let (roster, heard, retired) = shared.roster(contacts);
 
-        let house = shared.house(&raft_log);
+        let (house, fetcher) = (shared.house(&raft_log), shared.fetcher(&directory));
         let snapshots = shared.start_threads(Threads {
             directory,
             raft_log,
@@ -186,6 +190,7 @@ impl Running {
         }
         let interface = served?;
         house.keep();
+        fetcher.start();
         let running = Running {
             node: shared.node.id,
             raft: shared.raft,
@@ -439,6 +444,7 @@ impl Shared {
                 exchange.clone(),
                 tlog.clone(),
                 self.modules.clone(),
+                self.history.clone(),
             ),
         );
         owner::spawn_task("snapshots", snapshots.serve(chunks));
@@ -492,6 +498,23 @@ impl Shared {
             network: self.network.clone(),
             halt: self.halt.clone(),
             metrics: self.metrics.clone(),
+        }
+    }
+
+    fn fetcher(&self, directory: &ChannelDirectory) -> Fetcher {
+        Fetcher {
+            history: self.history.clone(),
+            backfill: Backfill::new(
+                directory.clone(),
+                self.genesis.clone(),
+                self.host.tools.clone(),
+            ),
+            modules: self.modules.clone(),
+            raft: self.raft.clone(),
+            halt: self.halt.clone(),
+            disk: self.disk.clone(),
+            metrics: self.metrics.clone(),
+            runtime: tokio::runtime::Handle::current(),
         }
     }
 

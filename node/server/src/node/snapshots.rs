@@ -37,7 +37,7 @@ use self::{
     staging::{GRACE, Refused, Staged, Staging},
 };
 use super::{
-    apply::Install, disk::Disk, halt::Halt, messages::SnapshotRequest, metrics::Metrics,
+    apply::Install, disk::Disk, halt::Halt, history, messages::SnapshotRequest, metrics::Metrics,
     modules::Modules, owner, raft::RaftHandle, verify::Work,
 };
 
@@ -150,9 +150,14 @@ impl Snapshots {
     }
 
     fn answer(self: &Arc<Self>, request: Request) {
-        let Ok(SnapshotRequest::Chunk { index, chunk }) = cbor::decode(&request.body) else {
-            tracing::warn!(node = request.from, "dropped a malformed snapshot request");
-            return;
+        let (index, chunk) = match cbor::decode(&request.body) {
+            Ok(SnapshotRequest::Chunk { index, chunk }) => (index, chunk),
+            Ok(SnapshotRequest::Blocks { from, max_bytes }) => {
+                return history::serve(&self.ledger, request, from, max_bytes);
+            }
+            Err(_) => {
+                return tracing::warn!(node = request.from, "dropped a malformed snapshot request");
+            }
         };
         match self.state.serving.chunk(index, chunk as usize) {
             Ok(Served::Chunk { bytes, last }) => {

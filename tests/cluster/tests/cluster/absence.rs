@@ -14,6 +14,8 @@ use precinto_storage::{
 };
 use tokio::time::timeout;
 
+use crate::commands::run;
+
 /// Transactions written in the learner's absence, in as many blocks or nearly so: there is one
 /// writer.
 const MISSED: usize = 60;
@@ -65,6 +67,15 @@ async fn compacted(network: &Network, voters: &[u64], last: u64) {
     }
 }
 
+/// Waits until a node that has caught up has the first block too.
+pub(crate) async fn whole_history(network: &Network, id: u64) {
+    let client = network.client(id);
+    eventually(&format!("node {id} has the whole history"), PATIENCE, async || {
+        client.blocks(Some(1), Some(1)).await.ok()?.blocks.pop().filter(|it| it.height == 1)
+    })
+    .await;
+}
+
 /// Makes a node that does not run keep a snapshot of its ledger under a root that is not its own.
 fn falsify_snapshot(data: &Path, node: u64, genesis: &Hash) {
     let channel = ChannelDirectory::new(data);
@@ -99,6 +110,10 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     write(&network, author, MISSED).await;
     compacted(&network, &VOTERS, last).await;
 
+    // A file in the place of its working directory holds up the backfill.
+    let data = network.node(LEARNER).directory().join("data");
+    let obstacle = data.join("history.tmp");
+    fs::write(&obstacle, "").unwrap();
     network.boot(LEARNER);
     network.ready(&[LEARNER]).await;
     let height = audit::assert_agreement(&network, &NODES).await;
@@ -121,6 +136,19 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     let filter = EventFilter { from: Some(known.to_string()), ..EventFilter::default() };
     let next = timeout(PATIENCE, network.client(LEARNER).events(filter).next()).await.unwrap();
     assert_eq!(next.unwrap().unwrap_err().code(), Some("history-not-held"), "no silent gap");
+    let shown =
+        run(&network, &["--at", &LEARNER.to_string(), "tx", "show", &missed.id().to_string()]);
+    let text = String::from_utf8_lossy(&shown.stdout);
+    assert!(!shown.status.success() && text.contains("history-not-held"), "{shown:?}");
+
+    fs::remove_file(obstacle).unwrap();
+    whole_history(&network, LEARNER).await;
+    let (learner, id) = (network.client(LEARNER), missed.id());
+    assert_eq!(learner.submit(&missed, Some(WAIT)).await.unwrap().status, Status::Committed);
+    learner.receipt(id).await.unwrap();
+    learner.proof(ProofOf::Transaction(&id.to_string())).await.unwrap();
+    let filter = EventFilter { from: Some(known.to_string()), ..EventFilter::default() };
+    timeout(PATIENCE, learner.events(filter).next()).await.unwrap().unwrap().unwrap();
 
     // What came by snapshot is durable and can be built upon.
     network.kill(LEARNER);
@@ -131,8 +159,8 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     let end = audit::assert_agreement(&network, &NODES).await;
     assert!(end > height);
     let (voter, learner) = (network.client(VOTERS[0]), network.client(LEARNER));
-    let voter = audit::blocks(&voter, height + 1, end).await;
-    let learner = audit::blocks(&learner, height + 1, end).await;
+    let voter = audit::blocks(&voter, 1, end).await;
+    let learner = audit::blocks(&learner, 1, end).await;
     audit::assert_same_blocks(&voter, &learner, (VOTERS[0], LEARNER));
 }
 

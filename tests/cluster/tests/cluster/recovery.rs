@@ -162,8 +162,11 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     a_lost_admin_key_is_replaced(&network);
     a_node_joins_the_new_epoch(&mut network).await;
 
-    // The successors started from a snapshot, so only the survivor has every block.
-    audit::assert_nothing_lost(&network, &[1], &acknowledged).await;
+    // The successors started from a snapshot, and fetch the blocks of the old epoch.
+    for node in [4, 5] {
+        crate::absence::whole_history(&network, node).await;
+    }
+    audit::assert_nothing_lost(&network, &[1, 4, 5], &acknowledged).await;
     let height = audit::assert_agreement(&network, &[1, 4, 5]).await;
     let summary = shell(&network).audit(network.node(1).url()).await;
     assert!(summary["confirmed"].as_u64().unwrap() >= height, "{summary}");
@@ -176,4 +179,7 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     network.leader_among(&[4, 5]).await;
     let node = format!("--url {} --token-file {BR}/nodes/4/tokens/officer", network.node(4).url());
     shell(&network).ok(BR, &format!("{node} {}", certify("WITHOUT")));
+    network.kill(4);
+    let checked = shell(&network).json(BR, &format!("fsck {BR}/nodes/4 --replay"));
+    assert!(!checked.to_string().contains("not fetched"), "{checked}");
 }

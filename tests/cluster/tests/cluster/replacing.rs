@@ -124,7 +124,8 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let (backup, identity) = (network.root().join("node.backup"), network.root().join("age.key"));
     fs::write(&identity, IDENTITY).unwrap();
     let directory = network.node(lost).directory().to_owned();
-    let mut command = network.program().command(["node", "backup", "--recipient", RECIPIENT]);
+    let mut command =
+        network.program().command(["node", "backup", "--ledger", "--recipient", RECIPIENT]);
     command.arg(&directory).arg("--to").arg(&backup);
     let running = tokio::task::spawn_blocking(move || command.output().unwrap());
     let mut filed = Vec::new();
@@ -155,6 +156,18 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let text =
         format!("node restore {backup} --identity {identity} --to {to} {}", new_node(&network));
     precinto(&network, &words(&text));
+    let archive = network.root().join("archive");
+    precinto(
+        &network,
+        &words(&format!("node archive {backup} --identity {identity} --to {}", archive.display())),
+    );
+    // The additional channel was idle during the backup, so members have signed its last block.
+    let trio = archive.join("channels").join(CHANNEL);
+    let trio = trio.display();
+    precinto(
+        &network,
+        &words(&format!("audit --from {trio} --genesis {trio}/genesis.cbor --to {trio}/audit")),
+    );
     register(&network, "uy-dna", CHANNEL);
     replace(&mut network, "uy-dna", &erased).await;
     // Programs keep their tokens.
@@ -226,7 +239,7 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     let (to, backup) = (new_directory(&network), network.root().join("node.backup"));
     let (to, backup) = (to.display(), backup.display());
     let from = network.node(LEARNER).directory().display();
-    precinto(&network, &words(&format!("node backup {from} --to {backup}")));
+    precinto(&network, &words(&format!("node backup {from} --ledger --to {backup}")));
     let chief = network.node(LEARNER).client("supervisor");
     chief.withdraw_record(TYPE, &erased, "rights", Some(WAIT)).await.unwrap();
     // The withdrawal leaves the Raft log, so the new node learns of it from a snapshot.
@@ -245,4 +258,10 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     write(&network, author, VOTERS[1], 5).await;
     audit::assert_agreement(&network, &[VOTERS[0], VOTERS[1], VOTERS[2], NEW]).await;
     quorum(&network, NEW, &VOTERS).await;
+    crate::absence::whole_history(&network, NEW).await;
+    let archive = new_directory(&network).join("data/archive");
+    eventually("the backup's ledger is removed", PATIENCE, async || {
+        (!archive.exists()).then_some(())
+    })
+    .await;
 }

@@ -175,9 +175,12 @@ impl Exchange {
         let view = ledger.view();
         let head = view.head().map_err(|it| internal(&it.into()))?;
         let height = head.map_or(0, |head| head.block.height);
-        // After a snapshot the blocks in between are not there.
+        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
         everything |= next.height <= height
-            && view.summary(next.height).map_err(|it| internal(&it.into()))?.is_none();
+            && view
+                .summary(next.height.saturating_sub(1))
+                .map_err(|it| internal(&it.into()))?
+                .is_none();
         let mut events = 0;
         while !everything && let Some(page) = self.events.read(view, next, &watched.details)? {
             next = Position { height: page.last.height, index: page.last.index + 1 };

@@ -31,6 +31,8 @@ pub(in crate::node) struct LedgerMetrics {
     height: IntGauge,
     time: IntGauge,
     log_size: IntGauge,
+    history_missing: IntGauge,
+    history_replayed: IntGauge,
 }
 
 impl LedgerMetrics {
@@ -61,6 +63,14 @@ impl LedgerMetrics {
             height: to.gauge("precinto_height", "Height of the newest executed block.")?,
             time: to.gauge("precinto_ledger_time_seconds", "Ledger time of the newest block.")?,
             log_size: to.gauge("precinto_log_size", "Leaves in the log.")?,
+            history_missing: to.gauge(
+                "precinto_history_missing_blocks",
+                "Earlier blocks that the ledger lacks.",
+            )?,
+            history_replayed: to.gauge(
+                "precinto_history_replayed_height",
+                "Height that the replay of earlier blocks has reached.",
+            )?,
         })
     }
 
@@ -92,6 +102,12 @@ impl LedgerMetrics {
             };
             self.transactions.with_label_values(&[left_nothing]).inc();
         }
+    }
+
+    /// Records the progress of the backfill.
+    pub(in crate::node) fn history(&self, missing: u64, replayed: u64) {
+        self.history_missing.set(missing as i64);
+        self.history_replayed.set(replayed as i64);
     }
 
     /// Where the ledger is, also after a start or a snapshot.

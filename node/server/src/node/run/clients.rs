@@ -72,6 +72,7 @@ impl Shared {
             registered: self.registered.clone(),
             docket: signatures.docket,
             halt: self.halt.clone(),
+            history: self.history.clone(),
             lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
         };
         let metrics = HttpMetrics::register(&registry)?;

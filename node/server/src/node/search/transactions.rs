@@ -18,7 +18,7 @@ pub(super) fn page(
     filter: &TransactionFilter,
 ) -> anyhow::Result<TransactionPage> {
     // The oldest summary is of the genesis or of a snapshot, and has no block.
-    let first = view.summaries(0, 1)?.first().map_or(0, |it| it.height) + 1;
+    let first = view.base()? + 1;
     let newest = Cursor { height: last_height(view, first, filter.until_ms)?, index: u32::MAX };
     let start = filter.start.map_or(newest, |start| start.min(newest));
     let (mut page, mut examined) = (TransactionPage::default(), 0);

@@ -3,7 +3,7 @@
 //! At most one is downloaded or staged, for the replica takes no other offer meanwhile. On disk are
 //! the ledger in use and at most one more: what is being filled or staged, or what a failed
 //! download, a discarded snapshot or an installation left, which goes when the next download begins
-//! or after [some time](GRACE).
+//! or after [some time](GRACE). A replaced ledger with blocks stays until the backfill has copied them.
 
 use std::{
     collections::BTreeMap,
