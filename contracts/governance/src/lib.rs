@@ -31,6 +31,7 @@
 //!   node stays listed when it is retired.
 //! * A voter is replaced only if the others are a majority of the seats.
 //! * Another signer set comes into force only by a seal of the present one, and every seal is kept.
+//! * A new member becomes a signer only once its node runs, so an absent applicant cannot block a seal.
 //! * Keys of nodes are not enrolled or rotated here: they come and go with their node.
 //!
 //! # What this crate must never depend on
@@ -77,6 +78,7 @@ impl Contract for Governance {
             "withdraw" => proposals::withdraw(host, args),
             "advance" => proposals::advance(host, args),
             "seal" => signers::seal(host, args),
+            "start-signing" => signers::start(host, args),
             "report" => misconduct::report(host, args),
             other => Err(Rejection::unknown_method(other)),
         }

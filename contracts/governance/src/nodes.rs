@@ -24,7 +24,7 @@ use crate::{
     configuration::{self, rejection},
     identities,
     methods::{add, check_possession, code},
-    proposals, scan,
+    proposals, scan, signers,
 };
 
 /// Topic of every change of a node.
@@ -45,6 +45,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if old.role == NodeRole::Voter {
         nodes.check_quorum_without(old.id)?;
     }
+    signers::check_sealable_without(host, old.id)?;
     let role = match old.role {
         NodeRole::Voter | NodeRole::Joining => NodeRole::Joining,
         NodeRole::Learner => NodeRole::Learner,

@@ -17,12 +17,12 @@ use precinto_protocol::{
 
 use crate::{
     configuration::{self, permanent, rejection},
-    identities, methods,
+    identities, methods, signers,
 };
 
 /// `propose`: opens a proposal, and returns its number.
 pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let terms: Propose = decode_args(args)?;
+    let mut terms: Propose = decode_args(args)?;
     let context = host.context();
     let member = author(&context)?.member.clone();
     let mut pending = pending(host)?;
@@ -31,6 +31,9 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             "your administration has {MAX_OPEN_PER_MEMBER} undecided proposals: withdraw one first"
         );
         return Err(Rejection::new(code::TOO_MANY_PROPOSALS, message));
+    }
+    for target in terms.cancels() {
+        terms.inherit_quorums(&read(host, target)?, context.time_ms).map_err(rejection)?;
     }
     let count = Key::from(&RegistryKey::proposal_count());
     let id = host.read::<ProposalId>(&count)?.unwrap_or(0) + 1;
@@ -109,7 +112,7 @@ pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     proposal.check_pending(context.time_ms).map_err(rejection)?;
     if proposal.proposer != author(&context)?.member || proposal.status != ProposalStatus::Open {
         let message = format!(
-            "only {} can withdraw this proposal, and only before it is accepted",
+            "only {} can withdraw this proposal, and only before it is accepted; another proposal can cancel it",
             proposal.proposer
         );
         return Err(Rejection::new(code::NOT_ENTITLED, message));
@@ -141,7 +144,7 @@ fn step(
 ) -> Result<Vec<u8>> {
     let context = host.context();
     if let Some(after) = proposal.advance(before, context.time_ms, context.height) {
-        match check_keys_are_new(host, proposal) {
+        match check_keys_are_new(host, proposal).and_then(|()| check_cancellable(host, proposal)) {
             Ok(()) => enact(host, proposal, before, &after)?,
             Err(conflict) => proposal.fail(&conflict.message, context.time_ms),
         }
@@ -162,7 +165,21 @@ fn enact(
             identities::add(host, &permanent(it.admin_key, &it.member.id, Role::Admin, now_ms))?;
         }
     }
+    for target in proposal.terms.cancels() {
+        let mut cancelled = read(host, target)?;
+        cancelled.failure = Some(format!("cancelled by proposal {}", proposal.id));
+        cancelled.close(ProposalStatus::Withdrawn, now_ms);
+        store(host, &cancelled, "withdraw")?;
+    }
+    signers::await_newcomers(host, before, after)?;
     configuration::write(host, before, after)
+}
+
+/// Refuses a proposal that comes too late for one that it cancels.
+fn check_cancellable(host: &dyn Host, proposal: &Proposal) -> Result<()> {
+    let now_ms = host.context().time_ms;
+    let check = |target| read(host, target)?.check_pending(now_ms).map_err(rejection);
+    proposal.terms.cancels().into_iter().try_for_each(check)
 }
 
 /// Refuses a proposal that would enrol a key a second time.

@@ -2,14 +2,16 @@
 
 use alloc::{string::ToString, vec::Vec};
 
-use precinto_contract::{Host, Key, Rejection, Result, decode_args, encode_result};
+use precinto_contract::{Host, Key, Rejection, Result, author, decode_args, encode_result};
 use precinto_protocol::{
-    governance::SignersEvent,
+    governance::{Configuration, SignersEvent},
+    identity::{MemberId, NodeId},
+    limits::{GOVERNED_VERSION, REPAIRABLE_VERSION},
     proof::Seal,
     registry::{RegistryKey, SignerSet},
 };
 
-use crate::methods::code;
+use crate::{configuration, methods::code};
 
 /// `seal`: puts the signer set in force that the registry asks for. Any node may bring the seal: what
 /// counts are the signatures in it, of more than half of the members of the set in force.
@@ -35,4 +37,54 @@ pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     host.append(&Key::from(&RegistryKey::seals()), &seal);
     host.publish("governance.signers", &SignersEvent { version: seal.next.version });
     encode_result(&())
+}
+
+/// `start-signing`: the member of the calling node is no longer awaited.
+pub(crate) fn start(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    decode_args::<()>(args)?;
+    let member = author(&host.context())?.member.clone();
+    change_awaited(host, |awaited| awaited.retain(|it| *it != member))?;
+    encode_result(&())
+}
+
+/// Keeps each member that gets its first node outside the signer set, until that node runs.
+pub(crate) fn await_newcomers(
+    host: &mut dyn Host,
+    before: &Configuration,
+    after: &Configuration,
+) -> Result<()> {
+    if after.protocol < REPAIRABLE_VERSION {
+        return Ok(());
+    }
+    change_awaited(host, |awaited| {
+        awaited.retain(|id| after.member(id).is_some());
+        let is_new = |id: &&MemberId| before.active_nodes().all(|node| node.member != **id);
+        awaited.extend(after.operating_members().map(|it| &it.id).filter(is_new).cloned());
+    })
+}
+
+fn change_awaited(host: &mut dyn Host, change: impl FnOnce(&mut Vec<MemberId>)) -> Result<()> {
+    let key = Key::from(&RegistryKey::awaited_members());
+    let before: Vec<MemberId> = host.read(&key)?.unwrap_or_default();
+    let mut after = before.clone();
+    change(&mut after);
+    if after != before {
+        host.write(&key, &after);
+    }
+    Ok(())
+}
+
+/// Refuses to retire a node without which an earlier retirement could not be sealed. Members can always complete that seal
+/// first, with their root keys if necessary.
+pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result<()> {
+    let configuration = configuration::read(host);
+    let signers = &configuration.signers;
+    let sealing = configuration.sealing_members(|_| true).len();
+    let left = configuration.sealing_members(|node| node != leaving).len();
+    let is_needed = left < sealing && left < signers.majority();
+    if configuration.protocol >= GOVERNED_VERSION && sealing < signers.members() && is_needed {
+        let message = "the previous change of signers is not sealed yet, and its seal needs this node: see `precinto status`";
+        return Err(Rejection::new(code::CHANGE_PENDING, message));
+    }
+    Ok(())
 }

@@ -42,6 +42,9 @@ use crate::{
 /// Name of the contract.
 pub const CONTRACT: &str = "governance";
 
+/// The method by which the first running node of a new member joins the signers. It takes no arguments.
+pub const START_SIGNING: &str = "start-signing";
+
 /// Method `enrol`: the caller's member enrols a key of its own. Arguments of `enrol`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Enrol {

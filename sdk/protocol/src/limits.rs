@@ -7,8 +7,12 @@ pub const PROTOCOL_VERSION: u32 = 1;
 /// The protocol version that adds root keys to the signer set, recovery, the removal of members and the demotion of voters.
 pub const GOVERNED_VERSION: u32 = 2;
 
+/// The protocol version in which a new member signs only once its node runs, and root statements replace the governance
+/// module and lost root keys.
+pub const REPAIRABLE_VERSION: u32 = 3;
+
 /// The newest protocol version that this release executes. It also executes all earlier ones.
-pub const NEWEST_VERSION: u32 = GOVERNED_VERSION;
+pub const NEWEST_VERSION: u32 = REPAIRABLE_VERSION;
 
 /// A statement, in bytes. A log leaf must stay below 65,536 bytes (C2SP tlog-tiles entry bundles
 /// carry a 16-bit length); the rest is room for what a leaf adds.

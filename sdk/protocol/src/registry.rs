@@ -426,6 +426,12 @@ impl RegistryKey {
         Self::fixed(NEXT_SIGNER_SET)
     }
 
+    /// The members that stay outside the signer set until one of their nodes calls
+    /// [`START_SIGNING`](crate::governance::START_SIGNING): CBOR `[member, ...]`. From protocol version 3 on.
+    pub fn awaited_members() -> StateKey {
+        Self::fixed(b"awaited-members")
+    }
+
     /// Record log of all [`Seal`](crate::proof::Seal)s: the one at index *i* put version *i* + 2 of the
     /// signer set in force.
     pub fn seals() -> StateKey {

@@ -7,10 +7,10 @@ use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_protocol::{
     cbor,
     genesis::{Genesis, Parameter},
-    governance::CONTRACT,
+    governance::{CONTRACT, START_SIGNING},
     hash::{Hash, sha256, tagged},
     identity::{KeyId, Role},
-    limits::{NEWEST_VERSION, PROTOCOL_VERSION},
+    limits::{GOVERNED_VERSION, NEWEST_VERSION, PROTOCOL_VERSION},
     registry::{ContractEntry, Identity, IdentityStatus, Member, NO_END_MS, Node, parameter},
 };
 use precinto_server::{
@@ -63,13 +63,13 @@ impl Plan {
             entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
             modules.push(ByteVec::from(module));
         }
-        let is_first = |(name, value): &(String, u64)| {
-            name == parameter::PROTOCOL_VERSION && *value == u64::from(PROTOCOL_VERSION)
+        let newest = newest_version(&entries);
+        let is_chosen = |it: &u32| {
+            config.parameters.iter().any(|(name, value)| {
+                name == parameter::PROTOCOL_VERSION && *value == u64::from(*it)
+            })
         };
-        let version = match config.parameters.iter().any(is_first) {
-            true => PROTOCOL_VERSION,
-            false => newest_version(&entries),
-        };
+        let version = (PROTOCOL_VERSION..newest).find(is_chosen).unwrap_or(newest);
         let mut count = 0u64;
         let mut placeholder = || {
             count += 1;
@@ -182,8 +182,13 @@ impl Plan {
 
 /// Returns the newest protocol version that the governance contract among `contracts` supports.
 pub(super) fn newest_version(contracts: &[ContractEntry]) -> u32 {
-    let governs = |it: &ContractEntry| it.name == CONTRACT && it.policy("propose").is_some();
-    if contracts.iter().any(governs) { NEWEST_VERSION } else { PROTOCOL_VERSION }
+    let has =
+        |method| contracts.iter().any(|it| it.name == CONTRACT && it.policy(method).is_some());
+    match (has("propose"), has(START_SIGNING)) {
+        (true, true) => NEWEST_VERSION,
+        (true, false) => GOVERNED_VERSION,
+        (false, _) => PROTOCOL_VERSION,
+    }
 }
 
 /// Puts the lists of a genesis in their required order.

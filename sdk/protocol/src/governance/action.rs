@@ -1,13 +1,13 @@
 //! The actions of a proposal, and their effect on a configuration.
 
-use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
+use alloc::{format, string::String, vec::Vec};
 use core::slice;
 
 use minicbor::{Decode, Encode};
 
 use super::{
-    Applicant, CONTRACT, Configuration, FormerMember, MAX_ID_STEP, NewNode, Objection, Quorum,
-    code, validation::VITAL_METHODS,
+    Applicant, CONTRACT, Configuration, FormerMember, MAX_ID_STEP, NewNode, Objection, ProposalId,
+    Quorum, code, validation::VITAL_METHODS,
 };
 use crate::{
     genesis::Parameter,
@@ -80,6 +80,16 @@ pub enum Action {
     /// Activates the next protocol version.
     #[n(8)]
     ActivateProtocol(#[n(0)] u32),
+    /// Closes a pending proposal, even an accepted one.
+    #[n(9)]
+    CancelProposal {
+        /// The proposal.
+        #[n(0)]
+        proposal: ProposalId,
+        /// The quorums of that proposal, which its cancellation needs too. The contract fills them in.
+        #[n(1)]
+        quorums: Vec<Quorum>,
+    },
 }
 
 impl Action {
@@ -102,6 +112,7 @@ impl Action {
             Action::SetPolicy { .. } => [Quorum::Policies].into(),
             Action::InstallContract(_) => [Quorum::Contracts, Quorum::Policies].into(),
             Action::ActivateProtocol(_) => [Quorum::Protocol].into(),
+            Action::CancelProposal { quorums, .. } => quorums.clone(),
         }
     }
 
@@ -177,6 +188,7 @@ impl Configuration {
                 self.protocol = next;
                 self.set_parameter(parameter::PROTOCOL_VERSION, next.into());
             }
+            Action::CancelProposal { .. } => {}
         }
         Ok(())
     }
@@ -282,10 +294,7 @@ impl Configuration {
                     .into(),
             );
         }
-        let signs = |node: &&Node| self.signers.signer(node.id).is_some();
-        let sealing: BTreeSet<_> =
-            after.active_nodes().filter(signs).map(|node| &node.member).collect();
-        if sealing.len() < self.signers.majority() {
+        if after.sealing_members(|_| true).len() < self.signers.majority() {
             return refuse(
                 "too few of the current signers would remain to seal the new signer set".into(),
             );

@@ -1,6 +1,10 @@
 //! The part of the registry on which members decide.
 
-use alloc::{collections::BTreeMap, string::String, vec::Vec};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    string::String,
+    vec::Vec,
+};
 
 use minicbor::{Decode, Encode};
 
@@ -8,7 +12,7 @@ use super::code;
 use crate::{
     cbor,
     genesis::{Genesis, Parameter},
-    identity::NodeId,
+    identity::{MemberId, NodeId},
     limits::{GOVERNED_VERSION, PROTOCOL_VERSION},
     membership::Membership,
     names::named,
@@ -203,6 +207,13 @@ impl Configuration {
     pub fn operating_members(&self) -> impl Iterator<Item = &Member> {
         let operates = |member: &&Member| self.active_nodes().any(|node| node.member == member.id);
         self.members.iter().filter(operates)
+    }
+
+    /// Returns the members that can seal the next signer set without a root key: each has an active node that is a signer,
+    /// and is `available`.
+    pub fn sealing_members(&self, available: impl Fn(NodeId) -> bool) -> BTreeSet<&MemberId> {
+        let signs = |node: &&Node| self.signers.signer(node.id).is_some() && available(node.id);
+        self.active_nodes().filter(signs).map(|node| &node.member).collect()
     }
 
     /// Returns the active version of a contract.

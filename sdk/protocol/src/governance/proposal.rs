@@ -118,7 +118,7 @@ named! {
         Expired = 4, "expired";
         /// The proposal was accepted, but another change overtook it.
         Failed = 5, "failed";
-        /// The proposer withdrew it.
+        /// The proposer withdrew it, or another proposal cancelled it.
         Withdrawn = 6, "withdrawn";
     }
 }
@@ -173,7 +173,7 @@ pub struct Proposal {
     /// Ledger time at which its status became final, milliseconds since 1970.
     #[n(10)]
     pub closed_ms: Option<u64>,
-    /// Why an accepted proposal failed or expired.
+    /// Why an accepted proposal failed or expired, or which proposal cancelled this one.
     #[n(11)]
     pub failure: Option<String>,
 }
@@ -193,6 +193,32 @@ pub struct ProposalEvent {
 }
 
 impl Propose {
+    /// Returns the proposals that these terms cancel.
+    pub fn cancels(&self) -> Vec<ProposalId> {
+        let cancelled = self.actions.iter().filter_map(|action| match action {
+            Action::CancelProposal { proposal, .. } => Some(*proposal),
+            _ => None,
+        });
+        cancelled.take(MAX_ACTIONS).collect()
+    }
+
+    /// Makes the cancellation of `target` need the quorums of `target`.
+    ///
+    /// # Errors
+    /// Those of [`Proposal::check_pending`].
+    pub fn inherit_quorums(&mut self, target: &Proposal, time_ms: u64) -> Result<(), Objection> {
+        target.check_pending(time_ms)?;
+        let needed: Vec<Quorum> = target.terms.actions.iter().flat_map(Action::quorums).collect();
+        for action in &mut self.actions {
+            if let Action::CancelProposal { proposal, quorums } = action
+                && *proposal == target.id
+            {
+                *quorums = Quorum::ALL.iter().copied().filter(|it| needed.contains(it)).collect();
+            }
+        }
+        Ok(())
+    }
+
     /// Checks the terms, and the proofs of possession of new keys, at ledger time `time_ms`.
     fn check(
         &self,
@@ -256,7 +282,7 @@ impl Proposal {
             failure: None,
         };
         proposal.count_electorate(configuration);
-        if proposal.changes.is_empty() {
+        if proposal.changes.is_empty() && proposal.terms.cancels().is_empty() {
             return Err(Objection::invalid("the proposal would change nothing"));
         }
         if proposal.needed as usize > proposal.electorate.len() {

@@ -18,15 +18,15 @@ use crate::{
     checkpoint::Checkpoint,
     hash::{Hash, tagged},
     identity::MemberId,
-    limits::GOVERNED_VERSION,
+    limits::{GOVERNED_VERSION, REPAIRABLE_VERSION},
     membership::Membership,
     proof::{CheckSignature, Seal},
-    registry::NodeRole,
+    registry::{Member, NodeRole},
 };
 
 /// The method of the governance contract that takes a [`SignedStatement`]. Execution handles it without the module.
 pub const ROOT_STATEMENT: &str = "root-statement";
-/// Maximum time from the execution of a [`RootCall`] to its expiry, in milliseconds.
+/// Maximum time from the execution of a [`RootCall`] or a repair to its expiry, in milliseconds.
 pub const MAX_ROOT_CALL_MS: u64 = 31 * DAY_MS;
 
 /// A decision that the ledger cannot make.
@@ -50,6 +50,72 @@ pub enum RootAction {
     /// Starts the next epoch with a new Raft group.
     #[n(1)]
     Recover(#[n(0)] Recovery),
+    /// Replaces the governance module. It needs the highest of all quorums, and activates protocol version 3.
+    #[n(2)]
+    Repair {
+        /// The new module.
+        #[n(0)]
+        module: Installation,
+        /// The version of the contract that is replaced.
+        #[n(1)]
+        replaces: u32,
+        /// Ledger time from which the statement is refused, Unix time in milliseconds.
+        #[n(2)]
+        expires_ms: u64,
+    },
+    /// Replaces a lost root key. It needs the quorum of a recovery, and activates protocol version 3. The member signs with
+    /// the new key, and its own admin submits the statement, so that the others cannot take the member over.
+    #[n(3)]
+    ReplaceRoot {
+        /// The member.
+        #[n(0)]
+        member: MemberId,
+        /// The lost Ed25519 public key.
+        #[cbor(n(1), with = "minicbor::bytes")]
+        lost: [u8; 32],
+        /// The new Ed25519 public key.
+        #[cbor(n(2), with = "minicbor::bytes")]
+        key: [u8; 32],
+        /// Ledger time from which the statement is refused, Unix time in milliseconds.
+        #[n(3)]
+        expires_ms: u64,
+    },
+}
+
+impl RootAction {
+    /// Returns `enable`, `recover`, `repair` or `replace-root`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            RootAction::Enable(_) => "enable",
+            RootAction::Recover(_) => "recover",
+            RootAction::Repair { .. } => "repair",
+            RootAction::ReplaceRoot { .. } => "replace-root",
+        }
+    }
+
+    /// Returns the lowest protocol version that is active after the action.
+    pub fn protocol(&self) -> u32 {
+        match self {
+            RootAction::Enable(_) | RootAction::Recover(_) => GOVERNED_VERSION,
+            RootAction::Repair { .. } | RootAction::ReplaceRoot { .. } => REPAIRABLE_VERSION,
+        }
+    }
+
+    /// Returns the governance module that the action installs.
+    pub fn module(&self) -> Option<&Installation> {
+        match self {
+            RootAction::Enable(module) | RootAction::Repair { module, .. } => Some(module),
+            RootAction::Recover(_) | RootAction::ReplaceRoot { .. } => None,
+        }
+    }
+
+    /// Returns the public key with which `signer` signs the action.
+    pub fn key_of(&self, signer: &Member) -> [u8; 32] {
+        match self {
+            RootAction::ReplaceRoot { member, key, .. } if *member == signer.id => *key,
+            _ => signer.root_key,
+        }
+    }
 }
 
 /// The Raft group with which a channel continues after the loss of a majority of its voters.
@@ -61,7 +127,8 @@ pub struct Recovery {
     /// Raft index of the recovery block: beyond the log of every survivor.
     #[n(1)]
     pub index: u64,
-    /// The nodes that continue, in their new roles. All other nodes are retired.
+    /// The nodes that continue, in their new roles. All other nodes are retired. A successor that is named here starts
+    /// with the ledger of an archive.
     #[n(2)]
     pub survivors: Membership,
     /// Nodes that replace lost ones. The member of each must sign.
@@ -100,7 +167,7 @@ pub struct SignedStatement {
 /// Event `governance.root`: a root statement or a root call took effect.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RootEvent {
-    /// `enable`, `recover`, `rotate-root` or `enrol-admin`.
+    /// A [`RootAction::name`], `rotate-root` or `enrol-admin`.
     #[n(0)]
     pub action: String,
     /// The members whose root keys signed.
@@ -142,10 +209,12 @@ impl RootStatement {
     ) -> Result<Configuration, Objection> {
         let governed = configuration.protocol >= GOVERNED_VERSION;
         match &self.action {
-            RootAction::Enable(_) if governed => {
-                Err(unfit("governance is already enabled on this channel"))
-            }
-            RootAction::Enable(module) if module.name != CONTRACT => {
+            RootAction::Enable(_) if governed => Err(unfit(
+                "governance is already enabled on this channel; `precinto root repair` replaces a broken module",
+            )),
+            RootAction::Enable(module) | RootAction::Repair { module, .. }
+                if module.name != CONTRACT =>
+            {
                 Err(unfit("the statement must install the governance contract"))
             }
             RootAction::Enable(module) => {
@@ -167,6 +236,23 @@ impl RootStatement {
                     .try_for_each(|it| it.verify(&self.checkpoint.genesis, check))?;
                 recovery.effect(configuration, time_ms)
             }
+            RootAction::Repair { module, replaces, expires_ms } => {
+                if configuration.contract(CONTRACT).map(|it| it.version) != Some(*replaces) {
+                    return Err(unfit("the governance module has changed since the draft"));
+                }
+                let install = [Action::InstallContract(module.clone())];
+                repairable(configuration, time_ms, *expires_ms)?.after(&install, time_ms)
+            }
+            RootAction::ReplaceRoot { member, lost, key, expires_ms } => {
+                let mut after = repairable(configuration, time_ms, *expires_ms)?;
+                let is_owner = |it: &&mut Member| it.id == *member && it.root_key == *lost;
+                let owner = after.members.iter_mut().find(is_owner).filter(|_| key != lost);
+                let changed =
+                    || unfit(format!("the root key of {member} has changed since the draft"));
+                owner.ok_or_else(changed)?.root_key = *key;
+                configuration.check_change(&after)?;
+                Ok(after)
+            }
         }
     }
 
@@ -175,8 +261,34 @@ impl RootStatement {
         let members = configuration.members.len();
         match self.action {
             RootAction::Enable(_) => members,
-            RootAction::Recover(_) => configuration.needed(Quorum::Recovery, members),
+            RootAction::Recover(_) | RootAction::ReplaceRoot { .. } => {
+                configuration.needed(Quorum::Recovery, members)
+            }
+            RootAction::Repair { .. } => Quorum::ALL
+                .iter()
+                .map(|it| configuration.needed(*it, members))
+                .max()
+                .unwrap_or(members),
         }
+    }
+}
+
+/// Checks the expiry of a repair, and returns the configuration with the protocol version that a repair needs. A broken
+/// governance module could not activate that version.
+fn repairable(
+    before: &Configuration,
+    time_ms: u64,
+    expires_ms: u64,
+) -> Result<Configuration, Objection> {
+    if expires_ms <= time_ms || expires_ms - time_ms > MAX_ROOT_CALL_MS {
+        return Err(unfit("the statement has expired, or expires more than 31 days from now"));
+    }
+    match before.protocol {
+        ..GOVERNED_VERSION => {
+            Err(Objection::new(code::PROTOCOL_TOO_OLD, "governance is not enabled on this channel"))
+        }
+        GOVERNED_VERSION => before.after(&[Action::ActivateProtocol(REPAIRABLE_VERSION)], time_ms),
+        _ => Ok(before.clone()),
     }
 }
 
@@ -189,17 +301,20 @@ impl Recovery {
             ));
         }
         let mut after = Configuration { membership: self.survivors.clone(), ..before.clone() };
-        for (ids, role) in [(voters, NodeRole::Voter), (learners, NodeRole::Learner)] {
-            for id in ids {
-                after.active_node(*id)?.role = role;
-            }
-        }
         for node in after.nodes.iter_mut().filter(|node| !self.survivors.contains(node.id)) {
             node.retired_ms.get_or_insert(time_ms);
         }
         for successor in &self.successors {
             after.add_node(successor)?;
-            after.membership.learners.insert(successor.request.successor.id);
+            let id = successor.request.successor.id;
+            if !voters.contains(&id) {
+                after.membership.learners.insert(id);
+            }
+        }
+        for (ids, role) in [(voters, NodeRole::Voter), (learners, NodeRole::Learner)] {
+            for id in ids {
+                after.active_node(*id)?.role = role;
+            }
         }
         let (operating, members) = (after.operating_members().count(), after.members.len());
         if 2 * operating <= members {
@@ -235,10 +350,9 @@ impl SignedStatement {
         }
         let digest = self.statement.digest();
         for RootSignature { member, signature } in &self.signatures {
-            if !configuration
-                .member(member)
-                .is_some_and(|it| check(&it.root_key, digest.as_bytes(), signature))
-            {
+            if !configuration.member(member).is_some_and(|it| {
+                check(&self.statement.action.key_of(it), digest.as_bytes(), signature)
+            }) {
                 return refuse(format!(
                     "the signature of {member:?} is not by a member's current root key"
                 ));
@@ -254,7 +368,13 @@ impl SignedStatement {
             ));
         }
         match (&self.statement.action, &self.seal) {
-            (RootAction::Enable(_), None) => Ok(()),
+            (RootAction::ReplaceRoot { member, .. }, None) if !signed.contains(member) => {
+                refuse(format!("{member} must sign with its new root key"))
+            }
+            (
+                RootAction::Enable(_) | RootAction::Repair { .. } | RootAction::ReplaceRoot { .. },
+                None,
+            ) => Ok(()),
             (RootAction::Recover(recovery), Some(seal)) => {
                 if let Some(node) =
                     recovery.successors.iter().find(|it| !signed.contains(&it.member))

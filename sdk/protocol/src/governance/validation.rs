@@ -3,7 +3,7 @@
 use alloc::{collections::BTreeSet, format, string::String, vec::Vec};
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use super::{CONTRACT, Configuration, Objection, Quorum};
+use super::{CONTRACT, Configuration, Objection, Quorum, START_SIGNING};
 use crate::{
     genesis::is_member_id,
     host::is_code,
@@ -22,7 +22,7 @@ pub const MAX_ID_STEP: u64 = 1000;
 const MAX_PARTIES: usize = 64;
 const MAX_MEMBER_NAME_BYTES: usize = 256;
 /// Methods of the governance contract that nodes call automatically.
-const NODE_METHODS: [&str; 4] = ["advance", "installed", "report", "seal"];
+const NODE_METHODS: [&str; 5] = ["advance", "installed", "report", "seal", START_SIGNING];
 /// Methods without which members could never decide again.
 pub(super) const VITAL_METHODS: [&str; 5] = ["advance", "installed", "propose", "seal", "vote"];
 

@@ -2,6 +2,7 @@
 //! module.
 
 mod actions;
+mod ageing;
 mod ballots;
 mod council;
 mod enrol;
