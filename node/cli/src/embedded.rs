@@ -7,6 +7,8 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use precinto_admin::root::{check_absent, write_new};
+use precinto_protocol::hash::sha256;
 use serde_json::json;
 
 use super::output::{self, Table};
@@ -54,6 +56,34 @@ pub(crate) fn print_template(name: Option<&str>, json: bool) -> anyhow::Result<(
         for (name, about, _) in TEMPLATES {
             table.row([name.to_owned(), about.to_owned()]);
         }
+        output::table(&table);
+    }
+    Ok(())
+}
+
+/// Writes the modules and their manifests to `dir`, and prints the modules' hashes.
+pub(crate) fn export_contracts(dir: &Path, json: bool) -> anyhow::Result<()> {
+    ensure!(
+        !CONTRACTS.is_empty(),
+        "this binary was built without contracts: rebuild it with `make build`"
+    );
+    let files = CONTRACTS.iter().map(|(name, content)| (dir.join(name), *content));
+    let new: Vec<_> =
+        files.filter(|(file, content)| !fs::read(file).is_ok_and(|it| it == *content)).collect();
+    new.iter().try_for_each(|(file, _)| check_absent(file))?;
+    fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+    new.iter().try_for_each(|(file, content)| write_new(file, content))?;
+    let (mut table, mut modules) = (Table::new(["MODULE", "SHA-256"]), Vec::new());
+    for (name, content) in CONTRACTS {
+        if let Some(contract) = name.strip_suffix(".wasm") {
+            let (file, hash) = (dir.join(name).display().to_string(), sha256(&[content]).to_hex());
+            modules.push(json!({ "contract": contract, "file": file, "code_hash": hash }));
+            table.row([file, hash]);
+        }
+    }
+    if json {
+        output::json(&json!({ "modules": modules }));
+    } else {
         output::table(&table);
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! `precinto contract`: examining the modules of a proposal before voting on it.
+//! `precinto contract`: the binary's own modules, and those of a proposal.
 
 mod check;
 mod dry_run;
@@ -6,14 +6,16 @@ mod dry_run;
 use std::path::PathBuf;
 
 use clap::{Subcommand, value_parser};
+use precinto_client::types::ProposalModule;
 
 use crate::{
+    embedded,
     exit::Failure,
     login::session_file,
     target::{Target, TargetArgs},
 };
 
-/// A way to examine a proposal's modules.
+/// The subcommands of `precinto contract`.
 #[derive(Debug, Subcommand)]
 pub enum ContractCommand {
     /// Replay the last blocks with a proposal's modules, and show what would have differed; the exit code is 0 even if
@@ -36,32 +38,42 @@ pub enum ContractCommand {
         #[arg(long, value_name = "DIR")]
         contracts: PathBuf,
     },
+    /// Write the contract modules of this binary and their manifests to a directory, for --install and --contracts
+    Export {
+        /// Directory for the files; a file with other content is not overwritten
+        #[arg(long, value_name = "DIR")]
+        to: PathBuf,
+    },
 }
 
 /// Runs the command.
 pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> anyhow::Result<()> {
-    let mut target = Target::from_args(&args)?;
-    // Only auditors may read whole blocks, so the usual default account would always be refused.
-    let is_default =
-        args.account.is_none() && args.url.is_none() && !session_file(target.url())?.exists();
-    if is_default && matches!(command, ContractCommand::DryRun { .. }) {
-        args.account = Some("auditor".into());
-        target = Target::from_args(&args)?;
+    match command {
+        ContractCommand::DryRun { proposal, audit, blocks } => {
+            let mut target = Target::from_args(&args)?;
+            // Only auditors may read whole blocks, so the usual default account would always be refused.
+            if args.account.is_none() && args.url.is_none() && !session_file(target.url())?.exists()
+            {
+                args.account = Some("auditor".into());
+                target = Target::from_args(&args)?;
+            }
+            let modules = modules(&target, proposal).await?;
+            dry_run::run(proposal, &modules, audit, blocks, &target, json).await
+        }
+        ContractCommand::Check { proposal, contracts } => {
+            let modules = modules(&Target::from_args(&args)?, proposal).await?;
+            check::run(proposal, &modules, &contracts, json)
+        }
+        ContractCommand::Export { to } => embedded::export_contracts(&to, json),
     }
-    let (ContractCommand::DryRun { proposal, .. } | ContractCommand::Check { proposal, .. }) =
-        command;
+}
+
+async fn modules(target: &Target, proposal: u64) -> anyhow::Result<Vec<ProposalModule>> {
     let modules = target.client()?.proposal(proposal).await?.proposal.modules;
     if modules.is_empty() {
         let message = format!("proposal {proposal} installs no contract");
         let hint = format!("run `precinto proposal show {proposal}` to see its changes");
         return Err(Failure::failed("no-modules", message, hint).into());
     }
-    match command {
-        ContractCommand::DryRun { audit, blocks, .. } => {
-            dry_run::run(proposal, &modules, audit, blocks, &target, json).await
-        }
-        ContractCommand::Check { contracts, .. } => {
-            check::run(proposal, &modules, &contracts, json)
-        }
-    }
+    Ok(modules)
 }
