@@ -78,6 +78,7 @@ tests:
       - {series: 'precinto_raft_leader{instance="a"}', values: 2x20 0x20}
       - {series: 'precinto_misconduct{instance="a"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="a", kind="missing-module"}', values: 0x20 30+30x20}
+      - {series: 'precinto_seal_stuck{instance="a"}', values: 0x20 1x20}
       - {series: 'precinto_disk_full{instance="a"}', values: 0x20 1x20}
       - {series: 'precinto_clock_off{instance="a"}', values: 0x20 1x20}
       - {series: 'precinto_clock_offset_seconds{instance="a"}', values: 0.5x20 2x20}
@@ -103,6 +104,7 @@ tests:
           - {labels: '{alertname="PrecintoNoLeader", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoMisconduct", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoModuleMissing", instance="a"}', value: 1}
+          - {labels: '{alertname="PrecintoSealStuck", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoDiskFull", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoClockOff", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoClockDrifts", instance="a"}', value: 1}

@@ -33,6 +33,10 @@ groups:
         expr: precinto_misconduct > 0
         labels: {severity: critical}
         annotations: {summary: "node {{ $labels.node }} of {{ $labels.member }} has proven misconduct: see the evidence on {{ $labels.instance }}"}
+      - alert: PrecintoSealStuck
+        expr: precinto_seal_stuck == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }}: a change of signers is not sealed, which stops new proofs; see `precinto status`"}
       - alert: PrecintoBlockRefused
         expr: precinto:alarms:recent{kind=~"block|stalled"}
         labels: {severity: warning}

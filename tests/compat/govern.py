@@ -117,12 +117,14 @@ def replace_keys(network: Network) -> None:
 
 
 def install_models(network: Network) -> None:
-    """Installs the contract `models` by a proposal, and registers a model."""
-    proposal = network.do(f"{ADMIN} proposal new --reason risk-models --install contracts/models.wasm")["id"]
+    """Activates protocol version 3 and installs the contract `models` by one proposal, and registers a model."""
+    changes = "--protocol 3 --install contracts/models.wasm"
+    proposal = network.do(f"{ADMIN} proposal new --reason risk-models {changes}")["id"]
     expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
     for member in MEMBERS[:3]:
         network.do(f"--at {member} --account admin proposal vote {proposal} yes")
     expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
+    expect(network, "/v1/governance", {"protocol_version": 3})
 
     sizes = "--control-results 600 --images 0 --from 2025-01-01 --until 2026-01-01"
     network.do(f"sample training --member br-rfb {sizes}")

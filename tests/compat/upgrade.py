@@ -84,6 +84,22 @@ def upgrade(network: Network, contracts: Path) -> None:
     expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "enacted"}})
 
 
+def repair(network: Network) -> None:
+    """Root keys replace the governance module, which activates protocol version 3, and then a lost root key."""
+    cancel = f"{ADMIN} proposal new --reason test --cancel 1"
+    refused(network, cancel, "contract-outdated")
+    network.do(f"{ADMIN} root repair --install contracts/governance.wasm --to repair.root")
+    network.do(f"{UY} root replace-key --new-key root.new --to key.root")
+    for file, signers in (("repair.root", MEMBERS[1:]), ("key.root", MEMBERS[1:3])):
+        for member in signers:
+            refused(network, f"{ADMIN} root submit {file}", "too few members signed")
+            network.do(f"root sign {file} --root-key network/members/{member}/root.key")
+        network.do(f"{ADMIN} root submit {file}")
+    statements = [{"action": "repair"}, {"action": "replace-root"}]
+    expect(network, "/v1/governance", {"protocol_version": 3, "root_statements": statements})
+    refused(network, cancel, "proposal-closed")
+
+
 def main() -> int:
     """Runs the steps on a copy of the stored network."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -97,6 +113,7 @@ def main() -> int:
         upgrade(network, given.contracts)
         aeo_after(network)
         documents_after(network)
+        repair(network)
         audit(network, "out/audit")
     print("contracts upgraded, audit clean")
     return 0

@@ -179,6 +179,8 @@ pub const GOVERNANCE_NOT_ENABLED: &str = "governance-not-enabled";
 pub const MODULE_REFUSED: &str = "module-refused";
 /// Some nodes are offline, or cannot execute protocol version 2.
 pub const NODES_NOT_READY: &str = "nodes-not-ready";
+/// The change retires the last node that holds the whole history.
+pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
 
@@ -356,11 +358,12 @@ const CONTRACTS: &[CodeInfo] = &[
     info("no-possession", 422, "No proof of possession", "Sign the message that docs/FORMATS.md specifies with the new key. `precinto node prepare` does this for a node."),
     info("unknown-node", 404, "Unknown node", "Specify an active node of the signing admin's member; /v1/nodes lists the nodes."),
     info("already-registered", 409, "Already registered", "A node's id, storage and keys cannot be reused. Prepare the node again with a higher id."),
-    info("change-pending", 409, "Change pending", "The previous membership change is not in force yet. Try again shortly."),
-    info("would-lose-quorum", 409, "Would lose the quorum", "Too few voters would remain. Start the voters that are offline, add a voter first, or wait until a joining node is promoted."),
+    info("change-pending", 409, "Change pending", "The previous membership change is not in force yet. Try again shortly; if `precinto status` shows a stuck seal, complete that first."),
+    info("would-lose-quorum", 409, "Would lose the quorum", "Too few voters or signers would remain. Start the nodes that are offline, add a voter first, or wait until a joining node is promoted."),
+    info(WOULD_LOSE_HISTORY, 409, "Would lose the history", "Keep the node running until `precinto status` shows another node with the whole history. If a backup holds the ledger, or the disk is lost, use --force."),
     info("no-seat", 409, "No voter slot", "Only a node that replaced a voter can be promoted, once."),
     info("already-enrolled", 409, "Already enrolled", "Enrol another key; key ids are never used twice."),
-    info("not-to-be-sealed", 409, "Nothing to seal", "No action is needed. Nodes seal changes of the signer set automatically, and another node did so first."),
+    info("not-to-be-sealed", 409, "Nothing to seal", "Nodes seal changes of the signer set automatically. If `precinto status` still shows a stuck seal, draft the seal again."),
     info("bad-seal", 422, "Bad seal", "Nodes seal changes of the signer set automatically. The message says why this seal is invalid."),
     info("already-reported", 409, "Already reported", "No action is needed. Nodes report evidence automatically, and another node did so first."),
     info("bad-evidence", 422, "Bad evidence", "The evidence proves no misconduct by a node of this channel. The message says why."),
@@ -413,7 +416,7 @@ const GOVERNANCE: &[CodeInfo] = &[
     info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
     info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),
     info("already-voted", 409, "Voted already", "No action is needed. Each member has one ballot, and a ballot is final."),
-    info("not-entitled", 403, "Not entitled", "A member does not vote on its own removal. Only the proposer can withdraw a proposal, and only while it is open."),
+    info("not-entitled", 403, "Not entitled", "A member does not vote on its own removal. Only the proposer can withdraw a proposal, and only while it is open; `precinto proposal new --cancel` cancels an accepted one."),
     info("proposal-expired", 409, "Proposal expired", "Propose the change again."),
     info("proposal-closed", 409, "Proposal closed", "Check the result with `precinto proposal show`. A further change needs a new proposal."),
     info("proposal-conflict", 409, "Proposal in conflict", "Another change has overtaken this proposal. Withdraw it or vote no, then propose the change again."),

@@ -1,10 +1,16 @@
 //! The port through which the HTTP interface reads governance state and stores contract modules.
 
+use std::{collections::BTreeSet, time::Duration};
+
 use precinto_protocol::{
     checkpoint::Checkpoint,
     governance::{Configuration, Proposal, ProposalId, ProposalStatus, SignedStatement},
     hash::Hash,
+    identity::NodeId,
+    proof::Seal,
 };
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use crate::port::PortFuture;
 
@@ -22,8 +28,14 @@ pub trait GovernancePort: Send + Sync + 'static {
     /// Admits, compiles and stores a module, and returns its code hash.
     fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash>;
 
-    /// Checks that a statement enables governance, fits this ledger, and can be executed by every active node.
-    fn check_enable(&self, signed: SignedStatement) -> PortFuture<'_, ()>;
+    /// Returns the change of the signer set that awaits its seal, as of the last second.
+    fn pending_seal(&self) -> Option<PendingSeal>;
+
+    /// Returns the pending seal with the cosignatures that nodes have made.
+    fn draft_seal(&self) -> PortFuture<'_, Option<Seal>>;
+
+    /// Checks that a statement fits this ledger, and can be executed by every active node.
+    fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()>;
 }
 
 /// The configuration of a channel at one height.
@@ -72,4 +84,44 @@ pub struct AppliedStatement {
     pub height: u64,
     /// Ledger time of that block, milliseconds since 1970.
     pub time_ms: u64,
+}
+
+/// A change of the signer set that awaits its seal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct PendingSeal {
+    /// Version of the next signer set.
+    pub version: u64,
+    /// Number of the members of the set in force that must sign.
+    pub needed: usize,
+    /// Members with a connected node in the set in force.
+    pub signing: Vec<String>,
+    /// Members whose nodes in that set are not connected.
+    pub offline: Vec<String>,
+    /// Members whose nodes in that set are all retired.
+    pub root_key_only: Vec<String>,
+    /// Whether the seal is overdue.
+    pub stuck: bool,
+}
+
+impl PendingSeal {
+    /// Returns who could seal the next signer set of `configuration`.
+    pub fn of(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
+        let set = &configuration.signers;
+        let all: BTreeSet<&String> = set.signers.iter().map(|it| &it.member).collect();
+        let active = configuration.sealing_members(|_| true);
+        let signing = configuration.sealing_members(|node| connected.contains(&node));
+        PendingSeal {
+            version: set.version + 1,
+            needed: set.majority(),
+            offline: active.difference(&signing).copied().cloned().collect(),
+            root_key_only: all.difference(&active).copied().cloned().collect(),
+            signing: signing.into_iter().cloned().collect(),
+            stuck: false,
+        }
+    }
+
+    /// Returns the time after which the seal is overdue. Enough connected signers may still have to catch up.
+    pub fn patience(&self) -> Duration {
+        Duration::from_secs(if self.signing.len() < self.needed { 5 } else { 60 })
+    }
 }

@@ -75,7 +75,7 @@ pub use analytics::{
 };
 pub use channels::{Channels, FurtherChannels};
 pub use governance::{
-    AppliedStatement, GovernancePort, GovernanceState, ProposalPage, ProposalQuery,
+    AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
 };
 pub use library::LibraryPort;
 pub use metrics::{HttpMetrics, MetricsError};

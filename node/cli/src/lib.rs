@@ -95,10 +95,10 @@ enum Command {
     /// Run, inspect, back up, move or replace a node
     #[command(subcommand)]
     Node(node::NodeCommand),
-    /// Examine the contract modules of a proposal before voting
+    /// Write out this binary's contract modules, or examine those of a proposal before voting
     #[command(subcommand)]
     Contract(contract::ContractCommand),
-    /// Use the members' root keys: enable governance, recover a channel, or replace a root or admin key
+    /// Use the members' root keys: enable or repair governance, complete a seal, recover a channel, or replace a root or admin key
     #[command(subcommand)]
     Root(root::RootCommand),
     /// Propose changes to members, nodes, parameters and contracts, and vote on them

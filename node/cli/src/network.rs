@@ -1,12 +1,12 @@
 //! `precinto network`, and the views of a node: `precinto node show` and `precinto status`.
 
-use std::path::PathBuf;
+use std::{collections::BTreeMap, path::PathBuf};
 
 use clap::{Subcommand, builder::PossibleValuesParser};
 use precinto_admin::setup::{founding::Joining, init, request::Asking};
 use precinto_client::{
     Client,
-    types::{AsOf, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer},
+    types::{AsOf, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal},
 };
 use serde::Serialize;
 use serde_json::json;
@@ -208,6 +208,9 @@ impl NodeState {
                  roots with every member"
             ));
         }
+        if let Some(seal) = &self.integrity.seal {
+            print_seal(seal);
+        }
         for node in &self.integrity.convicted {
             output::line(format_args!(
                 "MISCONDUCT: proven for node {node} (see `precinto evidence`); its member must replace the node"
@@ -216,12 +219,39 @@ impl NodeState {
     }
 }
 
+fn print_seal(seal: &PendingSeal) {
+    let PendingSeal { version, needed, signing, offline, root_key_only, .. } = seal;
+    if !seal.stuck {
+        return output::line(format_args!("Signer set {version} awaits its seal"));
+    }
+    output::line(format_args!(
+        "SEAL STUCK: signer set {version} needs the signatures of {needed} members"
+    ));
+    for (state, members) in
+        [("Signing", signing), ("Offline", offline), ("Only with a root key", root_key_only)]
+    {
+        if !members.is_empty() {
+            output::line(format_args!("  {state}: {}", members.join(", ")));
+        }
+    }
+    let remedy = if signing.len() >= *needed {
+        "Enough signers are connected: check that they have caught up, and that the governance module works"
+    } else if signing.len() + offline.len() >= *needed {
+        "No new proofs are possible until the offline nodes return, or members run `precinto root seal`"
+    } else {
+        "No new proofs are possible until members run `precinto root seal`"
+    };
+    output::line(format_args!("  {remedy}"));
+}
+
 /// The document of `precinto status --json`.
 #[derive(Serialize)]
 struct Overview {
     node: NodeState,
     nodes: NodesAnswer,
     checkpoints: CheckpointsAnswer,
+    /// The height from which each node holds blocks; 0 means the whole history.
+    history_from: BTreeMap<u64, u64>,
 }
 
 /// Shows all nodes.
@@ -230,12 +260,23 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
     let nodes = client.nodes().await?;
     let checkpoints = client.checkpoints().await?;
     let state = NodeState::read(&client).await?;
+    let mut history_from = client.history_holders().await?;
+    history_from
+        .retain(|id, _| nodes.nodes.iter().any(|it| it.id == *id && it.retired_ms.is_none()));
     if json {
-        output::json(&Overview { node: state, nodes, checkpoints });
+        output::json(&Overview { node: state, nodes, checkpoints, history_from });
         return Ok(());
     }
-    let mut table =
-        Table::new(["MEMBER", "NODE", "ROLE", "CONNECTED", "LEADER", "ENTRIES BEHIND", "SIGNED"]);
+    let mut table = Table::new([
+        "MEMBER",
+        "NODE",
+        "ROLE",
+        "CONNECTED",
+        "LEADER",
+        "ENTRIES BEHIND",
+        "SIGNED",
+        "HISTORY",
+    ]);
     for node in nodes.nodes {
         let signed = checkpoints.checkpoints.iter().find(|checkpoint| checkpoint.node == node.id);
         table.row([
@@ -250,6 +291,12 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
             if node.leader { "leader" } else { "" }.to_owned(),
             node.lag.map(|lag| lag.to_string()).unwrap_or_default(),
             signed.map(|s| format!("{} leaves", s.size)).unwrap_or_default(),
+            match history_from.get(&node.id) {
+                Some(0) => "whole".to_owned(),
+                Some(height) => format!("from block {height}"),
+                None if node.retired_ms.is_some() => String::new(),
+                None => "unknown".to_owned(),
+            },
         ]);
     }
     output::table(&table);
@@ -259,6 +306,11 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
         node.node, node.member, node.log_size, node.log_root
     ));
     state.print_warnings();
+    if history_from.values().min().is_some_and(|from| *from > 0) {
+        output::line(format_args!(
+            "HISTORY INCOMPLETE: no node is known to hold all blocks; start such a node, or supply an archive"
+        ));
+    }
     print_as_of(&node.as_of);
     Ok(())
 }

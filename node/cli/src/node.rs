@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context, bail};
 use clap::Subcommand;
 use precinto_admin::setup::{directory::write_contacts, keys::check_addresses};
-use precinto_client::{Client, Consistency, types::Status};
+use precinto_client::{Client, ClientError, Consistency, types::Status};
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, MoveNode, PromoteNode, ReplaceNode},
@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     backup::{self, ArchiveArgs, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
-    network, output, statement,
+    network, output, proposal, statement,
     target::{Target, TargetArgs},
 };
 
@@ -72,6 +72,9 @@ pub enum NodeCommand {
         /// Key file of the member's admin
         #[arg(long)]
         admin_key: PathBuf,
+        /// Replace the node although new proofs would stop until a seal is completed, or no other node holds the whole history
+        #[arg(long)]
+        force: bool,
     },
     /// Promote the replacement of a voter to voter. The member's admin can do this through any node
     Promote {
@@ -126,9 +129,9 @@ pub async fn run(
         NodeCommand::CheckBackup(args) => backup::check(&args, json),
         NodeCommand::Restore(args) => backup::restore(&args, json),
         NodeCommand::Prepare(args) => backup::prepare(&args, json),
-        NodeCommand::Replace { request, admin_key } => {
+        NodeCommand::Replace { request, admin_key, force } => {
             let client = Target::from_args(target)?.client()?;
-            replace(&request, &admin_key, &client, &target.channel, json).await
+            replace(&request, &admin_key, &client, &target.channel, force, json).await
         }
         NodeCommand::Move { node, address, admin_key } => {
             let client = Target::from_args(target)?.client()?;
@@ -165,6 +168,7 @@ async fn replace(
     admin_key: &Path,
     client: &Client,
     channel: &str,
+    force: bool,
     json: bool,
 ) -> anyhow::Result<()> {
     let bytes = precinto_server::files::read_small(request)
@@ -177,6 +181,7 @@ async fn replace(
     let before = nodes(client).await?;
     if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
         check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
+        preflight(client, old, force).await?;
         govern(client, "replace-node", bytes, admin_key).await?;
     }
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -202,6 +207,28 @@ async fn replace(
          precinto{option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
         ),
     );
+    Ok(())
+}
+
+/// Refuses the replacement of a node if the target node warns of it. With `force`, prints the warnings instead.
+async fn preflight(client: &Client, old: NodeId, force: bool) -> anyhow::Result<()> {
+    let warnings = match client.preview_replacement(old).await {
+        // The contract refuses the call itself.
+        Err(error) if error.code() == Some("unknown-node") => return Ok(()),
+        Err(ClientError::Problem(problem)) if problem.status == 404 => {
+            output::notice(format_args!(
+                "note: the target node runs an earlier release, which cannot check the effect on proofs and history"
+            ));
+            return Ok(());
+        }
+        other => other?,
+    };
+    if !force {
+        return proposal::refuse_warnings(&warnings);
+    }
+    for warning in warnings {
+        output::notice(format_args!("warning: {}", output::plain(&warning.message)));
+    }
     Ok(())
 }
 

@@ -54,6 +54,7 @@ pub mod prove;
 pub mod recovery;
 pub mod replay;
 pub mod retained;
+pub mod root_seal;
 mod whole;
 
 pub use event::EventRecord;

@@ -139,6 +139,12 @@ impl Provable {
         self.kept().proven.clone()
     }
 
+    /// Returns the proven version and those that wait for signatures, oldest first.
+    pub(crate) fn candidates(&self) -> Vec<SignedVersion> {
+        let kept = self.kept();
+        kept.proven.iter().chain(&kept.waiting).cloned().collect()
+    }
+
     /// Returns the version of the last executed block, signed or not.
     pub fn newest(&self) -> Option<Arc<Retained>> {
         self.kept().newest.clone()

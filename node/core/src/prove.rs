@@ -129,7 +129,7 @@ impl SignedVersion {
     }
 
     /// The seal of the signer set that this version asks for, if it asks for another one.
-    fn seal(&self) -> Result<Option<Seal>, ProveError> {
+    pub(crate) fn seal(&self) -> Result<Option<Seal>, ProveError> {
         let key = RegistryKey::next_signer_set();
         let Some(next) = self.version.view.state(key.as_bytes())? else { return Ok(None) };
         let proof: StateProof = self.version.trie.prove(&key);

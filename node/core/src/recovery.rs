@@ -84,7 +84,7 @@ pub enum RecoveryError {
     Unreadable(#[from] CborError),
 }
 
-fn unfit(message: impl Into<String>) -> Objection {
+pub(crate) fn unfit(message: impl Into<String>) -> Objection {
     Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() }
 }
 
@@ -95,7 +95,11 @@ impl StatementFile {
     /// The key is no member's root key, or the file's parts do not belong together.
     pub fn sign(&mut self, key: &SigningKey) -> Result<MemberId, Objection> {
         let public = key.public().to_bytes();
-        let member = self.configuration.members.iter().find(|member| member.root_key == public);
+        let member = self
+            .configuration
+            .members
+            .iter()
+            .find(|member| self.signed.statement.action.key_of(member) == public);
         let unknown = || Objection {
             code: code::BAD_ROOT_SIGNATURE,
             message: "the key is no member's root key".into(),
@@ -177,9 +181,10 @@ impl Survivor<'_> {
         let configuration = Registry::new(&StatePort(self.ledger.view())).configuration()?;
         let cut_off = self.unexecuted(head.applied.index)?;
         let (genesis, epoch) = (self.genesis.hash(), replay.origin().epoch.into());
+        // The ledger of an audit has an empty Raft log.
         let recovery = Recovery {
-            term: self.raft_log.hard_state().term + GAP,
-            index: self.raft_log.last_index() + GAP,
+            term: self.raft_log.hard_state().term.max(head.applied.term) + GAP,
+            index: self.raft_log.last_index().max(head.applied.index) + GAP,
             survivors,
             successors,
             cut_off: cut_off.len() as u64,
@@ -408,7 +413,7 @@ fn seal(executed: &Executed, log: &Frontier) -> Result<Seal, RecoveryError> {
     let (effects, key) = (&executed.effects, RegistryKey::next_signer_set());
     let next = effects.writes.plain.get(&key).cloned().flatten();
     let next = next.ok_or_else(|| {
-        unfit("the statement retires and registers no node, so there is nothing to recover")
+        unfit("the statement retires and registers no node, so there is nothing to recover; `precinto root seal` completes a stuck seal")
     })?;
     let leaf = effects.leaves.last().ok_or(CborError::Malformed)?;
     let mut path: Vec<Hash> = log.nodes().map(|(.., hash)| hash).collect();

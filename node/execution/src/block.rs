@@ -323,7 +323,12 @@ impl<'a> BlockRun<'a> {
         let (key, next) = (RegistryKey::signer_set(), RegistryKey::next_signer_set());
         let registry = Registry::new(&self.state);
         let current = registry.signer_set()?;
-        let prefixes = [RegistryKey::nodes(), RegistryKey::members(), RegistryKey::protocol()];
+        let prefixes = [
+            RegistryKey::nodes(),
+            RegistryKey::members(),
+            RegistryKey::protocol(),
+            RegistryKey::awaited_members(),
+        ];
         let attest = RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
         let touched = |changed: &_| {
             prefixes.iter().any(|it| it.is_prefix_of(changed))
@@ -335,7 +340,9 @@ impl<'a> BlockRun<'a> {
             return Ok(current);
         }
         let attest_members = registry.parameter(parameter::ATTEST_MEMBERS)?;
-        let wanted = SignerSet::of(current.version + 1, attest_members, &registry.nodes()?)
+        let (mut nodes, awaited) = (registry.nodes()?, registry.awaited_members()?);
+        nodes.retain(|node| !awaited.contains(&node.member));
+        let wanted = SignerSet::of(current.version + 1, attest_members, &nodes)
             .with_roots(registry.protocol()?, &registry.members()?);
         let wanted = (!wanted.same_signers(&current)).then_some(wanted);
         if registry.entry(&next)? != wanted {

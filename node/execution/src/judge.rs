@@ -219,7 +219,14 @@ impl<'k> Judge<'k> {
         }
         let mut root = None;
         if is_root_call(call) {
-            match verify_root_statement(&call.args, state, &call.channel, self.terms.time_ms)? {
+            let admin_of = author.roles.contains(&Role::Admin).then_some(author.member.as_str());
+            match verify_root_statement(
+                &call.args,
+                admin_of,
+                state,
+                &call.channel,
+                self.terms.time_ms,
+            )? {
                 Ok(verified) => root = Some(Box::new(verified)),
                 Err(objection) if self.terms.protocol >= GOVERNED_VERSION => {
                     return rejected(author, objection.code);

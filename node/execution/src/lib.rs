@@ -40,6 +40,7 @@ mod host;
 mod judge;
 mod key_tables;
 mod ledger;
+mod methods;
 mod mutated;
 mod overlay;
 mod precheck;

@@ -6,7 +6,7 @@ use precinto_protocol::{
     governance::{Configuration, FormerMember, Proposal, ProposalId},
     hash::Hash,
     identity::{KeyId, MemberId, NodeId},
-    limits::PROTOCOL_VERSION,
+    limits::{PROTOCOL_VERSION, REPAIRABLE_VERSION},
     registry::{
         ContractEntry, Identity, IdentityStatus, Member, Node, RegistryKey, SignerSet, SystemKey,
     },
@@ -155,6 +155,19 @@ impl<'a> Registry<'a> {
     pub fn signer_set(&self) -> Result<SignerSet, ViewError> {
         let key = RegistryKey::signer_set();
         self.entry(&key)?.ok_or(ViewError::Corrupt(key))
+    }
+
+    /// Returns the signer set that awaits its seal.
+    pub fn next_signer_set(&self) -> Result<Option<SignerSet>, ViewError> {
+        self.entry(&RegistryKey::next_signer_set())
+    }
+
+    /// Returns the members that are no signers yet, because none of their nodes has run.
+    pub fn awaited_members(&self) -> Result<Vec<MemberId>, ViewError> {
+        if self.protocol()? < REPAIRABLE_VERSION {
+            return Ok(Vec::new());
+        }
+        Ok(self.entry(&RegistryKey::awaited_members())?.unwrap_or_default())
     }
 
     /// An entry whose name may be too long to be a key, and then is not there.

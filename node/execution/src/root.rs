@@ -9,6 +9,7 @@ use precinto_protocol::{
     hash::Hash,
     identity::{KeyId, Role},
     keys::verify_signature,
+    limits::REPAIRABLE_VERSION,
     outcome::Event,
     registry::{Identity, IdentityStatus, NO_END_MS, RegistryKey, SystemKey},
     state::{RecordLogEntry, StateKey},
@@ -33,12 +34,14 @@ pub(crate) fn is_root_call(call: &Call) -> bool {
     call.contract == CONTRACT && call.method == ROOT_STATEMENT
 }
 
-/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would.
+/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would. `admin_of` is the
+/// member of the author, if the author is an admin.
 ///
 /// # Errors
 /// The outer error is a failure to read the state; the inner one refuses the statement.
 pub fn verify_root_statement(
     args: &[u8],
+    admin_of: Option<&str>,
     state: &dyn StateView,
     channel: &Hash,
     time_ms: u64,
@@ -46,15 +49,27 @@ pub fn verify_root_statement(
     let registry = Registry::new(state);
     let (configuration, epoch, recovery) =
         (registry.configuration()?, registry.epoch()?, registry.recovery()?);
-    let next = registry.entry(&RegistryKey::next_signer_set())?;
+    let next = registry.next_signer_set()?;
     let unfit =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };
+    let Ok(signed) = cbor::decode::<SignedStatement>(args) else {
+        return Ok(Err(unfit("not a signed root statement")));
+    };
+    let is_repair = signed.statement.action.protocol() >= REPAIRABLE_VERSION;
     let verify = || {
-        let signed: SignedStatement =
-            cbor::decode(args).map_err(|_| unfit("not a signed root statement"))?;
         let statement = &signed.statement;
         if statement.checkpoint.genesis != *channel {
             return Err(unfit("the statement is for another channel"));
+        }
+        if is_repair && (recovery.is_some() || statement.checkpoint.epoch != u64::from(epoch)) {
+            return Err(unfit("the statement was drafted before the last recovery was complete"));
+        }
+        if let RootAction::ReplaceRoot { member, .. } = &statement.action
+            && admin_of != Some(member)
+        {
+            return Err(unfit(&format!(
+                "an admin of {member} must submit this statement, through a node of {member}"
+            )));
         }
         let mut writes = Vec::new();
         if let RootAction::Recover(_) = statement.action {
@@ -77,7 +92,9 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    Ok(verify())
+    // A binary that executes only version 2 cannot decode a repair, and all nodes must reject an invalid one alike.
+    let is_early = is_repair && configuration.protocol < REPAIRABLE_VERSION;
+    Ok(verify().map_err(|objection| if is_early { unfit(&objection.message) } else { objection }))
 }
 
 impl VerifiedStatement {
@@ -94,7 +111,7 @@ impl VerifiedStatement {
         };
         write(state, self.writes.clone());
         append(state, RegistryKey::root_statements(), entry, cbor::encode(&self.signed))?;
-        let action = if self.signed.seal.is_some() { "recover" } else { "enable" };
+        let action = self.signed.statement.action.name();
         let root = RootEvent { action: action.into(), members: self.signed.signers() };
         let mut events = vec![event("governance.root", cbor::encode(&root))];
         if let Some(seal) = &self.signed.seal {
@@ -121,6 +138,10 @@ pub(crate) fn recover(
     write(state, before.writes(after));
     state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
     state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
+    // The statement names every node, so all of them sign.
+    if !Registry::new(state).awaited_members()?.is_empty() {
+        state.remove(RegistryKey::awaited_members());
+    }
     for node in &after.nodes {
         let id = KeyId::of(&node.identity_key);
         let identity = match (before.node(node.id), Registry::new(state).identity(&id)?) {

@@ -1,11 +1,14 @@
 //! Proposals, ballots, modules and root statements. Writes need an account with the role `admin`.
 
+use std::collections::BTreeMap;
+
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{
     cbor,
     checkpoint::Checkpoint,
     governance::{Action, Configuration, ProposalStatus, Propose, RootCall, SignedStatement},
     hash::Hash,
+    proof::Seal,
 };
 use reqwest::{Method, header::CONTENT_TYPE};
 use serde::Deserialize;
@@ -15,8 +18,8 @@ use crate::{
     client::{Client, answer},
     error::ClientError,
     types::{
-        GovernanceAnswer, ProposalAnswer, ProposalPreview, ProposalsAnswer, RootAnswer,
-        text::as_text,
+        GovernanceAnswer, ProposalAnswer, ProposalPreview, ProposalWarning, ProposalsAnswer,
+        RootAnswer, text::as_text,
     },
 };
 
@@ -40,6 +43,27 @@ struct ModuleAnswer {
     code_hash: Hash,
 }
 
+#[derive(Deserialize)]
+struct EncodedSeal {
+    seal: String,
+}
+
+#[derive(Deserialize)]
+struct ReplacementAnswer {
+    warnings: Vec<ProposalWarning>,
+}
+
+#[derive(Deserialize)]
+struct Histories {
+    nodes: Vec<History>,
+}
+
+#[derive(Deserialize)]
+struct History {
+    id: u64,
+    history_from: Option<u64>,
+}
+
 impl Client {
     /// Returns the channel's protocol version, quorums, parameters, former members and root statements.
     ///
@@ -57,12 +81,7 @@ impl Client {
         let genesis = self.status().await?.channel;
         let read: ConfigurationAnswer =
             self.get(&["v1", "governance", "configuration"], &()).await?;
-        let bytes = Base64::decode_vec(&read.configuration).ok();
-        let configuration = bytes.and_then(|it| cbor::decode::<Configuration>(&it).ok());
-        let configuration = configuration.ok_or_else(|| ClientError::Unexpected {
-            status: 200,
-            reason: "the configuration cannot be decoded".into(),
-        })?;
+        let configuration = decoded("configuration", &read.configuration)?;
         let LogEnd { epoch, size, root } = read.checkpoint;
         Ok((configuration, Checkpoint { genesis, epoch, size, root }))
     }
@@ -145,7 +164,7 @@ impl Client {
         Ok(answer::<ModuleAnswer>(request).await?.code_hash)
     }
 
-    /// Submits the statement that enables governance, and waits for the commit.
+    /// Submits a root statement other than a recovery, and waits for the commit.
     ///
     /// # Errors
     /// `bad-root-statement`, `bad-root-signature`, `unknown-module`, `module-refused` and `nodes-not-ready`.
@@ -165,6 +184,56 @@ impl Client {
         let form = json!({ "call": encoded(call) });
         self.post(&["v1", "governance", "root-calls"], None, &form).await
     }
+
+    /// Returns the pending seal with the cosignatures of nodes.
+    ///
+    /// # Errors
+    /// `not-to-be-sealed`.
+    pub async fn draft_seal(&self) -> Result<Seal, ClientError> {
+        let read: EncodedSeal = self.get(&["v1", "governance", "seal"], &()).await?;
+        decoded("seal", &read.seal)
+    }
+
+    /// Submits a seal that root keys have completed, and waits for the commit.
+    ///
+    /// # Errors
+    /// `not-to-be-sealed` and `bad-seal`.
+    pub async fn submit_seal(&self, seal: &Seal) -> Result<RootAnswer, ClientError> {
+        self.post(&["v1", "governance", "seal"], None, &json!({ "seal": encoded(seal) })).await
+    }
+
+    /// Returns what would go wrong if `node` were replaced now.
+    ///
+    /// # Errors
+    /// `unknown-node`.
+    pub async fn preview_replacement(
+        &self,
+        node: u64,
+    ) -> Result<Vec<ProposalWarning>, ClientError> {
+        let read: ReplacementAnswer =
+            self.get(&["v1", "nodes", &node.to_string(), "replacement"], &()).await?;
+        Ok(read.warnings)
+    }
+
+    /// Returns the height from which each node holds blocks, where that is known; 0 means the whole history.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn history_holders(&self) -> Result<BTreeMap<u64, u64>, ClientError> {
+        let read: Histories = self.get(&["v1", "nodes"], &()).await?;
+        Ok(read.nodes.iter().filter_map(|it| Some((it.id, it.history_from?))).collect())
+    }
+}
+
+fn decoded<T>(name: &str, text: &str) -> Result<T, ClientError>
+where
+    T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
+{
+    let value = Base64::decode_vec(text).ok().and_then(|it| cbor::decode(&it).ok());
+    value.ok_or_else(|| ClientError::Unexpected {
+        status: 200,
+        reason: format!("the {name} cannot be decoded"),
+    })
 }
 
 fn encoded(value: &impl minicbor::Encode<()>) -> String {
@@ -206,6 +275,9 @@ fn action_form(action: &Action) -> Value {
         }
         Action::ActivateProtocol(version) => {
             json!({ "kind": "activate-protocol", "version": version })
+        }
+        Action::CancelProposal { proposal, .. } => {
+            json!({ "kind": "cancel-proposal", "proposal": proposal })
         }
         // A member or a node: the action is signed, so it is sent in its encoding.
         _ => json!({ "kind": "add", "action": encoded(action) }),

@@ -45,8 +45,8 @@ pub use documents::{
 };
 pub use governance::{
     Ballot, FormerMember, GovernanceAnswer, Installs, NewAddresses, NewKey, NodeInstall, Parameter,
-    Proposal, ProposalAnswer, ProposalChange, ProposalModule, ProposalPreview, ProposalWarning,
-    ProposalsAnswer, Quorum, RootAnswer, RootStatementSummary,
+    PendingSeal, Proposal, ProposalAnswer, ProposalChange, ProposalModule, ProposalPreview,
+    ProposalWarning, ProposalsAnswer, Quorum, RootAnswer, RootStatementSummary,
 };
 pub use library::{
     AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, ScanAnswer,
@@ -375,6 +375,9 @@ pub struct Integrity {
     /// Active nodes whose misconduct is proven.
     #[serde(default)]
     pub convicted: Vec<u64>,
+    /// The change of the signer set that awaits its seal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seal: Option<PendingSeal>,
 }
 
 /// Whether a node can serve.

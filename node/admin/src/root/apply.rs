@@ -6,7 +6,7 @@ use anyhow::Context;
 use precinto_core::recovery::{RecoveryError, StatementFile};
 use precinto_protocol::{
     cbor,
-    governance::{NewNode, Objection, RootAction},
+    governance::{Objection, RootAction},
     identity::NodeId,
     keys::verify_signature,
     transaction::TransactionId,
@@ -18,6 +18,7 @@ use precinto_server::{
 use serde::{Deserialize, Serialize};
 
 use super::{
+    archive::Audited,
     decision::effect,
     document::{read_statement, replace, unfit},
     storage::Storage,
@@ -52,8 +53,9 @@ pub struct Applied {
     pub report: Option<String>,
 }
 
-/// Applies the recovery in `file` to the stopped survivor or the successor in `dir`.
-pub fn apply(file: &Path, dir: &Path) -> anyhow::Result<Applied> {
+/// Applies the recovery in `file` to the stopped survivor or the successor in `dir`. A successor that starts the new
+/// Raft group takes its ledger from `archive`.
+pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<Applied> {
     let file = read_statement(file)?;
     let statement = &file.signed.statement;
     let RootAction::Recover(recovery) = &statement.action else {
@@ -68,10 +70,9 @@ pub fn apply(file: &Path, dir: &Path) -> anyhow::Result<Applied> {
     let node = storage.ledger.identity().node;
     let successor = recovery.successors.iter().find(|it| it.request.successor.id == node);
     let epoch = statement.checkpoint.epoch.saturating_add(1);
+    let joins = successor.is_some() && !recovery.survivors.contains(node);
     // A survivor stores the statement first and restarts its Raft log last.
-    if is_stored(&file, dir)?
-        && (successor.is_some() || storage.raft_log.mark().index >= recovery.index)
-    {
+    if is_stored(&file, dir)? && (joins || storage.raft_log.mark().index >= recovery.index) {
         return Err(unfit(format!(
             "the statement was already applied to node {node}, and started epoch {epoch}"
         )));
@@ -85,10 +86,25 @@ pub fn apply(file: &Path, dir: &Path) -> anyhow::Result<Applied> {
         lost: Vec::new(),
         report: None,
     };
-    match successor {
-        Some(successor) => at_successor(&file, successor, &storage, dir, epoch).map(|()| applied),
-        None => at_survivor(&file, &storage, dir, applied),
+    if successor
+        .is_some_and(|it| it.request.successor.storage_id != storage.ledger.identity().storage_id)
+    {
+        return Err(unfit(format!(
+            "the statement registers another node {node} than the one in this directory"
+        )));
     }
+    if joins {
+        return at_successor(&file, dir, epoch).map(|()| applied);
+    }
+    if successor.is_some() {
+        let archive = archive.ok_or_else(|| {
+            unfit(format!(
+                "node {node} starts the new epoch, so it needs the ledger: pass --archive"
+            ))
+        })?;
+        Audited::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
+    }
+    at_survivor(&file, &storage, dir, applied)
 }
 
 /// Returns whether the node has stored this statement. Fails if it has stored another one for the same epoch.
@@ -126,20 +142,7 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     Err(Objection { code: "conflicting-statements", message }.into())
 }
 
-fn at_successor(
-    file: &StatementFile,
-    successor: &NewNode,
-    storage: &Storage,
-    dir: &Path,
-    epoch: u64,
-) -> anyhow::Result<()> {
-    let registered = &successor.request.successor;
-    if registered.storage_id != storage.ledger.identity().storage_id {
-        let id = registered.id;
-        return Err(unfit(format!(
-            "the statement registers another node {id} than the one in this directory"
-        )));
-    }
+fn at_successor(file: &StatementFile, dir: &Path, epoch: u64) -> anyhow::Result<()> {
     replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(file)?.nodes))?;
     replace(&dir.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
     replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))

@@ -14,9 +14,9 @@ use serde::Serialize;
 use super::{document::unfit, draft::now_ms};
 
 /// The content of a statement file. Hashes and ids are hexadecimal.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Decision {
-    /// `enable` or `recover`.
+    /// `enable`, `recover`, `repair`, `replace-root` or `seal`.
     pub action: &'static str,
     /// The statement's digest, which signers compare out of band.
     pub digest: String,
@@ -32,14 +32,20 @@ pub struct Decision {
     pub code_hash: Option<String>,
     /// The policy of each of that module's methods.
     pub policies: BTreeMap<String, String>,
-    /// Nodes that continue after a recovery, in their new roles.
+    /// Nodes that continue after a recovery or a seal, in their new roles.
     pub kept: Vec<NodeLine>,
-    /// Nodes that a recovery retires.
+    /// Nodes that a recovery or a seal retires.
     pub retired: Vec<NodeLine>,
-    /// Nodes that a recovery registers.
+    /// Nodes that a recovery or a seal adds.
     pub added: Vec<NodeLine>,
     /// Transactions beyond the cut, according to the drafting node.
     pub cut_off: Vec<String>,
+    /// The ids of the root keys that are registered, by member.
+    pub root_keys: BTreeMap<MemberId, String>,
+    /// The protocol version that the statement activates.
+    pub activates: Option<u32>,
+    /// Time from which the statement is refused, Unix time in milliseconds.
+    pub expires_ms: Option<u64>,
     /// Members with a valid signature.
     pub signed: Vec<MemberId>,
     /// The other members.
@@ -52,7 +58,7 @@ pub struct Decision {
     pub problem: Option<String>,
 }
 
-/// A node in a recovery.
+/// A node in a recovery or a seal.
 #[derive(Debug, Serialize)]
 pub struct NodeLine {
     /// Its id.
@@ -103,37 +109,43 @@ impl Decision {
         for member in &before.members {
             let valid = file.signed.signatures.iter().any(|it| {
                 it.member == member.id
-                    && verify_signature(&member.root_key, digest.as_bytes(), &it.signature)
+                    && verify_signature(
+                        &statement.action.key_of(member),
+                        digest.as_bytes(),
+                        &it.signature,
+                    )
             });
             let list = if valid { &mut signed } else { &mut unsigned };
             list.push(member.id.clone());
         }
         let problem = file.signed.verify(before, &verify_signature).err().map(|it| it.message);
         let mut decision = Decision {
-            action: "enable",
+            action: statement.action.name(),
             digest: digest.to_hex(),
             channel: cut.genesis.to_hex(),
             epoch: cut.epoch,
             size: cut.size,
             root: cut.root.to_hex(),
-            code_hash: None,
-            policies: BTreeMap::new(),
-            kept: Vec::new(),
-            retired: Vec::new(),
-            added: Vec::new(),
+            activates: (after.protocol != before.protocol).then_some(after.protocol),
             cut_off: file.cut_off.iter().map(|id| id.0.to_hex()).collect(),
             signed,
             unsigned,
             needed: statement.needed(before),
             complete: problem.is_none(),
             problem,
+            ..Decision::default()
         };
+        if let Some(module) = statement.action.module() {
+            decision.code_hash = Some(module.code_hash.to_hex());
+            let policies = module.policies.iter();
+            decision.policies = policies.map(|it| (it.method.clone(), it.policy.clone())).collect();
+        }
         match &statement.action {
-            RootAction::Enable(module) => {
-                decision.code_hash = Some(module.code_hash.to_hex());
-                let policies = module.policies.iter();
-                decision.policies =
-                    policies.map(|it| (it.method.clone(), it.policy.clone())).collect();
+            RootAction::Enable(_) => {}
+            RootAction::Repair { expires_ms, .. } => decision.expires_ms = Some(*expires_ms),
+            RootAction::ReplaceRoot { member, key, expires_ms, .. } => {
+                decision.root_keys.insert(member.clone(), KeyId::of(key).0.to_hex());
+                decision.expires_ms = Some(*expires_ms);
             }
             RootAction::Recover(recovery) if recovery.cut_off != file.cut_off.len() as u64 => {
                 return Err(unfit(
@@ -141,7 +153,6 @@ impl Decision {
                 ));
             }
             RootAction::Recover(_) => {
-                decision.action = "recover";
                 for node in &after.nodes {
                     let list = match before.node(node.id) {
                         None => &mut decision.added,

@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use anyhow::{Context, ensure};
-use precinto_core::recovery::StatementFile;
+use precinto_core::{recovery::StatementFile, root_seal::SealFile};
 use precinto_protocol::{
     cbor,
     governance::{Objection, RootCall, code},
@@ -17,17 +17,20 @@ pub enum Document {
     Statement(StatementFile),
     /// A change that one member makes alone.
     Call(RootCall),
+    /// A seal that nodes cannot complete.
+    Seal(SealFile),
 }
 
 impl Document {
-    /// Reads a file of either kind.
+    /// Reads a file of any kind.
     pub fn read(file: &Path) -> anyhow::Result<Document> {
         let name = file.display();
         let bytes = files::read_small(file).with_context(|| format!("cannot read {name}"))?;
         let statement = cbor::decode(&bytes).map(Document::Statement);
         let document = statement.or_else(|_| cbor::decode(&bytes).map(Document::Call));
+        let document = document.or_else(|_| cbor::decode(&bytes).map(Document::Seal));
         document.map_err(|_| {
-            unfit(format!("{name} is damaged, or is not a root statement or a root call"))
+            unfit(format!("{name} is damaged, or is not a root statement, a root call or a seal"))
         })
     }
 }
@@ -40,6 +43,9 @@ pub(super) fn unfit(message: impl Into<String>) -> anyhow::Error {
 pub(super) fn read_statement(file: &Path) -> anyhow::Result<StatementFile> {
     match Document::read(file)? {
         Document::Statement(statement) => Ok(statement),
+        Document::Seal(_) => {
+            Err(unfit(format!("{} is a seal: run `precinto root submit`", file.display())))
+        }
         Document::Call(_) => Err(unfit(format!(
             "{} is a root call, which is already signed: run `precinto root submit`",
             file.display()

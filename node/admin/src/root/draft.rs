@@ -15,8 +15,8 @@ use precinto_protocol::{
     checkpoint::Checkpoint,
     genesis::is_member_id,
     governance::{
-        Configuration, Installation, NewNode, ReplaceNode, RootAction, RootCall, RootChange,
-        RootRequest, RootStatement, SignedStatement,
+        CONTRACT, Configuration, Installation, NewNode, ReplaceNode, RootAction, RootCall,
+        RootChange, RootRequest, RootStatement, SignedStatement,
     },
     hash::Hash,
     identity::MemberId,
@@ -24,14 +24,22 @@ use precinto_protocol::{
     membership::Membership,
     registry::NodeRole,
 };
-use precinto_server::{files, keyfile};
-
-use super::{
-    decision::Decision,
-    document::{check_absent, read_statement, replace, unfit, write_new},
-    storage::Storage,
+use precinto_server::{
+    files, keyfile,
+    node_config::{NODE_FILE, NodeConfig},
 };
 
+use super::{
+    archive::Audited,
+    decision::Decision,
+    document::{Document, check_absent, read_statement, replace, unfit, write_new},
+    seal,
+    storage::Storage,
+};
+use crate::audit::Summary;
+
+/// Time in which a repair must be signed and submitted.
+const REPAIR_VALID_MS: u64 = 30 * DAY_MS;
 /// Time in which a root call must be submitted.
 const CALL_VALID_MS: u64 = 7 * DAY_MS;
 
@@ -45,25 +53,62 @@ pub fn enable(
     checkpoint: Checkpoint,
     installation: Installation,
 ) -> anyhow::Result<StatementFile> {
-    let statement = RootStatement { checkpoint, action: RootAction::Enable(installation) };
+    unsigned(configuration, RootStatement { checkpoint, action: RootAction::Enable(installation) })
+}
+
+/// Drafts the statement that replaces the governance module.
+pub fn repair(
+    configuration: Configuration,
+    checkpoint: Checkpoint,
+    module: Installation,
+) -> anyhow::Result<StatementFile> {
+    let replaces = configuration.contract(CONTRACT).map_or(0, |it| it.version);
+    let action = RootAction::Repair { module, replaces, expires_ms: now_ms()? + REPAIR_VALID_MS };
+    unsigned(configuration, RootStatement { checkpoint, action })
+}
+
+/// Creates the key file `new_key`, and drafts the statement that makes it the root key of `member`, signed with that key.
+pub fn replace_root(
+    configuration: Configuration,
+    checkpoint: Checkpoint,
+    member: MemberId,
+    new_key: &Path,
+) -> anyhow::Result<StatementFile> {
+    check_absent(new_key)?;
+    let lost = configuration
+        .member(&member)
+        .ok_or_else(|| unfit(format!("{member} is not a member")))?
+        .root_key;
+    let new = SigningKey::from_seed(&keyfile::random());
+    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + REPAIR_VALID_MS);
+    let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
+    let mut file = unsigned(configuration, RootStatement { checkpoint, action })?;
+    file.sign(&new)?;
+    keyfile::create(new_key, &new.seed())?;
+    Ok(file)
+}
+
+fn unsigned(
+    configuration: Configuration,
+    statement: RootStatement,
+) -> anyhow::Result<StatementFile> {
     statement.effect(&configuration, now_ms()?, &verify_signature)?;
     let signed = SignedStatement { statement, signatures: Vec::new(), seal: None };
     Ok(StatementFile { signed, configuration, cut_off: Vec::new() })
 }
 
 /// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are request files of replacement nodes.
+/// If that node does not survive, `dir` is an archive: it is audited within `scratch`, and the audit's summary is returned.
 pub fn recover(
     dir: &Path,
     survivors: Membership,
     successors: &[PathBuf],
-) -> anyhow::Result<StatementFile> {
-    let storage = Storage::of_node(dir)?;
-    let node = storage.ledger.identity().node;
-    if !survivors.contains(node) {
-        return Err(unfit(format!(
-            "node {node} drafts the recovery, so it must survive: name it with --voter or --learner"
-        )));
-    }
+    scratch: &Path,
+) -> anyhow::Result<(StatementFile, Option<Summary>)> {
+    let node = NodeConfig::read(&dir.join(NODE_FILE))?.node;
+    let archive = (!survivors.contains(node)).then(|| Audited::of(dir, scratch)).transpose()?;
+    let storage =
+        Storage::of_audit_or_node(archive.as_ref().map_or(dir, |it| it.directory.path()))?;
     if storage.ledger.head().is_none() {
         return Err(unfit(format!("node {node} has never run, so it has no ledger to continue")));
     }
@@ -75,7 +120,16 @@ pub fn recover(
     }
     // Node ids must rise in the order of registration.
     new.sort_by_key(|it| it.request.successor.id);
-    storage.execute(|survivor| Ok(survivor.draft(survivors, new)?))
+    let is_new = |id: &&u64| new.iter().any(|it| it.request.successor.id == **id);
+    let mut named = survivors.voters.iter().chain(&survivors.learners);
+    if let Some(survivor) = named.find(|id| archive.is_some() && !is_new(id)) {
+        return Err(unfit(format!(
+            "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. A recovery from an \
+             archive names only successors, and node {survivor} is none"
+        )));
+    }
+    let file = storage.execute(|survivor| Ok(survivor.draft(survivors, new)?))?;
+    Ok((file, archive.as_ref().map(|it| it.summary.clone())))
 }
 
 /// Reads the request of a node that takes the member and the role of a lost one.
@@ -102,21 +156,34 @@ fn successor(
     Ok(NewNode { member: old.member.clone(), role, request })
 }
 
-/// Adds a member's signature to a statement file. A recovery is first reproduced from the ledger in `against`, unless the
-/// signer accepts it `unverified`. Returns the member and the decision.
+/// Adds a member's signature to a statement file. A recovery or a seal is first verified with the ledger in `against`,
+/// unless the signer accepts it `unverified`. Returns the member and the decision.
 pub fn sign(
     file: &Path,
     key: &SigningKey,
     against: Option<&Path>,
     unverified: bool,
 ) -> anyhow::Result<(MemberId, Decision)> {
+    if let Document::Seal(mut draft) = Document::read(file)? {
+        match against {
+            Some(dir) => seal::check_against(&draft, dir)?,
+            None => ensure!(
+                unverified,
+                "a seal decides whose signatures count: verify it with --against (the directory of an audit of your node), or \
+                 trust the drafting node with --unverified"
+            ),
+        }
+        let member = draft.sign(key)?;
+        replace(file, &cbor::encode(&draft))?;
+        return Ok((member, Decision::of_seal(&draft)?));
+    }
     let mut statement = read_statement(file)?;
     let is_recovery = matches!(statement.signed.statement.action, RootAction::Recover(_));
     match against {
         Some(dir) => {
             ensure!(
                 is_recovery,
-                "--against verifies recoveries only, and this statement is not a recovery"
+                "--against verifies recoveries and seals only, and this statement is not a recovery"
             );
             let storage = Storage::of_audit_or_node(dir)?;
             if storage.genesis.hash() != statement.signed.statement.checkpoint.genesis {

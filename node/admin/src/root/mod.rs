@@ -4,14 +4,16 @@
 //! and the directories of stopped nodes. A refusal is an [`Objection`](precinto_protocol::governance::Objection).
 
 mod apply;
+mod archive;
 mod decision;
 mod document;
 mod draft;
+mod seal;
 mod storage;
 
 pub use apply::{Applied, Outcome, apply};
 pub use decision::{Decision, NodeLine};
 pub(crate) use document::replace;
 pub use document::{Document, check_absent, write_new};
-pub use draft::{call, enable, recover, sign};
-pub use precinto_core::recovery::StatementFile;
+pub use draft::{call, enable, recover, repair, replace_root, sign};
+pub use precinto_core::{recovery::StatementFile, root_seal::SealFile};

@@ -27,7 +27,7 @@ pub(super) struct Storage {
     pub(super) raft_log: RaftLog,
     pub(super) ledger: Ledger,
     data: PathBuf,
-    code: PathBuf,
+    pub(super) code: PathBuf,
 }
 
 impl Storage {

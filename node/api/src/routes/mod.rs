@@ -224,6 +224,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(governance::uploads::module))
         .routes(routes!(governance::uploads::root_statement))
         .routes(routes!(governance::uploads::root_call))
+        .routes(routes!(governance::seals::draft, governance::seals::submit))
+        .routes(routes!(governance::preflight::replacement))
         .routes(routes!(identities::trust))
         .routes(routes!(identities::identities))
         .routes(routes!(identities::pseudonyms))

@@ -9,8 +9,10 @@ use utoipa::ToSchema;
 use crate::{
     clock::now_ms,
     error::{ApiError, Problem},
+    governance::PendingSeal,
     model::AsOf,
     port::{NodePort, RaftRole},
+    state::AppState,
 };
 
 /// The channel's members.
@@ -97,6 +99,9 @@ pub(crate) struct NodeAnswer {
     /// the time of the node's newest checkpoint here. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_contact_ms: Option<u64>,
+    /// 0 if the node holds the whole history, otherwise the height from which it holds blocks; absent if unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history_from: Option<u64>,
     /// Software version; present only for the responding node.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<&'static str>,
@@ -132,6 +137,7 @@ pub(crate) async fn nodes(
         votes: view.votes,
         lag: view.lag,
         refused: view.refused,
+        history_from: view.history_from,
     });
     Ok(Json(NodesAnswer { nodes: nodes.collect(), as_of }))
 }
@@ -177,6 +183,9 @@ pub(crate) struct StatusAnswer {
     disputed: bool,
     /// Ids of the active nodes whose misconduct is proven.
     convicted: Vec<u64>,
+    /// The change of the signer set that awaits its seal, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seal: Option<PendingSeal>,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -189,10 +198,8 @@ pub(crate) struct StatusAnswer {
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
-pub(crate) async fn status(
-    State(node): State<Arc<dyn NodePort>>,
-) -> Result<Json<StatusAnswer>, ApiError> {
-    let status = node.status().await?;
+pub(crate) async fn status(State(app): State<AppState>) -> Result<Json<StatusAnswer>, ApiError> {
+    let status = app.node.status().await?;
     let raft_role = match status.raft_role {
         RaftRole::Leader => "leader",
         RaftRole::Follower => "follower",
@@ -217,6 +224,7 @@ pub(crate) async fn status(
         halted: status.halted,
         disputed: status.disputed,
         convicted: status.convicted,
+        seal: app.governance.pending_seal(),
         as_of: AsOf::new(status.height, status.time_ms),
     }))
 }

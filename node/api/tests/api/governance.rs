@@ -6,8 +6,8 @@ use axum::http::StatusCode;
 use base64ct::{Base64, Encoding};
 use futures::{FutureExt, future::ready};
 use precinto_api::{
-    AppliedStatement, GovernancePort, GovernanceState, NodeError, PortFuture, ProposalPage,
-    ProposalQuery, codes,
+    AppliedStatement, GovernancePort, GovernanceState, NodeError, PendingSeal, PortFuture,
+    ProposalPage, ProposalQuery, codes,
 };
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -22,6 +22,7 @@ use precinto_protocol::{
     identity::Role,
     keys::{SigningKey, verify_signature},
     limits::MAX_MODULE_BYTES,
+    proof::Seal,
     registry::{ContractEntry, Member, MethodPolicy, Node, NodeRole},
 };
 use serde_json::{Value, json};
@@ -104,7 +105,15 @@ impl GovernancePort for FakeGovernance {
         ready(Ok(sha256(&[&module]))).boxed()
     }
 
-    fn check_enable(&self, _: SignedStatement) -> PortFuture<'_, ()> {
+    fn pending_seal(&self) -> Option<PendingSeal> {
+        None
+    }
+
+    fn draft_seal(&self) -> PortFuture<'_, Option<Seal>> {
+        ready(Ok(None)).boxed()
+    }
+
+    fn check_statement(&self, _: SignedStatement) -> PortFuture<'_, ()> {
         ready(Err(NodeError::new(codes::NODES_NOT_READY, "node 2 (uz-scc)"))).boxed()
     }
 }
@@ -134,6 +143,7 @@ async fn only_admins_write() {
         ("/v1/proposals/1/withdraw", json!({})),
         ("/v1/governance/modules", json!({})),
         ("/v1/governance/root-statements", json!({ "statement": "" })),
+        ("/v1/governance/seal", json!({ "seal": "" })),
         ("/v1/governance/root-calls", json!({ "call": "" })),
     ] {
         assert!(api.post(path, body).await.problem(403, "role-required").contains("admin"));
@@ -219,4 +229,22 @@ async fn an_older_channel_takes_modules_and_checked_statements_only() {
     let refused = api.post_as(ADMIN, "/v1/governance/root-statements", body).await;
     refused.problem(409, "nodes-not-ready");
     assert!(api.node.seen().calls.is_empty());
+}
+
+#[tokio::test]
+async fn a_replacement_warns_of_a_stuck_seal_and_of_the_last_history() {
+    let api = api();
+    for (node, expected) in
+        [(1, vec!["would-lose-quorum", "would-lose-history"]), (2, vec!["would-lose-quorum"])]
+    {
+        let answer = api.get(&format!("/v1/nodes/{node}/replacement")).await.json();
+        let codes =
+            answer["warnings"].as_array().unwrap().iter().map(|it| it["code"].as_str().unwrap());
+        assert_eq!(codes.collect::<Vec<_>>(), expected);
+    }
+    api.get("/v1/nodes/9/replacement").await.problem(404, "unknown-node");
+    let remove = form(json!({ "kind": "remove-member", "member": MEMBERS[0] }));
+    let detail =
+        api.post_as(ADMIN, "/v1/proposals", remove).await.problem(409, "would-lose-quorum");
+    assert!(detail.contains("whole history"), "{detail}");
 }

@@ -153,8 +153,10 @@ async fn require_enabled(client: &Client) -> anyhow::Result<()> {
     Err(refusal(codes::GOVERNANCE_NOT_ENABLED, detail))
 }
 
-fn refuse_warnings(warnings: &[ProposalWarning]) -> anyhow::Result<()> {
-    warnings.first().map_or(Ok(()), |it| Err(refusal(&it.code, &it.message)))
+/// Refuses a change that has warnings. The error names all of them, because `--force` overrides all.
+pub(crate) fn refuse_warnings(warnings: &[ProposalWarning]) -> anyhow::Result<()> {
+    let messages: Vec<&str> = warnings.iter().map(|it| it.message.as_str()).collect();
+    warnings.first().map_or(Ok(()), |it| Err(refusal(&it.code, &messages.join(". Also, "))))
 }
 
 /// Returns the error that the node would give, so that codes and exit codes do not depend on who signs.

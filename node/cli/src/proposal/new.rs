@@ -54,6 +54,9 @@ pub struct NewArgs {
     /// Activate the next protocol version
     #[arg(long, value_name = "N", group = "changes")]
     protocol: Option<u32>,
+    /// Cancel a pending proposal, even an accepted one, with the quorum of that proposal; may be repeated
+    #[arg(long, value_name = "PROPOSAL", group = "changes")]
+    cancel: Vec<u64>,
     /// Number of days after which the proposal expires
     #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=365))]
     expires_days: u32,
@@ -121,6 +124,8 @@ impl NewArgs {
             }
         }
         actions.extend(self.policy.iter().cloned());
+        let cancel = |id: &u64| Action::CancelProposal { proposal: *id, quorums: Vec::new() };
+        actions.extend(self.cancel.iter().map(cancel));
         Ok((actions, modules))
     }
 }

@@ -77,7 +77,7 @@ pub(super) fn proposal(it: &Proposal) {
         line(format_args!("Not before height: {height}"));
     }
     if let Some(failure) = &it.failure {
-        line(format_args!("Failure: {}", plain(failure)));
+        line(format_args!("Cause: {}", plain(failure)));
     }
     changes(&it.changes);
     newcomers(it);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use precinto_admin::{
-    root::{self, Decision, Document, Outcome, StatementFile},
+    root::{self, Decision, Document, Outcome, SealFile, StatementFile},
     setup::installation,
 };
 use precinto_protocol::{
@@ -42,11 +42,36 @@ pub enum RootCommand {
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
     },
+    /// Draft the statement that replaces a broken governance module, and upload the module to the target node; needs the
+    /// role admin
+    Repair {
+        /// The working governance module (see `precinto contract export`); its manifest (.toml) must be beside it
+        #[arg(long, value_name = "MODULE.wasm")]
+        install: PathBuf,
+        /// Statement file to create
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Create a new root key for the target node's member, and draft the statement that puts it in place of the lost one
+    ReplaceKey {
+        /// Key file to create
+        #[arg(long, value_name = "KEY")]
+        new_key: PathBuf,
+        /// Statement file to create
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Draft the seal that `precinto status` reports as stuck, so that members can complete it with their root keys
+    Seal {
+        /// Seal file to create
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
     /// Draft a recovery from the loss of a majority of the voters; all nodes that are not named are retired
     Recover {
-        /// Directory of the stopped survivor with the longest ledger
+        /// Directory of the stopped survivor with the longest ledger; if all nodes are lost, that of an archive
         node_dir: PathBuf,
-        /// Surviving node that becomes a voter; may be repeated
+        /// Surviving node that becomes a voter, or successor that starts from the archive; may be repeated
         #[arg(long, value_name = "NODE", required = true)]
         voter: Vec<NodeId>,
         /// Surviving node that becomes a learner; may be repeated
@@ -59,26 +84,26 @@ pub enum RootCommand {
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
     },
-    /// Show what a statement or a root call decides, and who has signed
+    /// Show what a statement, a seal or a root call decides, and who has signed
     Show {
         /// The statement or root call
         file: PathBuf,
     },
-    /// Add your member's signature to a statement, offline
+    /// Add your member's signature to a statement or a seal, offline
     Sign {
         /// The statement; the signature is added in place
         file: PathBuf,
         /// Your member's root key file
         #[arg(long, value_name = "KEY")]
         root_key: PathBuf,
-        /// Reproduce a recovery first, from the directory of an audit of the survivor or of another stopped survivor
+        /// Verify a recovery or a seal first, with the working directory of an audit (its --to) or that of a stopped node
         #[arg(long, value_name = "DIR")]
         against: Option<PathBuf>,
-        /// Sign a recovery without reproducing it, which trusts the drafting member with the history and the state
+        /// Sign a recovery or a seal without verifying it, which trusts the drafting member with the history and the state
         #[arg(long, conflicts_with = "against")]
         unverified: bool,
     },
-    /// Submit a signed enable statement or a root call through the target node; needs the role admin
+    /// Submit a signed statement, a seal or a root call through the target node; needs the role admin
     Submit {
         /// The statement or root call
         file: PathBuf,
@@ -89,6 +114,9 @@ pub enum RootCommand {
         file: PathBuf,
         /// Directory of the node
         node_dir: PathBuf,
+        /// Directory of the archive from which the statement was drafted; a successor that was named with --voter needs it
+        #[arg(long, value_name = "DIR")]
+        archive: Option<PathBuf>,
     },
     /// Create a new root key and the root call that makes it your member's, offline; submit the call within 7 days
     Rotate(CallArgs),
@@ -130,14 +158,35 @@ pub async fn run(command: RootCommand, target: &TargetArgs, json: bool) -> anyho
 
 async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match command {
-        RootCommand::Enable { install, to } => {
+        RootCommand::Enable { ref install, ref to }
+        | RootCommand::Repair { ref install, ref to } => {
+            root::check_absent(to)?;
+            let client = Target::from_args(target)?.client()?;
+            let (configuration, checkpoint) = client.configuration().await?;
+            let (installation, module) = installation::read(install, &configuration.contracts)?;
+            let draft =
+                if let RootCommand::Enable { .. } = command { root::enable } else { root::repair };
+            let statement = draft(configuration, checkpoint, installation)?;
+            client.upload_module(module).await?;
+            write_statement(&statement, to, json)
+        }
+        RootCommand::ReplaceKey { new_key, to } => {
             root::check_absent(&to)?;
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
-            let (installation, module) = installation::read(&install, &configuration.contracts)?;
-            let statement = root::enable(configuration, checkpoint, installation)?;
-            client.upload_module(module).await?;
-            write_draft(&statement, &to, json)
+            let member = client.status().await?.member;
+            write_statement(
+                &root::replace_root(configuration, checkpoint, member, &new_key)?,
+                &to,
+                json,
+            )
+        }
+        RootCommand::Seal { to } => {
+            root::check_absent(&to)?;
+            let client = Target::from_args(target)?.client()?;
+            let signers = client.configuration().await?.0.signers;
+            let file = SealFile { seal: client.draft_seal().await?, signers };
+            write_draft(&Decision::of_seal(&file)?, &cbor::encode(&file), &to, json)
         }
         RootCommand::Recover { node_dir, voter, learner, successor, to } => {
             root::check_absent(&to)?;
@@ -145,12 +194,23 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 voters: voter.into_iter().collect(),
                 learners: learner.into_iter().collect(),
             };
-            let statement = root::recover(&channel_dir(node_dir, target), survivors, &successor)?;
-            write_draft(&statement, &to, json)
+            let (dir, scratch) = (channel_dir(node_dir, target), to.with_file_name("."));
+            let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch)?;
+            if let Some(audit) = audit {
+                output::notice(format_args!(
+                    "Audited the archive: it ends with block {} of {} UTC, and a majority of the members signed it up to block \
+                     {}. All later transactions are lost",
+                    audit.height,
+                    output::time(audit.time_ms),
+                    audit.confirmed
+                ));
+            }
+            write_statement(&statement, &to, json)
         }
         RootCommand::Show { file } => {
             match Document::read(&file)? {
                 Document::Statement(statement) => print::decision(&Decision::of(&statement)?, json),
+                Document::Seal(seal) => print::decision(&Decision::of_seal(&seal)?, json),
                 Document::Call(call) => print::call(&call.request, json),
             }
             Ok(())
@@ -168,8 +228,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             Ok(())
         }
         RootCommand::Submit { file } => submit(&file, target, json).await,
-        RootCommand::Apply { file, node_dir } => {
-            let applied = root::apply(&file, &channel_dir(node_dir, target))?;
+        RootCommand::Apply { file, node_dir, archive } => {
+            let archive = archive.map(|dir| channel_dir(dir, target));
+            let applied = root::apply(&file, &channel_dir(node_dir, target), archive.as_deref())?;
             print::applied(&applied, json);
             if applied.outcome != Outcome::BeyondCut {
                 return Ok(());
@@ -200,10 +261,13 @@ fn channel_dir(node_dir: PathBuf, target: &TargetArgs) -> PathBuf {
     }
 }
 
-fn write_draft(statement: &StatementFile, to: &Path, json: bool) -> anyhow::Result<()> {
-    let decision = Decision::of(statement)?;
-    root::write_new(to, &cbor::encode(statement))?;
-    print::decision(&decision, json);
+fn write_statement(statement: &StatementFile, to: &Path, json: bool) -> anyhow::Result<()> {
+    write_draft(&Decision::of(statement)?, &cbor::encode(statement), to, json)
+}
+
+fn write_draft(decision: &Decision, bytes: &[u8], to: &Path, json: bool) -> anyhow::Result<()> {
+    root::write_new(to, bytes)?;
+    print::decision(decision, json);
     if !json {
         output::line(format_args!(
             "\nWrote {}. Members sign it with `precinto root sign`",
@@ -243,6 +307,7 @@ async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyhow::Result<
     let client = Target::from_args(target)?.client()?;
     let answer = match &document {
         Document::Statement(statement) => client.submit_root_statement(&statement.signed).await?,
+        Document::Seal(file) => client.submit_seal(&file.seal).await?,
         Document::Call(call) => client.submit_root_call(call).await?,
     };
     let (transaction, height) = (answer.transaction.0.to_hex(), answer.height);

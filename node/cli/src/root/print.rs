@@ -19,35 +19,53 @@ pub(super) fn decision(decision: &Decision, json: bool) {
         return output::json(decision);
     }
     let Decision { digest, channel, epoch, size, root, needed, .. } = decision;
-    match &decision.code_hash {
-        Some(module) => {
-            line(&format!("Enable governance on channel {channel}"));
-            line(&format!("Checkpoint: epoch {epoch}, {size} leaves, root {root}"));
-            line(&format!("Module: {module}"));
-            for (method, policy) in &decision.policies {
-                line(&format!("  {method}: {policy}"));
+    let is_recovery = decision.action == "recover";
+    let title = match decision.action {
+        "enable" => "Enable governance on",
+        "repair" => "Replace the governance module of",
+        "replace-root" => "Replace a lost root key on",
+        "seal" => "Seal the next signer set of",
+        _ => "Recover",
+    };
+    line(&format!("{title} channel {channel}"));
+    if is_recovery {
+        line(&format!("Epoch: {epoch} ends, {} starts", epoch.saturating_add(1)));
+        line(&format!("Cut: {size} leaves, root {root}"));
+    } else {
+        line(&format!("Checkpoint: epoch {epoch}, {size} leaves, root {root}"));
+    }
+    if let Some(module) = &decision.code_hash {
+        line(&format!("Module: {module}"));
+    }
+    for (method, policy) in &decision.policies {
+        line(&format!("  {method}: {policy}"));
+    }
+    for (fate, nodes) in
+        [("Keep", &decision.kept), ("Retire", &decision.retired), ("Add", &decision.added)]
+    {
+        for node in nodes {
+            let at = if node.addresses.is_empty() { "" } else { ", at " };
+            let addresses = node.addresses.join(", ");
+            line(&format!(
+                "{fate} node {} of {}: {}{at}{addresses}",
+                node.node, node.member, node.role
+            ));
+            for (purpose, id) in &node.key_ids {
+                line(&format!("  {purpose} key {id}"));
             }
         }
-        None => {
-            line(&format!("Recover channel {channel}"));
-            line(&format!("Epoch: {epoch} ends, {} starts", epoch.saturating_add(1)));
-            line(&format!("Cut: {size} leaves, root {root}"));
-            for (fate, nodes) in
-                [("Keep", &decision.kept), ("Retire", &decision.retired), ("Add", &decision.added)]
-            {
-                for node in nodes {
-                    let addresses = node.addresses.join(", ");
-                    line(&format!(
-                        "{fate} node {} of {}: {}, at {addresses}",
-                        node.node, node.member, node.role
-                    ));
-                    for (purpose, id) in &node.key_ids {
-                        line(&format!("  {purpose} key {id}"));
-                    }
-                }
-            }
-            transactions("Transactions cut off at the drafting node", &decision.cut_off);
-        }
+    }
+    for (member, id) in &decision.root_keys {
+        line(&format!("New root key of {member} (confirm it with that member): {id}"));
+    }
+    if is_recovery {
+        transactions("Transactions cut off at the drafting node", &decision.cut_off);
+    }
+    if let Some(version) = decision.activates {
+        line(&format!("Activates protocol version {version}"));
+    }
+    if let Some(expires_ms) = decision.expires_ms {
+        line(&format!("The statement expires at {} UTC", output::time(expires_ms)));
     }
     let list = |members: &[String]| {
         if members.is_empty() { "none".to_owned() } else { members.join(", ") }

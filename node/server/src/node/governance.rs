@@ -5,25 +5,30 @@ use std::{fs, time::Duration};
 use anyhow::Context;
 use futures::{FutureExt, future::join_all};
 use precinto_api::{
-    AppliedStatement, GovernancePort, GovernanceState, NodeError, PortFuture, ProposalPage,
-    ProposalQuery, codes,
+    AppliedStatement, GovernancePort, GovernanceState, NodeError, PendingSeal, PortFuture,
+    ProposalPage, ProposalQuery, codes,
 };
 use precinto_core::{
     LedgerCell, StatePort,
     boundary::{Boundary, boundary},
+    provable::Provable,
+    root_seal::SealFile,
 };
 use precinto_execution::{Registry, StateView, verify_root_statement};
 use precinto_protocol::{
     cbor,
     checkpoint::Checkpoint,
-    governance::{RootAction, SignedStatement, code},
+    governance::{Configuration, RootAction, SignedStatement, code},
     hash::{Hash, sha256},
     identity::NodeId,
-    limits::GOVERNED_VERSION,
+    proof::Seal,
     registry::{Node, RegistryKey},
     state::RecordLogEntry,
 };
-use tokio::{sync::Semaphore, time::timeout};
+use tokio::{
+    sync::{Semaphore, watch},
+    time::timeout,
+};
 
 use super::{
     modules::{ModuleError, Modules},
@@ -51,6 +56,10 @@ pub(super) struct Governance {
     pub ledger: LedgerCell,
     /// Stores modules, and reaches peers.
     pub modules: Modules,
+    /// The states that members have signed.
+    pub provable: Provable,
+    /// The change of the signer set that awaits its seal.
+    pub seal: watch::Receiver<Option<PendingSeal>>,
 }
 
 impl Governance {
@@ -88,27 +97,40 @@ impl Governance {
     }
 
     async fn check(&self, signed: SignedStatement) -> Result<(), NodeError> {
-        let RootAction::Enable(installation) = &signed.statement.action else {
+        let action = signed.statement.action.clone();
+        if let RootAction::Recover(_) = action {
             let message =
                 "a recovery is applied offline, and cannot be submitted to a running node";
             let hint = "Stop the surviving nodes, and run `precinto root apply` at each.".into();
             let refused = NodeError::new(code::BAD_ROOT_STATEMENT, message);
             return Err(NodeError { hint: Some(hint), ..refused });
-        };
-        let (hash, modules) = (installation.code_hash, self.modules.clone());
-        let nodes = self.read(move |state, channel| verify(state, channel, &signed)).await??;
-        let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
-            let hint = "Submit the statement to the node at which it was drafted.".into();
-            let missing =
-                NodeError::new(codes::UNKNOWN_MODULE, format!("this node has no module {hash}"));
-            return Err(NodeError { hint: Some(hint), ..missing });
-        };
-        self.store(module).await?;
-        self.check_peers(nodes).await
+        }
+        let node = self.node;
+        let now =
+            self.read(move |state, channel| verify(state, (channel, node), &signed)).await??;
+        if let Some(installation) = action.module() {
+            let (hash, modules) = (installation.code_hash, self.modules.clone());
+            let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
+                let hint = "Submit the statement to the node at which it was drafted.".into();
+                let missing = NodeError::new(
+                    codes::UNKNOWN_MODULE,
+                    format!("this node has no module {hash}"),
+                );
+                return Err(NodeError { hint: Some(hint), ..missing });
+            };
+            self.store(module).await?;
+            let checked =
+                self.modules.check_methods(installation.clone(), StatePort(self.ledger.view()));
+            checked.await.map_err(|it| NodeError::new(codes::MODULE_REFUSED, it.to_string()))?;
+        }
+        if now.protocol >= action.protocol() {
+            return Ok(());
+        }
+        self.check_peers(now.nodes, action.protocol()).await
     }
 
     /// A node of an earlier release would reject the statement, and so compute another state.
-    async fn check_peers(&self, mut nodes: Vec<Node>) -> Result<(), NodeError> {
+    async fn check_peers(&self, mut nodes: Vec<Node>, needed: u32) -> Result<(), NodeError> {
         nodes.retain(|node| node.is_active() && node.id != self.node);
         let mut requests = Vec::new();
         for node in &nodes {
@@ -118,14 +140,14 @@ impl Governance {
         let unready: Vec<String> = nodes
             .iter()
             .zip(versions)
-            .filter(|(_, version)| version.is_none_or(|it| it < GOVERNED_VERSION))
+            .filter(|(_, version)| version.is_none_or(|it| it < needed))
             .map(|(node, _)| format!("node {} ({})", node.id, node.member))
             .collect();
         if unready.is_empty() {
             return Ok(());
         }
         let message = format!(
-            "every node must be upgraded and running; no confirmation of protocol version {GOVERNED_VERSION} from {}",
+            "every node must be upgraded and running; no confirmation of protocol version {needed} from {}",
             unready.join(", ")
         );
         Err(NodeError::new(codes::NODES_NOT_READY, message))
@@ -149,7 +171,17 @@ impl GovernancePort for Governance {
         self.store(module).boxed()
     }
 
-    fn check_enable(&self, signed: SignedStatement) -> PortFuture<'_, ()> {
+    fn pending_seal(&self) -> Option<PendingSeal> {
+        self.seal.borrow().clone()
+    }
+
+    fn draft_seal(&self) -> PortFuture<'_, Option<Seal>> {
+        let provable = self.provable.clone();
+        self.read(move |state, _| Ok(SealFile::draft(&state.0, &provable)?.map(|it| it.seal)))
+            .boxed()
+    }
+
+    fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()> {
         self.check(signed).boxed()
     }
 }
@@ -192,14 +224,17 @@ fn applied_statements(state: &StatePort) -> anyhow::Result<Vec<AppliedStatement>
     Ok(statements)
 }
 
-/// Checks a statement against the state and the history of this ledger, and returns the channel's nodes.
+/// Checks a statement that an admin submits at `node` against the state and the history, and returns the configuration.
 fn verify(
     state: &StatePort,
-    channel: Hash,
+    (channel, node): (Hash, NodeId),
     signed: &SignedStatement,
-) -> anyhow::Result<Result<Vec<Node>, NodeError>> {
+) -> anyhow::Result<Result<Configuration, NodeError>> {
     let now = governance_state(state, channel)?;
-    if let Err(it) = verify_root_statement(&cbor::encode(signed), state, &channel, now.time_ms)? {
+    let member = now.configuration.node(node).map(|it| it.member.as_str());
+    if let Err(it) =
+        verify_root_statement(&cbor::encode(signed), member, state, &channel, now.time_ms)?
+    {
         return Ok(Err(NodeError::new(it.code, it.message)));
     }
     let named = &signed.statement.checkpoint;
@@ -207,11 +242,11 @@ fn verify(
         Boundary::At(block)
             if block.log_root == named.root && named.epoch == now.checkpoint.epoch =>
         {
-            return Ok(Ok(now.configuration.nodes));
+            return Ok(Ok(now.configuration));
         }
         Boundary::At(_) | Boundary::Within => "the statement was drafted from another history",
         Boundary::Ahead => "this node has not reached it",
-        Boundary::Unknown => "this node joined from a later snapshot, so use another node",
+        Boundary::Unknown => "this node has not fetched that part yet, so use another node",
     };
     let message =
         format!("the checkpoint of size {} is not in this node's history: {cause}", named.size);

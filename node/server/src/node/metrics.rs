@@ -21,7 +21,7 @@ use self::{
 
 /// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
 /// Each needs a rule in `ops/prometheus/alerts.yml`.
-const ALARMS: [&str; 20] = [
+const ALARMS: [&str; 21] = [
     "raft-message",
     "block",
     "two-blocks",
@@ -32,6 +32,7 @@ const ALARMS: [&str; 20] = [
     "contradiction",
     "misconduct",
     "split",
+    "seal",
     "missing-module",
     "bad-checkpoint",
     "checkpoint-within-block",
@@ -56,6 +57,8 @@ pub(super) struct Metrics {
     pub checkpoints: IntCounter,
     /// Leaves that the checkpoints of enough members cover.
     pub attested_size: IntGauge,
+    /// Whether a change of the signer set cannot be sealed.
+    pub seal_stuck: IntGauge,
     /// When an outside witness cosigned last.
     pub witnessed: IntGauge,
     /// Kinds of misconduct of which a node is convicted, by node and member.
@@ -118,6 +121,7 @@ impl Metrics {
                 "precinto_attested_size",
                 "Leaves covered by checkpoints of enough members.",
             )?,
+            seal_stuck: to.gauge("precinto_seal_stuck", "1 while a change of the signer set cannot be sealed.")?,
             witnessed: to.gauge(
                 "precinto_witnessed_time_seconds",
                 "Time of the last cosignature by an external witness; 0 if none.",

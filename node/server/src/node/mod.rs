@@ -44,6 +44,7 @@ mod reporter;
 mod requests;
 mod roster;
 mod run;
+mod seal_watch;
 mod sealer;
 mod search;
 mod signer;

@@ -7,10 +7,12 @@ use std::{
 };
 
 use minicbor::bytes::ByteVec;
+use precinto_core::StatePort;
 use precinto_execution::{CodeSource, Runtime};
 use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{
     cbor,
+    governance::Installation,
     hash::{Hash, sha256},
     identity::NodeId,
 };
@@ -30,6 +32,9 @@ pub(super) enum ModuleError {
     /// The module breaks a rule of admission, or cannot be compiled.
     #[error("the module fails admission: {0}")]
     Inadmissible(String),
+    /// The module does not answer these methods of its manifest.
+    #[error("the module lacks methods of its manifest: {}", .0.join(", "))]
+    Incomplete(Vec<String>),
     /// No connected peer has it.
     #[error("no connected node has the module")]
     Missing,
@@ -78,6 +83,20 @@ impl Modules {
         };
         let this = self.clone();
         owner::blocking(move || this.store(&module)).await.map(drop)
+    }
+
+    /// Checks that an installed module answers the methods of its manifest.
+    pub(super) async fn check_methods(
+        &self,
+        installation: Installation,
+        state: StatePort,
+    ) -> Result<(), ModuleError> {
+        let runtime = self.runtime.clone();
+        match owner::blocking(move || runtime.missing_methods(&installation, &state)).await {
+            Ok(missing) if missing.is_empty() => Ok(()),
+            Ok(missing) => Err(ModuleError::Incomplete(missing)),
+            Err(error) => Err(ModuleError::Inadmissible(error.to_string())),
+        }
     }
 
     /// As [`Modules::install`], for a thread outside `runtime`. Returns `None` if the channel stops meanwhile.

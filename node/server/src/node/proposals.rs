@@ -8,7 +8,8 @@ use precinto_execution::{Registry, ViewError};
 use precinto_protocol::{
     cbor,
     governance::{
-        CONTRACT, Configuration, Installed, MAX_PROBLEM_BYTES, Proposal, ProposalId, ROOT_STATEMENT,
+        Action, CONTRACT, Configuration, Installed, MAX_PROBLEM_BYTES, Proposal, ProposalId,
+        ROOT_STATEMENT,
     },
     identity::NodeId,
     limits::NEWEST_VERSION,
@@ -126,11 +127,16 @@ impl Installer {
                 "the node's binary executes protocol versions up to {NEWEST_VERSION}"
             ));
         }
-        for hash in proposal.modules() {
-            self.modules.install(*hash).await.map_err(|error: ModuleError| {
-                let line = error.to_string().replace(char::is_control, " ");
-                line[..line.floor_char_boundary(MAX_PROBLEM_BYTES)].to_owned()
-            })?;
+        let problem = |error: ModuleError| {
+            let line = error.to_string().replace(char::is_control, " ");
+            line[..line.floor_char_boundary(MAX_PROBLEM_BYTES)].to_owned()
+        };
+        for action in &proposal.terms.actions {
+            if let Action::InstallContract(it) = action {
+                self.modules.install(it.code_hash).await.map_err(problem)?;
+                let state = StatePort(self.ledger.view());
+                self.modules.check_methods(it.clone(), state).await.map_err(problem)?;
+            }
         }
         Ok(())
     }

@@ -47,7 +47,7 @@ use super::{
     reporter::{Docket, Reporter},
     requests::answer_requests,
     roster::{Contacts, Heard, Registered, Roster},
-    sealer::Sealer,
+    sealer::{Sealer, start_signing},
     signer::NodeSigner,
     snapshots::{SnapshotState, Snapshots},
     start::{Known, ledger_name, origin, replica_config, start_network, this_node},
@@ -357,6 +357,8 @@ impl Shared {
             calls: calls.clone(),
         };
         owner::spawn_task("installations", installer.run());
+        let member = self.node.member.clone();
+        owner::spawn_task("signing", start_signing(member, calls.clone()));
         owner::spawn_task(
             "configuration",
             export_configuration(ledger, config.data.join(CONFIGURATION_FILE)),

@@ -1,14 +1,32 @@
 //! Puts the signer set in force that the registry asks for, once enough members have signed a state
 //! that says so.
 
+use std::time::Duration;
+
 use precinto_core::{
+    StatePort,
     provable::Provable,
     prove::{ProveError, Sealing},
 };
-use precinto_protocol::{cbor, proof::Seal};
+use precinto_execution::Registry;
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, START_SIGNING},
+    identity::MemberId,
+    proof::Seal,
+};
 use precinto_storage::LedgerView;
+use tokio::time::sleep;
 
-use super::steward::{Due, Duty, GovernanceCall};
+use super::{
+    own_calls::OwnCalls,
+    owner,
+    steward::{Due, Duty, GovernanceCall},
+};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Pause before a call that had no effect is repeated.
+const AGAIN_AFTER: Duration = Duration::from_secs(5);
 
 /// What sealing needs of the node.
 pub(super) struct Sealer {
@@ -25,5 +43,24 @@ impl Duty for Sealer {
             Sealing::Incomplete(seal) => Due::Soon(call(&seal)),
             Sealing::Due(seal) => Due::Call(call(&seal)),
         })
+    }
+}
+
+/// Makes this node's member a signer, whenever the ledger awaits that member. Runs until the node ends.
+pub(super) async fn start_signing(member: MemberId, calls: OwnCalls) {
+    loop {
+        let (member, calls) = (member.clone(), calls.clone());
+        let look = move || match Registry::new(&StatePort(calls.ledger.view())).awaited_members() {
+            Ok(awaited) if awaited.contains(&member) => {
+                calls.submit(CONTRACT, START_SIGNING, cbor::encode(&()));
+                AGAIN_AFTER
+            }
+            Ok(_) => LOOK_EVERY,
+            Err(error) => {
+                tracing::error!(%error, "failed to read the awaited members");
+                AGAIN_AFTER
+            }
+        };
+        sleep(owner::blocking(look).await).await;
     }
 }

@@ -69,7 +69,7 @@ pub struct Parameter {
 /// A decision that members signed with their root keys.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RootStatementSummary {
-    /// `enable` or `recover`.
+    /// `enable`, `recover`, `repair` or `replace-root`.
     pub action: String,
     /// The epoch in which the statement was signed.
     pub epoch: u64,
@@ -192,7 +192,7 @@ pub struct Proposal {
 /// One value before and after a proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProposalChange {
-    /// `member`, `node`, `parameter`, `contract`, `policy` or `protocol`.
+    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a cancellation.
     pub subject: String,
     /// Id or name of the subject; empty for the protocol version.
     pub name: String,
@@ -278,8 +278,26 @@ pub struct NodeInstall {
 /// A finding of the pre-flight check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProposalWarning {
-    /// `proposal-conflict` or `would-lose-quorum`.
+    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`.
     pub code: String,
     /// The cause.
     pub message: String,
+}
+
+/// A change of the signer set that awaits its seal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PendingSeal {
+    /// Version of the next signer set.
+    pub version: u64,
+    /// Number of the members of the set in force that must sign.
+    pub needed: usize,
+    /// Members with a connected node in the set in force.
+    pub signing: Vec<String>,
+    /// Members whose nodes in that set are not connected.
+    pub offline: Vec<String>,
+    /// Members whose nodes in that set are all retired.
+    pub root_key_only: Vec<String>,
+    /// Whether the seal is overdue.
+    pub stuck: bool,
 }

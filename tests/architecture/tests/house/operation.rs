@@ -148,6 +148,7 @@ fn every_alarm_kind_starts_at_zero_and_has_an_alert() {
     // These alarms are lasting conditions, so their alerts follow a gauge.
     for (kind, expression) in [
         ("misconduct", "precinto_misconduct > 0"),
+        ("seal", "precinto_seal_stuck == 1"),
         ("disk-full", "precinto_disk_full == 1"),
         ("clock", "precinto_clock_off == 1"),
     ] {

@@ -44,6 +44,7 @@ mod reads;
 mod record_import;
 mod records;
 mod recovery;
+mod repairs;
 mod replacing;
 mod restoring;
 mod searching;

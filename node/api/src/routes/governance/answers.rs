@@ -2,14 +2,14 @@
 
 use precinto_protocol::{
     governance::{Action, Change, Configuration, Objection, Proposal, ProposalStatus},
-    identity::{KeyId, NodeId},
+    identity::KeyId,
     registry::Node,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::preflight;
-use crate::{governance::GovernanceState, model::AsOf};
+use crate::{governance::GovernanceState, model::AsOf, port::NodeView};
 
 /// A proposal, with its ballots and its progress.
 #[derive(Serialize, ToSchema)]
@@ -35,7 +35,7 @@ pub(crate) struct ProposalDetail {
     /// Ledger time at which the status became final, Unix time in milliseconds.
     #[schema(required = true)]
     closed_ms: Option<u64>,
-    /// Why an accepted proposal failed or expired.
+    /// Why an accepted proposal failed or expired, or which proposal cancelled this one.
     #[schema(required = true)]
     failure: Option<String>,
     /// The effect on which members vote.
@@ -71,7 +71,7 @@ pub(crate) struct ProposalDetail {
 /// One value before and after a proposal.
 #[derive(Serialize, ToSchema)]
 struct ProposalChange {
-    /// `member`, `node`, `parameter`, `contract`, `policy` or `protocol`.
+    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a cancellation.
     subject: &'static str,
     /// Id or name of the subject; empty for the protocol version.
     name: String,
@@ -160,11 +160,17 @@ struct ProposalNodeInstall {
 
 /// A finding of the pre-flight check.
 #[derive(Serialize, ToSchema)]
-struct ProposalWarning {
-    /// `proposal-conflict` or `would-lose-quorum`.
+pub(super) struct ProposalWarning {
+    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`.
     code: &'static str,
     /// The cause.
     message: String,
+}
+
+impl From<Objection> for ProposalWarning {
+    fn from(Objection { code, message }: Objection) -> ProposalWarning {
+        ProposalWarning { code, message }
+    }
 }
 
 /// The effect and the quorum that a proposal would have.
@@ -185,16 +191,16 @@ pub(crate) struct ProposalPreview {
 }
 
 impl ProposalPreview {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, connected: &[NodeId]) -> Self {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, nodes: &[NodeView]) -> Self {
         let ProposalDetail { changes, electorate, needed, required, warnings, .. } =
-            ProposalDetail::new(proposal, state, connected);
+            ProposalDetail::new(proposal, state, nodes);
         let as_of = AsOf::new(state.height, state.time_ms);
         ProposalPreview { changes, electorate, needed, required, warnings, as_of }
     }
 }
 
 impl ProposalDetail {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, connected: &[NodeId]) -> Self {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, nodes: &[NodeView]) -> Self {
         let terms = &proposal.terms;
         let change = |it: &Change| ProposalChange {
             subject: it.subject.name(),
@@ -223,8 +229,12 @@ impl ProposalDetail {
         let waiting = proposal
             .waiting(&state.configuration, state.time_ms, state.height)
             .filter(|_| proposal.status == ProposalStatus::Accepted);
-        let warning = preflight::warning(proposal, state, connected)
-            .map(|Objection { code, message }| ProposalWarning { code, message });
+        let cancelled = terms.cancels().into_iter().map(|id| ProposalChange {
+            subject: "proposal",
+            name: id.to_string(),
+            before: Some("pending".into()),
+            after: Some("cancelled".into()),
+        });
         ProposalDetail {
             id: proposal.id,
             proposer: proposal.proposer.clone(),
@@ -236,7 +246,7 @@ impl ProposalDetail {
             not_before_height: (terms.not_before_height > 0).then_some(terms.not_before_height),
             closed_ms: proposal.closed_ms,
             failure: proposal.failure.clone(),
-            changes: proposal.changes.iter().map(change).collect(),
+            changes: proposal.changes.iter().map(change).chain(cancelled).collect(),
             modules: modules.collect(),
             new_keys: terms.actions.iter().flat_map(new_keys).collect(),
             new_addresses: addresses.collect(),
@@ -248,7 +258,10 @@ impl ProposalDetail {
             ballots: ballots.collect(),
             installs: proposal.needs_installs().then(|| installs(proposal, &state.configuration)),
             waiting: waiting.map(|it| it.name()),
-            warnings: warning.into_iter().collect(),
+            warnings: preflight::warnings(proposal, state, nodes)
+                .into_iter()
+                .map(Into::into)
+                .collect(),
         }
     }
 }

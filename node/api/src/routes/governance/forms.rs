@@ -92,6 +92,11 @@ enum ActionForm {
         /// The version.
         version: u32,
     },
+    /// Cancels a pending proposal, with the quorum of that proposal.
+    CancelProposal {
+        /// Number of the proposal.
+        proposal: u64,
+    },
 }
 
 /// The policy of one method.
@@ -153,6 +158,9 @@ impl ActionForm {
                 Action::InstallContract(Installation { name, id, code_hash, policies })
             }
             ActionForm::ActivateProtocol { version } => Action::ActivateProtocol(version),
+            ActionForm::CancelProposal { proposal } => {
+                Action::CancelProposal { proposal, quorums: Vec::new() }
+            }
         })
     }
 }

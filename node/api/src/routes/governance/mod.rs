@@ -3,8 +3,9 @@
 mod answers;
 mod forms;
 pub(super) mod overview;
-mod preflight;
+pub(super) mod preflight;
 pub(super) mod proposals;
+pub(super) mod seals;
 pub(super) mod uploads;
 
 use std::time::Duration;

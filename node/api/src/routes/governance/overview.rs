@@ -82,7 +82,7 @@ struct ParameterAnswer {
 /// A decision that members signed with their root keys.
 #[derive(Serialize, ToSchema)]
 struct RootStatementAnswer {
-    /// `enable` or `recover`.
+    /// `enable`, `recover`, `repair` or `replace-root`.
     action: &'static str,
     /// The epoch in which the statement was signed.
     epoch: u64,
@@ -103,12 +103,12 @@ struct RootStatementAnswer {
 impl From<AppliedStatement> for RootStatementAnswer {
     fn from(applied: AppliedStatement) -> RootStatementAnswer {
         let statement = &applied.signed.statement;
-        let (action, cut_off) = match &statement.action {
-            RootAction::Recover(recovery) => ("recover", recovery.cut_off),
-            _ => ("enable", 0),
+        let cut_off = match &statement.action {
+            RootAction::Recover(recovery) => recovery.cut_off,
+            _ => 0,
         };
         RootStatementAnswer {
-            action,
+            action: statement.action.name(),
             epoch: statement.checkpoint.epoch,
             size: statement.checkpoint.size,
             root: statement.checkpoint.root.to_hex(),

@@ -1,44 +1,145 @@
-//! The pre-flight check of a proposal: what would go wrong if it took effect now.
+//! The pre-flight check of a proposal or of a node's replacement: what would go wrong if it took effect now.
 
+use axum::{Json, extract::State};
 use precinto_protocol::{
     governance::{Configuration, Objection, Proposal, code},
     identity::NodeId,
+    limits::GOVERNED_VERSION,
     registry::NodeRole,
 };
+use serde::Serialize;
+use utoipa::ToSchema;
 
+use super::answers::ProposalWarning;
 use crate::{
-    error::ApiError,
-    governance::GovernanceState,
-    port::{NodeError, NodePort},
+    codes,
+    error::{ApiError, Problem},
+    extract::ApiPath,
+    governance::{GovernanceState, PendingSeal},
+    port::{NodePort, NodeView},
+    state::AppState,
 };
 
-/// Returns the nodes to which this node is connected, and this node.
-pub(super) async fn connected(node: &dyn NodePort) -> Result<Vec<NodeId>, NodeError> {
-    Ok(node.nodes().await?.iter().filter(|it| it.connected).map(|it| it.node.id).collect())
+/// The pre-flight check of a node's replacement.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ReplacementAnswer {
+    /// What would go wrong if the node were replaced now, as the responding node sees it.
+    warnings: Vec<ProposalWarning>,
 }
 
-/// Returns the warning about a pending proposal, if there is one.
-pub(super) fn warning(
+/// Checks whether the replacement of a node would stop new proofs, or lose the ledger's history.
+#[utoipa::path(
+    get, path = "/v1/nodes/{id}/replacement", operation_id = "preview_replacement", tag = "governance",
+    params(("id" = u64, Path, description = "Id of the node")),
+    responses(
+        (status = 200, description = "The warnings", body = ReplacementAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn replacement(
+    State(app): State<AppState>,
+    ApiPath(id): ApiPath<u64>,
+) -> Result<Json<ReplacementAnswer>, ApiError> {
+    let state = app.governance.state().await?;
+    let mut after = state.configuration.clone();
+    let node = after.nodes.iter_mut().find(|it| it.id == id && it.is_active());
+    let unknown = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
+    node.ok_or_else(unknown)?.retired_ms = Some(state.time_ms);
+    let warnings = of_retirement(&state.configuration, &after, &app.node.nodes().await?);
+    Ok(Json(ReplacementAnswer { warnings: warnings.into_iter().map(Into::into).collect() }))
+}
+
+/// Returns the warnings about a pending proposal.
+pub(super) fn warnings(
     proposal: &Proposal,
     state: &GovernanceState,
-    connected: &[NodeId],
-) -> Option<Objection> {
+    nodes: &[NodeView],
+) -> Vec<Objection> {
     if !proposal.is_pending() {
-        return None;
+        return Vec::new();
     }
-    match proposal.effect(&state.configuration, state.time_ms) {
-        Ok(after) => lost_quorum(&state.configuration, &after, connected),
-        Err(conflict) => Some(conflict),
+    let before = &state.configuration;
+    match proposal.effect(before, state.time_ms) {
+        Ok(after) => {
+            let stopped = lost_quorum(before, &after, &connected(nodes));
+            stopped.into_iter().chain(of_retirement(before, &after, nodes)).collect()
+        }
+        Err(conflict) => vec![conflict],
     }
 }
 
-/// Refuses a proposal that has a warning.
+/// Refuses a proposal that has a warning. The error names all warnings, because `force` overrides all of them.
 pub(super) async fn check(
     node: &dyn NodePort,
     proposal: &Proposal,
     state: &GovernanceState,
 ) -> Result<(), ApiError> {
-    warning(proposal, state, &connected(node).await?).map_or(Ok(()), |it| Err(it.into()))
+    let join = |first: Objection, next: Objection| Objection {
+        message: format!("{first}. Also, {next}"),
+        ..first
+    };
+    let all = warnings(proposal, state, &node.nodes().await?).into_iter().reduce(join);
+    all.map_or(Ok(()), |it| Err(it.into()))
+}
+
+fn connected(nodes: &[NodeView]) -> Vec<NodeId> {
+    nodes.iter().filter(|it| it.connected).map(|it| it.node.id).collect()
+}
+
+fn of_retirement(
+    before: &Configuration,
+    after: &Configuration,
+    nodes: &[NodeView],
+) -> Vec<Objection> {
+    lost_seal(before, after, &connected(nodes))
+        .into_iter()
+        .chain(lost_history(after, nodes))
+        .collect()
+}
+
+/// A retired node signs nothing more, so the other signers must seal its retirement.
+fn lost_seal(
+    before: &Configuration,
+    after: &Configuration,
+    connected: &[NodeId],
+) -> Option<Objection> {
+    let retires =
+        |id| before.node(id).map(|it| it.is_active()) != after.node(id).map(|it| it.is_active());
+    let PendingSeal { needed, signing, offline, .. } = PendingSeal::of(after, connected);
+    if signing.len() >= needed || !before.signers.nodes().any(|it| retires(it.node)) {
+        return None;
+    }
+    let offline = if offline.is_empty() {
+        String::new()
+    } else {
+        format!(" (not connected: {})", offline.join(", "))
+    };
+    let remedy = match after.protocol {
+        ..GOVERNED_VERSION => "Under protocol version 1, root keys cannot complete the seal",
+        _ => "If you force the change, members must complete the seal with `precinto root seal`",
+    };
+    let message = format!(
+        "the nodes of only {} of the {needed} required members could seal this change{offline}, so no new proofs could be \
+         created. {remedy}",
+        signing.len()
+    );
+    Some(Objection { code: code::WOULD_LOSE_QUORUM, message })
+}
+
+/// A node that is not connected does not count as a holder, because its disk may be lost too.
+fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> {
+    let stays = |it: &&NodeView| after.node(it.node.id).is_none_or(|it| it.is_active());
+    let (staying, leaving): (Vec<_>, Vec<_>) =
+        nodes.iter().filter(|it| it.node.is_active()).partition(stays);
+    if staying.iter().any(|it| it.connected && it.history_from == Some(0)) {
+        return None;
+    }
+    let holder = leaving.iter().find(|it| it.history_from.is_none_or(|from| from == 0))?;
+    let message = format!(
+        "without node {}, no connected node would hold the whole history, which audits and receipts need",
+        holder.node.id
+    );
+    Some(Objection { code: codes::WOULD_LOSE_HISTORY, message })
 }
 
 /// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit the change. A promoted

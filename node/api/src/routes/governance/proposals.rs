@@ -3,7 +3,7 @@
 use axum::{Json, extract::State};
 use precinto_protocol::{
     cbor,
-    governance::{Proposal, ProposalId, ProposalStatus, Vote, code},
+    governance::{CONTRACT, Proposal, ProposalId, ProposalStatus, START_SIGNING, Vote, code},
     hash::Hash,
     identity::Role,
     keys::verify_signature,
@@ -96,9 +96,9 @@ pub(crate) async fn list(
     }
     let query = ProposalQuery { status, before: params.before, limit: limit as usize };
     let page = app.governance.proposals(query).await?;
-    let connected = preflight::connected(&*app.node).await?;
+    let nodes = app.node.nodes().await?;
     let proposals =
-        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &connected)).collect();
+        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &nodes)).collect();
     let as_of = AsOf::new(page.state.height, page.state.time_ms);
     Ok(Json(ProposalsAnswer { proposals, next: page.next, as_of }))
 }
@@ -133,8 +133,8 @@ pub(crate) async fn preview(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft(&app, form).await?;
-    let connected = preflight::connected(&*app.node).await?;
-    Ok(Json(ProposalPreview::new(&proposal, &state, &connected)))
+    let nodes = app.node.nodes().await?;
+    Ok(Json(ProposalPreview::new(&proposal, &state, &nodes)))
 }
 
 /// Opens a proposal, and waits for the commit.
@@ -236,9 +236,19 @@ async fn draft(
     require_enabled(&state.configuration)?;
     // The newest block of an idle ledger can be a minute old.
     let time_ms = state.time_ms.max(now_ms());
+    let mut terms = form.into_terms(time_ms)?;
+    for target in terms.cancels() {
+        // Cancellations came with the same version of the contract as this method.
+        if state.configuration.contract(CONTRACT).and_then(|it| it.policy(START_SIGNING)).is_none()
+        {
+            let detail = "this channel's governance contract cannot cancel proposals";
+            return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
+        }
+        terms.inherit_quorums(&find(app, target).await?.0, time_ms)?;
+    }
     let proposal = Proposal::new(
         (0, app.node.member()),
-        form.into_terms(time_ms)?,
+        terms,
         (&app.node.channel(), time_ms),
         &state.configuration,
         &verify_signature,
@@ -258,9 +268,9 @@ async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceSta
 
 async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
     let (proposal, state) = find(app, id).await?;
-    let connected = preflight::connected(&*app.node).await?;
+    let nodes = app.node.nodes().await?;
     Ok(Json(ProposalAnswer {
-        proposal: ProposalDetail::new(&proposal, &state, &connected),
+        proposal: ProposalDetail::new(&proposal, &state, &nodes),
         as_of: AsOf::new(state.height, state.time_ms),
     }))
 }

@@ -26,11 +26,11 @@ pub(crate) struct ModuleAnswer {
     code_hash: String,
 }
 
-/// A statement that enables governance.
+/// A statement that members signed with their root keys.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RootStatementForm {
-    /// The statement with the signatures of all members: CBOR in base64.
+    /// The statement with its signatures: CBOR in base64.
     statement: String,
 }
 
@@ -42,13 +42,13 @@ pub(crate) struct RootCallForm {
     call: String,
 }
 
-/// The committed transaction of a root statement or a root call.
+/// The committed transaction of a root statement, a root call or a seal.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct RootAnswer {
     /// Id of the transaction.
-    transaction: String,
+    pub(super) transaction: String,
     /// Height of the transaction's block.
-    height: u64,
+    pub(super) height: u64,
 }
 
 /// Stores a contract module at this node, so that a proposal can name it.
@@ -78,10 +78,10 @@ pub(crate) async fn module(
     Ok(Json(ModuleAnswer { code_hash }))
 }
 
-/// Submits the root statement that enables governance, and waits for the commit.
+/// Submits a root statement, and waits for the commit.
 ///
-/// This node must have the statement's module, and every active node must be running a release that
-/// executes protocol version 2. A recovery is applied offline instead. Requires the role `admin`.
+/// This node must have the statement's module. If the statement activates a protocol version, every active
+/// node must be running a release that executes it. A recovery is applied offline instead. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/root-statements", operation_id = "submit_root_statement", tag = "governance",
     request_body = RootStatementForm,
@@ -98,7 +98,7 @@ pub(crate) async fn root_statement(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     let signed: SignedStatement = decode_field("statement", &form.statement)?;
     let args = cbor::encode(&signed);
-    app.governance.check_enable(signed).await?;
+    app.governance.check_statement(signed).await?;
     let (id, outcome) = commit(&*app.node, admin, ROOT_STATEMENT, args).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }

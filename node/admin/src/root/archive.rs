@@ -1,0 +1,85 @@
+//! Recovery from an archive, when no node survives. Nothing in an archive is trusted: its blocks are executed again.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use anyhow::Context;
+use precinto_core::replay::Replay;
+use precinto_execution::PreparedBlock;
+use precinto_protocol::{block::Block, checkpoint::Checkpoint, hash::sha256};
+use precinto_server::{
+    genesis::read_genesis,
+    node::boot::CodeDirectory,
+    node_config::{NODE_FILE, NodeConfig},
+};
+use tempfile::TempDir;
+
+use super::{
+    document::{replace, unfit},
+    storage::Storage,
+};
+use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
+
+/// An archive whose blocks passed an audit.
+pub(super) struct Audited {
+    source: Arc<StoppedNode>,
+    code: PathBuf,
+    /// The audit's working directory.
+    pub(super) directory: TempDir,
+    pub(super) summary: Summary,
+}
+
+impl Audited {
+    /// Audits the archive in `dir`, in a temporary directory within `scratch`.
+    pub(super) fn of(dir: &Path, scratch: &Path) -> anyhow::Result<Audited> {
+        let config = NodeConfig::read(&dir.join(NODE_FILE))?;
+        let (genesis, code) = (read_genesis(&config.genesis)?, config.code.clone());
+        let source = Arc::new(StoppedNode::open(config, &genesis.hash())?);
+        let directory = tempfile::Builder::new().prefix("archive-audit-").tempdir_in(scratch)?;
+        let summary =
+            Auditor::open(directory.path(), &genesis, source.clone())?.run(&mut |_, _| ());
+        let summary =
+            summary.with_context(|| format!("cannot audit the archive {}", dir.display()))?;
+        if summary.verdict == Verdict::Differs {
+            return Err(unfit(format!(
+                "the archive {} fails the audit: run `precinto audit` for the findings",
+                dir.display()
+            )));
+        }
+        Ok(Audited { source, code, directory, summary })
+    }
+
+    /// Gives a successor the archive's modules and its ledger, which must end at `cut`. An interrupted call can be repeated.
+    pub(super) fn import(&self, cut: &Checkpoint, into: &Storage) -> anyhow::Result<()> {
+        let Summary { height, log_size, log_root, .. } = &self.summary;
+        if (*log_size, log_root) != (cut.size, &cut.root.to_hex()) {
+            return Err(unfit(format!(
+                "the archive ends with {log_size} leaves and root {log_root}, not at the statement's cut: use the archive \
+                 from which the statement was drafted"
+            )));
+        }
+        for entry in fs::read_dir(&self.code)? {
+            let file = entry?.path();
+            let hash = file.file_stem().and_then(|it| it.to_str()?.parse().ok());
+            if let Some(hash) = hash
+                && let Some(module) = self.source.module(&hash)?.filter(|it| sha256(&[it]) == hash)
+            {
+                replace(&CodeDirectory(into.code.clone()).file(&hash), &module)?;
+            }
+        }
+        into.execute(|node| {
+            let mut replay = Replay::begin(node.ledger.clone(), node.genesis, node.tools)?;
+            while replay.height() < *height {
+                for next in self.source.blocks(replay.height() + 1)?.blocks {
+                    let block = PreparedBlock::new(Block::decode(&next.block)?, &node.tools.keys);
+                    let executed = replay.execute(&block, Some(next.state_root))?;
+                    replay.commit(executed, next.block)?;
+                }
+            }
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,73 @@
+//! Seals that members complete with their root keys.
+
+use std::{collections::BTreeSet, path::Path};
+
+use precinto_core::{
+    boundary::{Boundary, boundary},
+    root_seal::SealFile,
+};
+use precinto_protocol::{
+    identity::KeyId,
+    registry::{FIRST_ROOT_SIGNER, Signer, SignerSet},
+};
+
+use super::{
+    decision::{Decision, NodeLine},
+    document::unfit,
+    storage::Storage,
+};
+
+impl Decision {
+    /// Describes a seal, or refuses one whose parts do not belong together.
+    pub fn of_seal(file: &SealFile) -> anyhow::Result<Decision> {
+        let (at, before, after) = (file.checkpoint()?, &file.signers, &file.seal.next);
+        let key_id = |it: &Signer| KeyId::of(&it.key).0.to_hex();
+        let line = |it: &Signer| NodeLine {
+            node: it.node,
+            member: it.member.clone(),
+            role: "signer".into(),
+            addresses: Vec::new(),
+            key_ids: [("attestation", key_id(it))].into(),
+        };
+        let has = |set: &SignerSet, it: &Signer| {
+            set.signers.iter().any(|known| (&known.member, known.key) == (&it.member, it.key))
+        };
+        let new_roots =
+            after.signers.iter().filter(|it| it.node >= FIRST_ROOT_SIGNER && !has(before, it));
+        let (signed, needed) = (file.signed(), before.majority());
+        let members: BTreeSet<_> = before.signers.iter().map(|it| it.member.clone()).collect();
+        let complete = signed.len() >= needed;
+        Ok(Decision {
+            action: "seal",
+            digest: after.digest().to_hex(),
+            channel: at.genesis.to_hex(),
+            epoch: at.epoch,
+            size: at.size,
+            root: at.root.to_hex(),
+            kept: after.nodes().filter(|it| has(before, it)).map(line).collect(),
+            retired: before.nodes().filter(|it| !has(after, it)).map(line).collect(),
+            added: after.nodes().filter(|it| !has(before, it)).map(line).collect(),
+            root_keys: new_roots.map(|it| (it.member.clone(), key_id(it))).collect(),
+            unsigned: members.into_iter().filter(|it| !signed.contains(it)).collect(),
+            problem: (!complete)
+                .then(|| format!("too few members signed: {} of {needed} required", signed.len())),
+            signed,
+            needed,
+            complete,
+            ..Decision::default()
+        })
+    }
+}
+
+/// Refuses a seal whose checkpoint is not in the ledger of the audit or the stopped node in `dir`.
+pub(super) fn check_against(file: &SealFile, dir: &Path) -> anyhow::Result<()> {
+    let (at, storage) = (file.checkpoint()?, Storage::of_audit_or_node(dir)?);
+    let cause = match boundary(&storage.ledger.view(), at.size)? {
+        _ if storage.genesis.hash() != at.genesis => "belongs to another channel",
+        Boundary::At(block) if block.log_root == at.root => return Ok(()),
+        Boundary::At(_) | Boundary::Within => "has another history than the seal: do not sign",
+        Boundary::Ahead => "ends before the seal's checkpoint: continue the audit",
+        Boundary::Unknown => "starts after the seal's checkpoint",
+    };
+    Err(unfit(format!("the ledger in {} {cause}", dir.display())))
+}

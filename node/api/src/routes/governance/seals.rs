@@ -1,0 +1,61 @@
+//! Seals that members complete with their root keys.
+
+use axum::{Json, extract::State};
+use base64ct::{Base64, Encoding};
+use precinto_protocol::{cbor, identity::Role, proof::Seal, statement::OnBehalf};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{commit, decode_field, uploads::RootAnswer};
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::ApiJson,
+    state::AppState,
+};
+
+/// The seal of the next signer set.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct EncodedSeal {
+    /// The seal: CBOR in base64.
+    seal: String,
+}
+
+/// Returns the pending seal with the cosignatures of nodes, to which members add those of their root keys.
+#[utoipa::path(
+    get, path = "/v1/governance/seal", operation_id = "draft_seal", tag = "governance",
+    responses(
+        (status = 200, description = "The incomplete seal", body = EncodedSeal),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn draft(State(app): State<AppState>) -> Result<Json<EncodedSeal>, ApiError> {
+    let none = || ApiError::new("not-to-be-sealed", "no change of the signer set is pending");
+    let seal = app.governance.draft_seal().await?.ok_or_else(none)?;
+    Ok(Json(EncodedSeal { seal: Base64::encode_string(&cbor::encode(&seal)) }))
+}
+
+/// Submits a seal that more than half of the members of the signer set in force have signed, and waits for the commit.
+///
+/// Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/governance/seal", operation_id = "submit_seal", tag = "governance",
+    request_body = EncodedSeal,
+    responses(
+        (status = 200, description = "The next signer set is in force", body = RootAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn submit(
+    State(app): State<AppState>,
+    caller: Caller,
+    ApiJson(form): ApiJson<EncodedSeal>,
+) -> Result<Json<RootAnswer>, ApiError> {
+    let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    let seal: Seal = decode_field("seal", &form.seal)?;
+    // Only nodes may call the method. The seal's authority lies in its cosignatures.
+    let author = OnBehalf { role: Role::Node, ..admin };
+    let (id, outcome) = commit(&*app.node, author, "seal", cbor::encode(&seal)).await?;
+    Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
+}

@@ -1,0 +1,87 @@
+//! Completing a seal with root keys, when too few members still have a node among the signers.
+//!
+//! A root key belongs to the signer set and counts for its member, so the result is an ordinary seal.
+
+use minicbor::{Decode, Encode};
+use precinto_execution::Registry;
+use precinto_protocol::{
+    checkpoint::{Checkpoint, SignedCheckpoint},
+    governance::{Objection, code},
+    identity::MemberId,
+    keys::{SigningKey, verify_signature},
+    proof::{ProofError, Seal},
+    registry::{FIRST_ROOT_SIGNER, SignerSet},
+};
+use precinto_storage::LedgerView;
+
+use crate::{StatePort, provable::Provable, prove::ProveError, recovery::unfit};
+
+/// A seal on its way from member to member. CBOR `[seal, signer set]`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SealFile {
+    /// The seal, with the cosignatures so far.
+    #[n(0)]
+    pub seal: Seal,
+    /// The signer set in force, which the seal's head names by its digest.
+    #[n(1)]
+    pub signers: SignerSet,
+}
+
+impl SealFile {
+    /// Drafts the pending seal, from the state that the nodes of most members have signed. `view` is the newest state.
+    /// Returns `None` if no seal is pending, or no retained state asks for it yet.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub fn draft(view: &LedgerView, provable: &Provable) -> Result<Option<SealFile>, ProveError> {
+        let state = StatePort(view.clone());
+        let registry = Registry::new(&state);
+        let (signers, next) = (registry.signer_set()?, registry.next_signer_set()?);
+        let mut seals = Vec::new();
+        for version in provable.candidates() {
+            seals.extend(version.seal()?.filter(|seal| Some(&seal.next) == next.as_ref()));
+        }
+        let best = seals.into_iter().max_by_key(|seal| seal.head.cosignatures.len());
+        Ok(best.map(|seal| SealFile { seal, signers }))
+    }
+
+    /// Returns the checkpoint that members cosign, after verifying everything except the number of cosignatures.
+    ///
+    /// # Errors
+    /// The file's parts do not belong together.
+    pub fn checkpoint(&self) -> Result<Checkpoint, Objection> {
+        let head = &self.seal.head;
+        let verified = self.seal.verify(&head.block.channel, &self.signers, 0, &verify_signature);
+        let checkpoint = verified.and_then(|_| head.checkpoint().map_err(ProofError::from));
+        checkpoint.map_err(|error| unfit(format!("the file was altered: {error}")))
+    }
+
+    /// Returns the members that have cosigned, with a node's key or their root key.
+    pub fn signed(&self) -> Vec<MemberId> {
+        let signers =
+            self.seal.head.cosignatures.iter().filter_map(|it| self.signers.signer(it.node));
+        signers.map(|it| it.member.clone()).collect()
+    }
+
+    /// Adds the cosignature of the member whose root key is `key`, unless that member has signed. Returns the member.
+    ///
+    /// # Errors
+    /// The key is not in the signer set, or the file's parts do not belong together.
+    pub fn sign(&mut self, key: &SigningKey) -> Result<MemberId, Objection> {
+        let (checkpoint, public) = (self.checkpoint()?, key.public().to_bytes());
+        let root =
+            self.signers.signers.iter().find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
+        let root = root.ok_or_else(|| Objection {
+            code: code::BAD_ROOT_SIGNATURE,
+            message: "the key is no root key of the signer set in force; after a rotation that is not sealed, use the old key".into(),
+        })?;
+        if !self.signed().contains(&root.member) {
+            let head = &mut self.seal.head;
+            let cosigned =
+                SignedCheckpoint::sign(checkpoint, root.node, head.block.time_ms / 1000, key);
+            head.cosignatures.push((&cosigned).into());
+            head.cosignatures.sort_by_key(|it| it.node);
+        }
+        Ok(root.member.clone())
+    }
+}

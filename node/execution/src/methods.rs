@@ -1,0 +1,68 @@
+//! The check that a module has the methods of its manifest. A module exports one entry point, so only a call can show that.
+
+use precinto_protocol::{
+    call::{CallContext, ContractInput, Signer},
+    governance::Installation,
+    hash::Hash,
+    identity::{KeyId, Role},
+    limits::CALL_FUEL,
+    outcome::code,
+    registry::ContractEntry,
+    transaction::TransactionId,
+};
+use precinto_vm::Failure;
+
+use crate::{
+    Fatal,
+    runtime::{ContractCall, Runtime},
+    view::StateView,
+};
+
+impl Runtime {
+    /// Returns the methods of an installation that its module does not answer. Each is called once without arguments on top
+    /// of `state`, and its effects are dropped. A method is missing if the module rejects it with `unknown-method`. A trap
+    /// counts only if every call ends so, because a single method may trap on bad arguments.
+    ///
+    /// # Errors
+    /// The module is not stored, or the state cannot be read.
+    pub fn missing_methods(
+        &self,
+        installation: &Installation,
+        state: &dyn StateView,
+    ) -> Result<Vec<String>, Fatal> {
+        let Installation { name, id, code_hash, policies } = installation.clone();
+        let contract = ContractEntry { id, name, version: 1, code_hash, policies };
+        let author = Signer {
+            key_id: KeyId(Hash::ZERO),
+            member: "none".into(),
+            roles: vec![Role::Admin],
+            pseudonym: None,
+        };
+        let context = CallContext {
+            channel: Hash::ZERO,
+            height: 0,
+            index: 0,
+            time_ms: 0,
+            transaction: Some(TransactionId(Hash::ZERO)),
+            signers: vec![author],
+            contract: id,
+        };
+        let methods = contract.policies.iter().map(|it| it.method.clone());
+        let (mut unknown, mut answered) = (Vec::new(), false);
+        for method in methods.clone() {
+            let input = ContractInput { method: method.clone(), args: Vec::new() };
+            let call = ContractCall {
+                contract: &contract,
+                context: context.clone(),
+                input,
+                fuel: CALL_FUEL,
+            };
+            match self.call(call, state)?.output {
+                Err(failure) if failure.code() == code::UNKNOWN_METHOD => unknown.push(method),
+                Ok(_) | Err(Failure::Rejected { .. }) => answered = true,
+                Err(_) => {}
+            }
+        }
+        Ok(if answered { unknown } else { methods.collect() })
+    }
+}
