@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing fuzz bench clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -52,6 +52,9 @@ bench: ## run all benchmarks and update docs/BENCHMARKS.md (QUICK=1, BENCH_SIZES
 
 chaos: ## inject faults into real nodes under load, then check their data (ROUNDS=n, SEED=s)
 	@scripts/chaos.sh $(or $(ROUNDS),10) $(SEED)
+
+ageing: ## replace every node and key of a real network, then audit it (TRANSACTIONS=n)
+	@scripts/ageing.sh --transactions $(or $(TRANSACTIONS),100000)
 
 fuzz: ## fuzz one target: make fuzz TARGET=transaction MINUTES=5
 	@scripts/fuzz.sh $(TARGET) $(MINUTES)
