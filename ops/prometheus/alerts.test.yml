@@ -11,6 +11,7 @@ tests:
       - {series: 'precinto_alarms_total{instance="stalled", kind="stalled"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="vault", kind="vault"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="snapshot", kind="snapshot"}', values: 0x20 1x20}
+      - {series: 'precinto_alarms_total{instance="history", kind="history"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="record", kind="record"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="quota", kind="quota"}', values: 0x20 1x20}
       - {series: 'precinto_alarms_total{instance="reading", kind="reading"}', values: 0x20 1x20}
@@ -31,6 +32,7 @@ tests:
           - {labels: '{alertname="PrecintoBlockRefused", instance="stalled"}', value: 1}
           - {labels: '{alertname="PrecintoVaultDamaged", instance="vault"}', value: 1}
           - {labels: '{alertname="PrecintoSnapshotRefused", instance="snapshot"}', value: 1}
+          - {labels: '{alertname="PrecintoHistoryRefused", instance="history"}', value: 1}
           - {labels: '{alertname="PrecintoRecordRefused", instance="record"}', value: 1}
           - {labels: '{alertname="PrecintoQuotaReached", instance="quota"}', value: 1}
           - {labels: '{alertname="PrecintoAccessReport", instance="reading"}', value: 1}
@@ -140,6 +142,10 @@ tests:
       - {series: 'precinto_disk_free_bytes{instance="healthy"}', values: 100000-1x150}
       - {series: 'precinto_outstanding_time_seconds{instance="a"}', values: 1x150}
       - {series: 'precinto_outstanding_time_seconds{instance="healthy"}', values: 0x150}
+      - {series: 'precinto_history_missing_blocks{instance="a"}', values: 500x150}
+      - {series: 'precinto_history_replayed_height{instance="a"}', values: 7x150}
+      - {series: 'precinto_history_missing_blocks{instance="healthy"}', values: 500x150}
+      - {series: 'precinto_history_replayed_height{instance="healthy"}', values: 0+1x150}
       - {series: 'precinto_identity_days_left{instance="a"}', values: 29x150}
       - {series: 'precinto_identity_days_left{instance="healthy"}', values: 31x150}
     promql_expr_test:
@@ -150,3 +156,4 @@ tests:
           - {labels: '{alertname="PrecintoDiskFillsUp", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoRecordsOutstanding", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoKeyExpires", instance="a"}', value: 1}
+          - {labels: '{alertname="PrecintoHistoryIncomplete", instance="a"}', value: 1}

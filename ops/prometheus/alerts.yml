@@ -37,6 +37,18 @@ groups:
         expr: precinto_seal_stuck == 1
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }}: a change of signers is not sealed, which stops new proofs; see `precinto status`"}
+      - alert: PrecintoHistoryRefused
+        expr: precinto:alarms:recent{kind="history"}
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} failed to verify or store earlier blocks; see its log"}
+      - alert: PrecintoHistoryIncomplete
+        expr: >-
+          precinto_history_missing_blocks > 0
+          and changes(precinto_history_missing_blocks[30m]) == 0
+          and changes(precinto_history_replayed_height[30m]) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} lacks earlier blocks, and no peer or archive supplies them"}
       - alert: PrecintoBlockRefused
         expr: precinto:alarms:recent{kind=~"block|stalled"}
         labels: {severity: warning}

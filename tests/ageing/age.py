@@ -57,7 +57,7 @@ def load(it: Operators, transactions: int) -> None:
     for first in range(0, transactions, ROWS_PER_FILE):
         numbers = range(first, min(first + ROWS_PER_FILE, transactions))
         rows = "".join(f"aeo,BULK{n},B-{n},AEOS,importer,2026-01-01\n" for n in numbers)
-        (it.directory / "bulk.csv").write_text("scheme,identifier,number,types,roles,from\n" + rows)
+        (it.directory / "bulk.csv").write_text("scheme,identifier,number,types,roles,valid_from\n" + rows)
         it.do("aeo import bulk.csv")
 
 
