@@ -9,10 +9,18 @@ pub struct Mutation {
     pub bug: &'static str,
     /// Seeds, from the first on, within which the simulator must find it.
     pub seeds: u64,
+    /// The checker that must find it; `None` if any may.
+    pub checker: Option<&'static str>,
 }
 
 const fn bug(name: &'static str, seeds: u64, bug: &'static str) -> Mutation {
-    Mutation { name, bug, seeds }
+    Mutation { name, bug, seeds, checker: None }
+}
+
+impl Mutation {
+    const fn found_by(self, checker: &'static str) -> Mutation {
+        Mutation { checker: Some(checker), ..self }
+    }
 }
 
 /// All of them, in the order of a transaction's way.
@@ -60,7 +68,10 @@ pub const MUTATIONS: &[Mutation] = &[
         "skip-backfill",
         100,
         "A node that started from a snapshot takes its history for complete.",
-    ),
+    )
+    .found_by("history"),
+    bug("backfill-without-index", 100, "Backfilled transactions cannot be found by their ids.")
+        .found_by("receipts"),
     bug("lose-replay-entries", 100, "A snapshot is built without the replay entries."),
     bug(
         "campaign-while-installing",
@@ -85,4 +96,6 @@ pub const MUTATIONS: &[Mutation] = &[
     bug("read-before-applied", 100, "A read is answered before its state is executed."),
     bug("sign-before-durable", 100, "A checkpoint is told before it is synced."),
     bug("sign-below", 100, "A node signs a checkpoint below one that it signed."),
+    bug("prove-outdated", 100, "A signed state is proven although its records have changed.")
+        .found_by("proofs"),
 ];

@@ -31,7 +31,8 @@ struct Tried {
 fn hunt(mutation: &'static Mutation) -> Tried {
     let finds = |seed| {
         let active = Active::new(mutation);
-        let violation = violated(seed)?;
+        let violation =
+            violated(seed).filter(|it| mutation.checker.is_none_or(|by| by == it.checker))?;
         drop(active);
         violated(seed).is_none().then_some((seed, violation))
     };

@@ -14,7 +14,9 @@ use super::{
 use crate::{
     engine::{Batch, Table},
     error::StorageError,
-    keys, pages, reindex,
+    keys,
+    mutated::mutated,
+    pages, reindex,
 };
 
 /// Blocks of one extension at most. The next block's commit waits for that write.
@@ -101,7 +103,9 @@ impl Ledger {
             let height = new.height;
             let block = source.block(height)?.ok_or_else(|| missing(Table::Blocks, height))?;
             batch.put(Table::Blocks, keys::number(height), &block);
-            put_positions(&mut batch, height, reindex::outcomes(source, &new)?);
+            if !mutated("backfill-without-index") {
+                put_positions(&mut batch, height, reindex::outcomes(source, &new)?);
+            }
             bytes += block.len();
             new = summary(height - 1)?;
         }
