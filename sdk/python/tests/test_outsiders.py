@@ -192,7 +192,7 @@ def is_up(url: str) -> bool | None:
 
 
 @pytest.mark.usefixtures("transparent")
-def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str) -> None:
+def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str, tmp_path: Path) -> None:
     # From here on the witness needs a proof that the log continues what it knows.
     network.enrol("uy-dna", bytes([10] * 32), 2)
     network.kill(1)
@@ -209,13 +209,20 @@ def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str) -
         return note if "witness.example" in note and len(parse_note(note).signatures) > quorum else None
 
     # The node asks its witnesses once a minute.
-    note = parse_note(eventually("a cosigned checkpoint", cosigned, 180))
+    text = eventually("a cosigned checkpoint", cosigned, 180)
+    note = parse_note(text)
     policy = [line.split() for line in ask(network, "/tlog/policy").text.splitlines()]
     (log,) = [key for key in keys_of("log", policy) if key.key_id == note.signatures[0].key_id]
     witnesses = [parse_vkey(witness.split(maxsplit=1)[0]), *keys_of("witness", policy)]
     result = verify_checkpoint(note, log, witnesses, quorum=quorum)
     assert result.ok, result
     assert "witness.example/w1" in result.witnesses
+    (tmp_path / "note").write_text(text)
+    done = network.run(
+        "--json", "verify", str(tmp_path / "note"), "--witness", witness.split(maxsplit=1)[0]
+    )
+    assert done.returncode == 0, done.stderr
+    assert [it["name"] for it in json.loads(done.stdout)["witnesses"]] == ["witness.example/w1"]
 
 
 def keys_of(kind: str, policy: list[list[str]]) -> list[VKey]:

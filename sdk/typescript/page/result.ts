@@ -37,7 +37,7 @@ export function answer(proven: Proven): HTMLElement {
   return element(
     "section",
     element(
-      hasArrangement(proven) ? "div.verdict" : "div.verdict.genuine",
+      hasArrangement(proven) || notices(proven).length > 0 ? "div.verdict" : "div.verdict.genuine",
       element("h2", "Genuine"),
       element(
         "p.lead",

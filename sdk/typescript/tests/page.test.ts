@@ -4,7 +4,7 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
 import { chromium, type Page } from "playwright-core";
-import { type Bundle, bundle, governance, governed, type Json } from "./vectors.js";
+import { type Bundle, bundle, chain, governance, governed, type Json } from "./vectors.js";
 
 const PAGE = new URL("../verify.html", import.meta.url).href;
 const BROWSERS = ["chromium", "chromium-browser", "google-chrome"];
@@ -104,6 +104,18 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     const recovered = governed(governance.accepted.find((it: Json) => it.proves.epoch === 1));
     await drop(page, recovered, recovered.bytes);
     await page.getByText(/Epoch 1: .* just before a recovery may be missing/).waitFor();
+
+    for (const [name, text] of [
+      ["a short proof", chain.trusts.current.fingerprint],
+      ["a short proof beyond the trust file", "Current trust file needed"],
+      ["a proof of the first day", "The signers of this proof were replaced on"],
+      ["uy-dna is omitted: operator valid", "Not proven: the issuer may have left"],
+      ["uy-dna is removed: operator valid", "Not in force: the issuer left the network on 2 February"],
+    ]) {
+      await drop(page, bundle(name), bundle(name).bytes);
+      await page.getByText(text).waitFor();
+    }
+    assert.equal(await page.locator(".valid, .genuine").count(), 0);
 
     const changed = Uint8Array.from(revoked.bytes);
     changed[500] = (changed[500] as number) ^ 1;

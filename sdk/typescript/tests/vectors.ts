@@ -45,9 +45,15 @@ export function governed(vector: Json): Bundle {
   return toBundle({ ...vector, trust: { ...governance.trust, pin: vector.pin } });
 }
 
-/** The accepted bundle of this name. */
+export const chain = vectors("chain");
+const chained: Bundle[] = [
+  ...chain.bundles.map((it: Json) => toBundle({ ...it, trust: chain.trusts[it.trust].file })),
+  ...chain.former.proofs.map((it: Json) => toBundle({ ...it, trust: chain.former.trust })),
+];
+
+/** The bundle of this name. */
 export function bundle(name: string): Bundle {
-  const found = [...accepted, ...benefitProofs].find((it) => it.name === name);
+  const found = [...accepted, ...benefitProofs, ...chained].find((it) => it.name === name);
   if (found === undefined) throw new Error(`no vector is named ${name}`);
   return found;
 }

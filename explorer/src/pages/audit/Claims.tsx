@@ -14,7 +14,7 @@ import type { ReactElement, ReactNode } from "react";
 import { DAY_MS, useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Facts, Section } from "../../ui/layout";
-import { Day, Hash, Member, Status, Time, useMembers } from "../../ui/marks";
+import { Day, Hash, Issuer, Member, Status, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { messages as ledgerMessages } from "../ledger/messages";
 import { usePredicate } from "../ledger/parts";
@@ -125,7 +125,7 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
       <Facts
         items={[
           [c("status"), plain ? o.code("standing", present.standing) : <Standing standing={present.standing} />],
-          [o("issuer"), <Member id={of.member} />],
+          [o("issuer"), <Issuer id={of.member} />],
           identifier
             ? [o("identifier"), identifierText({ scheme: identifier[0], value: identifier[1] })]
             : [t("tag"), <Hash value={of.operator} />],
@@ -200,7 +200,7 @@ function Document({ of }: { of: IssuedDocument }): ReactElement {
               <Status tone={of.status === "valid" ? "neutral" : "ended"}>{t(`document.${of.status}`)}</Status>
             ),
           ],
-          [c("administration"), <Member id={of.issuer} />],
+          [c("administration"), <Issuer id={of.issuer} />],
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
           [o("validUntil"), of.validUntil === null ? o("noEnd") : <Day at={of.validUntil * DAY_MS} />],
           [t("digest"), <Hash value={of.digest} whole />],
