@@ -10,7 +10,7 @@ use precinto_protocol::{
     aeo, cbor,
     commitment::Disclosure,
     hash::Hash,
-    proof::{MAX_BUNDLE_BYTES, ProofBundle},
+    proof::{DatedSeal, MAX_BUNDLE_BYTES, ProofBundle},
     records::{HISTORY, RecordId},
 };
 use serde::Deserialize;
@@ -36,6 +36,18 @@ pub trait ProofPort {
     /// # Errors
     /// The contract is not active, or the state cannot be read.
     fn state_values(&self, contract: &str, prefix: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError>;
+
+    /// Returns all seals since the genesis.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    fn seals(&self) -> Result<Vec<DatedSeal>, NodeError>;
+
+    /// Returns the consistency proof between two sizes of the log, where `from <= to`.
+    ///
+    /// # Errors
+    /// `node-behind` or `history-not-held`, if the node lacks that part of the log.
+    fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>, NodeError>;
 }
 
 /// A value of a contract's state.
@@ -60,28 +72,43 @@ pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Op
 pub(crate) enum ProofParam {
     /// A file that proves the answer to anybody, without this node.
     Bundle,
+    /// The same without the seals, for verifiers that have a current trust file.
+    Short,
 }
 
 /// Proves `what` as of the newest state that members have signed. The file is named `name`.
 pub(crate) async fn bundle(
     node: &dyn NodePort,
+    format: ProofParam,
     name: &str,
     what: Vec<ProofOf>,
 ) -> Result<Response, ApiError> {
-    let bundle = node.prove(what).await?;
-    Ok(download(name, bundle))
+    let file = match format {
+        ProofParam::Bundle => node.prove(what).await?,
+        ProofParam::Short => decoded(node, format, what).await?.encode(),
+    };
+    Ok(download(name, file))
 }
 
 /// The same with fields of a private record that is among it.
 pub(crate) async fn bundle_with(
     node: &dyn NodePort,
+    format: ProofParam,
     name: &str,
     what: Vec<ProofOf>,
     disclosure: Disclosure,
 ) -> Result<Response, ApiError> {
+    Ok(download(name, with_fields(decoded(node, format, what).await?, disclosure)?))
+}
+
+async fn decoded(
+    node: &dyn NodePort,
+    format: ProofParam,
+    what: Vec<ProofOf>,
+) -> Result<ProofBundle, ApiError> {
     let bundle = ProofBundle::decode(&node.prove(what).await?);
     let bundle = bundle.map_err(|error| ApiError::undecodable("a proof", error))?;
-    Ok(download(name, with_fields(bundle, disclosure)?))
+    Ok(if format == ProofParam::Short { bundle.short() } else { bundle })
 }
 
 fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8>, ApiError> {
@@ -93,7 +120,6 @@ fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8
         return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
     }
     if bundle.disclosed().is_err() {
-        // An older state has to do while members do not sign.
         let message =
             "too few members have signed a state that contains this version of the record";
         return Err(ApiError::new(codes::NOT_ATTESTED, message).retryable());

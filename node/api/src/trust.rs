@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use base64ct::{Base64, Encoding};
 use precinto_protocol::{
+    cbor,
     genesis::Genesis,
+    proof::DatedSeal,
     registry::{Signer, SignerSet},
 };
 use serde::{Deserialize, Serialize};
@@ -28,6 +31,41 @@ pub struct TrustFile {
     /// The state that an earlier proof established.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin: Option<PinEntry>,
+    /// Older checkpoints that the pinned log extends; `precinto trust --link` adds them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub linked: Vec<LinkEntry>,
+    /// In a current trust file: all changes of the signer set, oldest first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seals: Option<Vec<SealEntry>>,
+}
+
+/// A change of the signer set.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SealEntry {
+    /// The encoded seal, in base64.
+    pub seal: String,
+    /// Height at which the new set took effect.
+    pub height: u64,
+    /// Ledger time at that height, Unix time in milliseconds.
+    pub time_ms: u64,
+}
+
+impl From<&DatedSeal> for SealEntry {
+    fn from(dated: &DatedSeal) -> SealEntry {
+        let seal = Base64::encode_string(&cbor::encode(&dated.seal));
+        SealEntry { seal, height: dated.height, time_ms: dated.time_ms }
+    }
+}
+
+/// A prefix of the pinned log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LinkEntry {
+    /// Number of leaves.
+    pub size: u64,
+    /// Root hash of these leaves.
+    pub root: String,
 }
 
 /// A node that signs checkpoints, or a member's root key, which signs the checkpoint of a recovery.
@@ -69,6 +107,8 @@ impl From<&Genesis> for TrustFile {
             members: None,
             contracts: genesis.contracts.iter().map(|it| (it.name.clone(), it.id)).collect(),
             pin: None,
+            linked: Vec::new(),
+            seals: None,
         }
     }
 }

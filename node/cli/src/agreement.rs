@@ -17,7 +17,7 @@ use super::{
     WAIT,
     aeo::args::names,
     exit::Failure,
-    identity::known_member,
+    members::{known_member, present_member},
     named::Named,
     output::{self, Table},
     target::Target,
@@ -143,7 +143,7 @@ impl Propose {
     async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         self.check_limits()?;
         for party in &self.parties {
-            known_member(client, party).await?;
+            present_member(client, party).await?;
         }
         let id = self.id.clone();
         let done = client.propose_agreement(&self.agreement(), Some(WAIT)).await?;

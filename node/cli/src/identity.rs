@@ -25,7 +25,7 @@ use super::{
     named::Named,
     network::print_as_of,
     output::{self, Table},
-    statement, suggest,
+    statement,
     target::Target,
     tx,
 };
@@ -290,23 +290,9 @@ impl Admin {
 
 async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Result<String> {
     match member {
-        Some(member) => known_member(client, &member).await.map(|()| member),
+        Some(member) => crate::members::known_member(client, &member).await.map(|()| member),
         None => Ok(client.status().await?.member),
     }
-}
-
-/// Refuses what is no member of the network.
-///
-/// # Errors
-/// With the members that may have been meant.
-pub async fn known_member(client: &Client, member: &str) -> anyhow::Result<()> {
-    let members = client.members().await?.members;
-    if members.iter().any(|known| known.id == member) {
-        return Ok(());
-    }
-    let known: Vec<&str> = members.iter().map(|known| known.id.as_str()).collect();
-    let hint = suggest::hint(member, &known);
-    Err(Failure::usage("unknown-member", format!("unknown member {member:?}"), hint).into())
 }
 
 /// All keys of a member, by id.

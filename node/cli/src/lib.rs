@@ -30,6 +30,7 @@ pub mod import;
 pub mod input;
 pub mod library;
 pub mod login;
+pub mod members;
 pub mod model;
 pub mod named;
 pub mod network;
@@ -106,6 +107,8 @@ enum Command {
     Proposal(proposal::ProposalCommand),
     /// Verify a proof offline and show what it proves
     Verify(verify::Verify),
+    /// Write or update the current trust file, with which `verify` accepts short proofs and detects replaced signers
+    Trust(verify::current::TrustArgs),
     /// List the evidence of node misconduct that the target node holds
     Evidence(evidence::EvidenceArgs),
     /// Check and repair the data of a stopped node
@@ -195,6 +198,7 @@ impl Cli {
             Command::Root(command) => root::run(command, &target, json).await,
             Command::Fsck(args) => fsck::run(&args, json),
             Command::Verify(verify) => verify.run(&target, json),
+            Command::Trust(args) => args.run(&target, json).await,
             Command::Evidence(args) => evidence::run(args, &of(&target)?, json).await,
             Command::Identity(command) => identity::run(command, &of(&target)?, json).await,
             Command::Proposal(command) => proposal::run(command, &of(&target)?, json).await,

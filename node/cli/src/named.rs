@@ -5,9 +5,10 @@ use std::ffi::OsStr;
 
 use clap::{
     Arg, Command, Error,
-    builder::{PossibleValue, TypedValueParser},
+    builder::{PossibleValue, PossibleValuesParser, TypedValueParser},
     error::{ContextKind, ContextValue, ErrorKind},
 };
+use precinto_protocol::proof::ISSUER_LEFT;
 use precinto_records::nearest;
 
 /// Parses one of these values by its name.
@@ -49,6 +50,11 @@ impl<T: Copy + Send + Sync + 'static> TypedValueParser for Named<T> {
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
         Some(Box::new(self.names().map(PossibleValue::new)))
     }
+}
+
+/// Parses a status filter: one of these statuses, or `issuer-left`.
+pub fn status<T: Copy>(all: &[T], name: fn(T) -> &'static str) -> PossibleValuesParser {
+    PossibleValuesParser::new(all.iter().copied().map(name).chain([ISSUER_LEFT]))
 }
 
 #[cfg(test)]

@@ -3,9 +3,10 @@
 use std::path::Path;
 
 use anyhow::Context;
+use precinto_protocol::proof::ProofBundle;
 use qrcode::{EcLevel, QrCode, render::svg};
 
-use super::exit::Failure;
+use super::{exit::Failure, output};
 
 /// What the text of a proof begins with.
 const PREFIX: &str = "PRECINTO:";
@@ -13,11 +14,34 @@ const PREFIX: &str = "PRECINTO:";
 /// Pixels of the image along a side, at least.
 const SIDE: u32 = 600;
 
+/// Largest proof that always fits in a QR code, in bytes.
+const MAX_BYTES: usize = 2_858;
+
+/// Writes the whole proof as a QR code if it fits, and otherwise the short proof.
+///
+/// # Errors
+/// If the short proof is also too large.
+pub fn write_proof(bundle: ProofBundle, file: &Path) -> anyhow::Result<()> {
+    let whole = bundle.encode();
+    if whole.len() <= MAX_BYTES || bundle.seals.is_empty() {
+        return write(&whole, file);
+    }
+    let short = bundle.short().encode();
+    write(&short, file)?;
+    output::notice(format_args!(
+        "{} holds the short proof ({} bytes), because the whole proof does not fit. Its verifier needs a current \
+         trust file: precinto trust --to FILE",
+        file.display(),
+        short.len()
+    ));
+    Ok(())
+}
+
 /// Writes a proof as a QR code, an SVG image.
 ///
 /// # Errors
 /// If it is too large for one.
-pub fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
+fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     let text = format!("{PREFIX}{}", base45::encode(proof));
     let code = QrCode::with_error_correction_level(text, EcLevel::L).map_err(|_| {
         let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
@@ -51,7 +75,7 @@ mod tests {
     fn what_fits_is_an_image_and_what_does_not_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("proof.svg");
-        write(&[7; 2_800], &file).unwrap();
+        write(&[7; MAX_BYTES], &file).unwrap();
         assert!(std::fs::read_to_string(&file).unwrap().contains("<svg"));
         assert!(write(&[7; 3_000], &file).is_err());
     }

@@ -5,8 +5,10 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use precinto_client::{Client, ClientError, types::Node};
 use precinto_protocol::{
+    checkpoint::Checkpoint,
     keys::PublicKey,
-    receipt::{ReceiptError, TransparentStatement},
+    proof::{Trust, Verifier},
+    receipt::{ReceiptError, SealedStatement, TransparentStatement},
     registry::Signer,
     transaction::TransactionId,
 };
@@ -36,9 +38,16 @@ struct Collected<'a> {
 #[derive(Serialize)]
 pub(super) struct Signed {
     node: u64,
-    pub(super) member: String,
+    member: String,
     size: u64,
     root: String,
+}
+
+impl Signed {
+    pub(super) fn new(signer: &Signer, checkpoint: &Checkpoint) -> Signed {
+        let (size, root) = (checkpoint.size, checkpoint.root.to_hex());
+        Signed { node: signer.node, member: signer.member.clone(), size, root }
+    }
 }
 
 /// Collects receipts, checks each and writes them with the statement to `out`.
@@ -58,10 +67,11 @@ pub async fn collect(
         )
     };
     let whole =
-        TransparentStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
+        SealedStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
-    let (signed, unknown) = check(&whole, &signers).map_err(|it| bad(it.to_string()))?;
-    if whole.statement.id() != id || unknown > 0 {
+    let (signed, unknown) =
+        check(&whole.transparent, &signers).map_err(|it| bad(it.to_string()))?;
+    if whole.transparent.statement.id() != id || unknown > 0 {
         return Err(bad(
             "a receipt is for another transaction, or is signed by an unknown key".into()
         )
@@ -72,6 +82,13 @@ pub async fn collect(
         output::notice(format_args!(
             "no receipt from node {} of {}: the node is offline or behind",
             node.id, node.member
+        ));
+    }
+    let genesis = client.genesis().await?;
+    if let Err(error) = Verifier::new(Trust::in_genesis(&genesis)).receipts(&whole) {
+        output::notice(format_args!(
+            "`precinto verify` will refuse this file: {error}. Collect the receipts again when `precinto status` \
+             shows enough signers and no pending change of signers"
         ));
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
@@ -85,7 +102,7 @@ pub async fn collect(
 async fn ask(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
     let deadline = Instant::now() + SIGNED_WITHIN;
     loop {
-        match client.receipts(id).await {
+        match client.sealed_receipts(id).await {
             Err(ClientError::Problem(problem))
                 if problem.retryable && Instant::now() < deadline =>
             {
@@ -102,7 +119,7 @@ fn signer(node: &Node) -> Option<Signer> {
 }
 
 /// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other keys.
-pub(super) fn check(
+fn check(
     file: &TransparentStatement,
     signers: &[Signer],
 ) -> Result<(Vec<Signed>, usize), ReceiptError> {
@@ -111,9 +128,7 @@ pub(super) fn check(
         let mut keys =
             signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
         if let Some((signer, key)) = keys.find(|(_, key)| key.key_id() == receipt.key_id) {
-            let checkpoint = receipt.verify_inclusion(&leaf, &key)?;
-            let (size, root) = (checkpoint.size, checkpoint.root.to_hex());
-            signed.push(Signed { node: signer.node, member: signer.member.clone(), size, root });
+            signed.push(Signed::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
         }
     }
     let unknown = file.receipts.len() - signed.len();

@@ -77,7 +77,9 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
                 let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
                 return Err(Failure::retry("history-not-held", message.clone(), hint).into());
             }
-            proof.write(&client, ProofOf::Transaction(&id.to_string())).await
+            proof
+                .write(&client, ProofOf::Transaction(&id.to_string()), answer.time_ms.unwrap_or(0))
+                .await
         }
         TxCommand::Submit { file, no_wait } => {
             let transaction = read(&file)?;

@@ -20,7 +20,7 @@ use precinto_protocol::{
 };
 use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
-use crate::{attest::opens_slot, prove::Question, retained::Retained};
+use crate::{attest::opens_slot, retained::Retained};
 
 /// States that wait for signatures, at most. When there are more, every other one is dropped.
 const MAX_WAITING: usize = 64;
@@ -109,29 +109,6 @@ impl Provable {
     /// Those of storage.
     pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         self.update(|kept| kept.cosigned(signed))
-    }
-
-    /// Whether what can be proven of `question` is what the newest state holds.
-    ///
-    /// # Errors
-    /// Those of storage.
-    pub fn is_current(&self, question: &Question) -> Result<bool, StorageError> {
-        let kept = self.kept();
-        let (Some(newest), Some(proven)) = (&kept.newest, &kept.proven) else { return Ok(false) };
-        if Arc::ptr_eq(newest, &proven.version) {
-            return Ok(true);
-        }
-        let (newest, proven) = (newest.clone(), proven.version.clone());
-        drop(kept);
-        match question {
-            Question::Records(prefix) => {
-                Ok(newest.trie.prefix_hash(prefix) == proven.trie.prefix_hash(prefix))
-            }
-            Question::Transaction(id) => {
-                let executed = |version: &Retained| version.view.outcome(&id.0);
-                Ok(executed(&proven)?.is_some() || executed(&newest)?.is_none())
-            }
-        }
     }
 
     /// The newest version that more than half of the members signed.

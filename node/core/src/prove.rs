@@ -9,10 +9,10 @@ use precinto_protocol::{
     log::inclusion_proof,
     outcome::{Outcome, OutcomeRecord},
     proof::{
-        BlockInclusion, Claim, Cosignature, Head, Listing, MAX_BUNDLE_BYTES, ProofBundle,
-        RecordValue, Seal, TransactionClaim,
+        BlockInclusion, Claim, Cosignature, DatedSeal, Head, Listing, MAX_BUNDLE_BYTES,
+        ProofBundle, RecordValue, Seal, TransactionClaim,
     },
-    registry::{Identity, RegistryKey},
+    registry::{Identity, RegistryKey, SignerSet},
     state::{EntryKind, RecordLogEntry, StateKey, StateLeaf, StateProof},
     transaction::{Transaction, TransactionId},
 };
@@ -20,7 +20,7 @@ use precinto_storage::{LedgerView, MAX_READ_ITEMS, StorageError};
 
 use crate::{
     log_path,
-    provable::{Provable, SignedVersion, signer_set},
+    provable::{Provable, SignedVersion, Version, signer_set},
     retained::cached,
 };
 
@@ -45,6 +45,11 @@ pub enum ProveError {
     /// This node came by a snapshot and lacks what happened before.
     #[error("this node does not hold the history before height {0}")]
     NotHeld(u64),
+    /// The signed version would give another result than the node's state.
+    #[error(
+        "members have signed the state only up to height {0}, and a proof of that state would be out of date"
+    )]
+    Outdated(u64),
     /// The answer does not fit a bundle.
     #[error("the proof would be larger than {MAX_BUNDLE_BYTES} bytes")]
     TooLarge,
@@ -98,28 +103,63 @@ impl SignedVersion {
     /// # Errors
     /// See [`ProveError`].
     pub fn prove(&self, questions: &[Question]) -> Result<ProofBundle, ProveError> {
-        Ok(self.bundle(questions)?.0)
+        Ok(self.bundle(questions, &self.version.view)?.0)
     }
 
-    /// Returns the encoding of the bundle that [`SignedVersion::prove`] returns.
+    /// Returns an encoded bundle whose results are those of `requested`, the newest version at the time of the
+    /// request, or of a later version. Transactions are read from `live`, which may hold more history.
     ///
     /// # Errors
-    /// See [`ProveError`].
-    pub fn prove_encoded(&self, questions: &[Question]) -> Result<Vec<u8>, ProveError> {
-        Ok(self.bundle(questions)?.1)
+    /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version; see [`ProveError`].
+    pub fn prove_current(
+        &self,
+        questions: &[Question],
+        requested: &Version,
+        live: &LedgerView,
+    ) -> Result<Vec<u8>, ProveError> {
+        let Version { block, trie, .. } = &**self.version;
+        let is_older = block.height < requested.block.height;
+        let changed =
+            |key: &StateKey| is_older && trie.prefix_hash(key) != requested.trie.prefix_hash(key);
+        if questions.iter().any(|it| matches!(it, Question::Records(prefix) if changed(prefix))) {
+            return Err(ProveError::Outdated(block.height));
+        }
+        let (bundle, file) = self.bundle(questions, live)?;
+        let signers = self.version.signers()?;
+        // While a removed member is still a signer, a holder could omit its listing unnoticed.
+        let is_leaving = |(member, key): (MemberId, StateKey)| {
+            changed(&key) || (trie.prefix_count(&key) > 0 && signs(signers, &member))
+        };
+        if former_keys(&bundle).any(is_leaving)
+            || (is_older && bundle.may_differ(block.time_ms, requested.block.time_ms))
+        {
+            return Err(ProveError::Outdated(block.height));
+        }
+        Ok(file)
     }
 
     /// Builds the bundle and its encoding.
-    fn bundle(&self, questions: &[Question]) -> Result<(ProofBundle, Vec<u8>), ProveError> {
+    fn bundle(
+        &self,
+        questions: &[Question],
+        history: &LedgerView,
+    ) -> Result<(ProofBundle, Vec<u8>), ProveError> {
         let mut claims = Vec::with_capacity(questions.len());
         let mut room = MAX_BUNDLE_BYTES;
         for question in questions {
             claims.push(match question {
-                Question::Transaction(id) => Claim::Transaction(self.transaction(*id)?),
+                Question::Transaction(id) => Claim::Transaction(self.transaction(history, *id)?),
                 Question::Records(prefix) => Claim::Listing(self.listing(prefix, &mut room)?),
             });
         }
-        let bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
+        let mut bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
+        for (member, key) in former_keys(&bundle) {
+            if !signs(self.version.signers()?, &member) || self.version.trie.prefix_count(&key) > 0
+            {
+                bundle.claims.push(Claim::Listing(self.listing(&key, &mut room)?));
+            }
+        }
+        let bundle = ProofBundle::new(bundle.seals, bundle.head, bundle.claims);
         // Room was made for what is on record alone, not for what proves it.
         let file = bundle.encode();
         if file.len() > MAX_BUNDLE_BYTES {
@@ -156,63 +196,65 @@ impl SignedVersion {
     /// Reads the last block's leaf and its inclusion path.
     fn unsigned_head(&self) -> Result<Head, ProveError> {
         let size = self.version.block.log_size;
-        let (block, path) = self.leaf(size - 1)?;
+        let (block, path) = self.leaf(&self.version.view, size - 1)?;
         Ok(Head { size, cosignatures: Vec::new(), block: cbor::decode(&block)?, path })
     }
 
     /// A leaf of the log and its inclusion path.
-    fn leaf(&self, index: u64) -> Result<(Vec<u8>, Vec<Hash>), ProveError> {
-        let (view, size) = (&self.version.view, self.version.block.log_size);
-        let leaf = view.leaf(index)?.ok_or_else(|| self.not_held())?;
+    fn leaf(&self, view: &LedgerView, index: u64) -> Result<(Vec<u8>, Vec<Hash>), ProveError> {
+        let size = self.version.block.log_size;
+        let leaf = view.leaf(index)?.ok_or_else(|| not_held(view))?;
         let path = log_path(view, |node| inclusion_proof(index, size, node))?;
-        Ok((leaf, path.ok_or_else(|| self.not_held())?))
+        Ok((leaf, path.ok_or_else(|| not_held(view))?))
     }
 
-    fn not_held(&self) -> ProveError {
-        let oldest =
-            self.version.view.summaries(0, 1).ok().and_then(|found| found.first().cloned());
-        ProveError::NotHeld(oldest.map_or(0, |block| block.height))
-    }
-
-    fn transaction(&self, id: TransactionId) -> Result<TransactionClaim, ProveError> {
-        let view = &self.version.view;
-        let stored = view.outcome(&id.0)?.ok_or(ProveError::NotCovered(id))?;
-        let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
-        let (outcome, path) = self.leaf(record.leaf)?;
+    fn transaction(
+        &self,
+        view: &LedgerView,
+        id: TransactionId,
+    ) -> Result<TransactionClaim, ProveError> {
+        let record: OutcomeRecord = match view.outcome(&id.0)? {
+            Some(stored) => cbor::decode(&stored.bytes)?,
+            None if view.summary(0)?.is_none() => return Err(not_held(view)),
+            None => return Err(ProveError::NotCovered(id)),
+        };
+        if record.height > self.version.block.height {
+            return Err(ProveError::NotCovered(id));
+        }
+        let (outcome, path) = self.leaf(view, record.leaf)?;
         let outcome: OutcomeLeaf = cbor::decode(&outcome)?;
         let identity = view.state(RegistryKey::identity(&outcome.author).as_bytes())?;
         let identity: Identity = cbor::decode(&identity.ok_or(CborError::Malformed)?)?;
         Ok(TransactionClaim {
             index: record.leaf,
             path,
-            block: self.block(record.height)?,
+            block: self.block(view, record.height)?,
             outcome,
             author: identity.public_key,
-            statement: self.statement(&record)?,
+            statement: Self::statement(view, &record)?,
         })
     }
 
     /// What the author of an executed transaction signed.
-    fn statement(&self, record: &OutcomeRecord) -> Result<Vec<u8>, ProveError> {
-        let view = &self.version.view;
+    fn statement(view: &LedgerView, record: &OutcomeRecord) -> Result<Vec<u8>, ProveError> {
         if record.outcome == Outcome::Committed {
             // Its own leaf, before the outcome's. The whole block is a hundred times as much to read.
-            return view.leaf(record.leaf - 1)?.ok_or_else(|| self.not_held());
+            return view.leaf(record.leaf - 1)?.ok_or_else(|| not_held(view));
         }
-        let block = view.block(record.height)?.ok_or_else(|| self.not_held())?;
-        let item = Block::item_of(&block, record.index).ok_or_else(|| self.not_held())?;
+        let block = view.block(record.height)?.ok_or_else(|| not_held(view))?;
+        let item = Block::item_of(&block, record.index).ok_or_else(|| not_held(view))?;
         let transaction = Transaction::decode(item).map_err(|_| CborError::Malformed)?;
         Ok(transaction.statement.encode())
     }
 
     /// The leaf of the block at `height`, unless it is the head's.
-    fn block(&self, height: u64) -> Result<Option<BlockInclusion>, ProveError> {
+    fn block(&self, view: &LedgerView, height: u64) -> Result<Option<BlockInclusion>, ProveError> {
         if height == self.version.block.height {
             return Ok(None);
         }
-        let summary = self.version.view.summary(height)?.ok_or_else(|| self.not_held())?;
+        let summary = view.summary(height)?.ok_or_else(|| not_held(view))?;
         let index = summary.log_size - 1;
-        let (leaf, path) = self.leaf(index)?;
+        let (leaf, path) = self.leaf(view, index)?;
         let leaf: BlockLeaf = cbor::decode(&leaf)?;
         Ok(Some(BlockInclusion { index, path, leaf }))
     }
@@ -237,11 +279,35 @@ impl SignedVersion {
     /// All seals since the genesis.
     fn seals(&self) -> Result<Vec<Seal>, ProveError> {
         let read = || -> Result<Vec<Seal>, ProveError> {
-            let entries = log_entries(&self.version.view, &RegistryKey::seals())?;
-            entries.iter().map(|entry| Ok(cbor::decode(&entry.payload)?)).collect()
+            Ok(dated_seals(&self.version.view)?.into_iter().map(|it| it.seal).collect())
         };
         cached(&self.version.seals, read).cloned()
     }
+}
+
+/// Returns all seals since the genesis, each with the block in which it took effect.
+///
+/// # Errors
+/// If the ledger cannot be read.
+pub fn dated_seals(view: &LedgerView) -> Result<Vec<DatedSeal>, ProveError> {
+    let dated =
+        |it: RecordLogEntry| Ok(DatedSeal::new(cbor::decode(&it.payload)?, it.height, it.time_ms));
+    log_entries(view, &RegistryKey::seals())?.into_iter().map(dated).collect()
+}
+
+/// Returns the members that a bundle names, each with the registry key of its removal.
+fn former_keys(bundle: &ProofBundle) -> impl Iterator<Item = (MemberId, StateKey)> + use<> {
+    let named = bundle.named_members().into_iter();
+    named.filter_map(|id| RegistryKey::former_member(&id).ok().map(|key| (id, key)))
+}
+
+fn signs(signers: &SignerSet, member: &str) -> bool {
+    signers.signers.iter().any(|it| it.member == member)
+}
+
+fn not_held(view: &LedgerView) -> ProveError {
+    let oldest = view.summaries(0, 1).ok().and_then(|found| found.first().cloned());
+    ProveError::NotHeld(oldest.map_or(0, |block| block.height))
 }
 
 /// What a key holds.
@@ -276,16 +342,18 @@ pub(crate) fn log_entries(
 #[cfg(test)]
 mod tests {
     use precinto_protocol::{
+        aeo::{Date, Mra, MraTerms, mra::Departure},
         checkpoint::{Checkpoint, SignedCheckpoint},
+        governance::FormerMember,
         leaf::{LEAF_VERSION, LeafKind},
         log::{Frontier, leaf_hash},
-        registry::{ContractEntry, Signer, SignerSet},
+        registry::{ContractEntry, Member, Signer},
         state::{Entry, Trie},
     };
     use precinto_storage::{BlockBatch, BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};
 
     use super::*;
-    use crate::{provable::Version, retained::Retained};
+    use crate::retained::Retained;
 
     fn leaf() -> BlockLeaf {
         BlockLeaf {
@@ -310,11 +378,17 @@ mod tests {
 
     /// A ledger with this record alone.
     fn holding(key: &StateKey, value: Vec<u8>) -> SignedVersion {
+        holding_all(&[(key.clone(), value)])
+    }
+
+    fn holding_all(state: &[(StateKey, Vec<u8>)]) -> SignedVersion {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
         let (leaf, mut frontier, mut trie) = (cbor::encode(&leaf()), Frontier::new(), Trie::new());
         frontier.append(leaf_hash(&leaf));
-        trie.update([(key, Some(Entry::plain(&value)))]);
+        for (key, value) in state {
+            trie.update([(key, Some(Entry::plain(value)))]);
+        }
         let block = BlockSummary {
             height: 0,
             raft_index: 0,
@@ -331,7 +405,10 @@ mod tests {
             summary: block.clone(),
             commit_index: 0,
             block: Vec::new(),
-            state_writes: vec![(key.as_bytes().to_vec(), Some(value))],
+            state_writes: state
+                .iter()
+                .map(|(key, value)| (key.as_bytes().to_vec(), Some(value.clone())))
+                .collect(),
             record_logs: Vec::new(),
             leaves: vec![leaf],
             log_nodes: Vec::new(),
@@ -343,6 +420,61 @@ mod tests {
         ledger.commit_block(&batch).unwrap();
         let version = Retained::new(Version { block, trie, view: ledger.view() });
         SignedVersion { version, cosignatures: Vec::new() }
+    }
+
+    /// An arrangement that the member `uy` leaves at `leaves_ms`.
+    fn arrangement(leaves_ms: u64) -> (StateKey, Vec<u8>) {
+        let terms = MraTerms {
+            parties: vec!["uy".into()],
+            types: vec![],
+            roles: vec![],
+            needs_consent: false,
+            valid_from: Date(0),
+            valid_until: None,
+            activations: vec![],
+            text: None,
+        };
+        let departures =
+            vec![Departure { member: "uy".into(), effective_ms: leaves_ms, recorded_ms: 0 }];
+        let mra = Mra {
+            id: "m".into(),
+            terms,
+            proposed_by: "uy".into(),
+            acceptances: vec![],
+            departures,
+        };
+        (StateKey::new(2).component(b"m").unwrap(), cbor::encode(&mra))
+    }
+
+    #[test]
+    fn an_older_state_is_proven_only_while_it_gives_the_same_results() {
+        let signers = vec![Signer { node: 1, member: "uy".into(), key: [0; 32] }];
+        let signers = SignerSet { version: 1, attest_members: None, signers };
+        let signs = || (RegistryKey::signer_set(), cbor::encode(&signers));
+        let member =
+            Member { id: "uy".into(), name: "".into(), country: "".into(), root_key: [0; 32] };
+        let former = FormerMember { member, removed_ms: 0 };
+        let removed = || (RegistryKey::former_member("uy").unwrap(), cbor::encode(&former));
+        // The number of claims, or `None` if the proof is outdated. The signed state has height and time 0.
+        let claims = |signed: &[_], requested: &[_], height, time_ms| {
+            let mut requested = Version::clone(&holding_all(requested).version);
+            (requested.block.height, requested.block.time_ms) = (height, time_ms);
+            let questions = [Question::Records(arrangement(0).0)];
+            match holding_all(signed).prove_current(&questions, &requested, &requested.view) {
+                Err(ProveError::Outdated(0)) => None,
+                file => Some(ProofBundle::decode(&file.unwrap()).unwrap().claims.len()),
+            }
+        };
+        let (usual, leaving) = ([arrangement(9), signs()], [arrangement(9), signs(), removed()]);
+        assert_eq!(claims(&usual, &usual, 1, 8), Some(1));
+        assert_eq!(claims(&usual, &usual, 1, 9), None, "a scheduled change took effect");
+        assert_eq!(claims(&usual, &[arrangement(7)], 1, 1), None, "the record changed");
+        assert_eq!(claims(&usual, &[arrangement(7)], 0, 0), Some(1), "the proof is not older");
+        assert_eq!(claims(&usual, &leaving, 1, 1), None, "a party was removed since");
+        assert_eq!(claims(&leaving, &leaving, 0, 0), None, "the removal is not sealed");
+        for no_signer in [&[arrangement(9)][..], &[arrangement(9), removed()]] {
+            assert_eq!(claims(no_signer, no_signer, 0, 0), Some(2));
+        }
     }
 
     #[test]
@@ -364,7 +496,7 @@ mod tests {
                 bundle.head.cosignatures.iter().map(|it| it.node).collect::<Vec<_>>(),
                 nodes
             );
-            assert_eq!(reused.prove_encoded(&questions).unwrap(), bundle.encode());
+            assert_eq!(reused.prove(&questions).unwrap(), bundle);
         }
     }
 

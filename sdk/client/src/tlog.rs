@@ -1,6 +1,6 @@
 //! What a node proves of the log in formats of others, and of nodes that signed what is not true.
 
-use precinto_protocol::transaction::TransactionId;
+use precinto_protocol::{hash::Hash, transaction::TransactionId};
 use reqwest::Method;
 
 use crate::{
@@ -27,6 +27,40 @@ impl Client {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
     }
 
+    /// Returns [`Client::receipts`] with the seals, so that the genesis suffices to verify them: an encoded
+    /// [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
+    ///
+    /// # Errors
+    /// As [`Client::receipts`].
+    pub async fn sealed_receipts(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
+        self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[("seals", "true")]).await
+    }
+
+    /// Returns the current trust file, which is JSON. A node of an earlier release omits `seals`.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn trust_file(&self) -> Result<Vec<u8>, ClientError> {
+        self.bytes(&["v1", "trust"], &[("seals", "true")]).await
+    }
+
+    /// Returns the consistency proof between two sizes of the log, for
+    /// [`verify_consistency`](precinto_protocol::log::verify_consistency).
+    ///
+    /// # Errors
+    /// `node-behind`, `history-not-held`.
+    pub async fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>, ClientError> {
+        #[derive(serde::Deserialize)]
+        struct Hex(#[serde(with = "crate::types::text::as_text")] Hash);
+        #[derive(serde::Deserialize)]
+        struct Answer {
+            path: Vec<Hex>,
+        }
+        let answer: Answer =
+            self.get(&["v1", "consistency-proof"], &[("from", from), ("to", to)]).await?;
+        Ok(answer.path.into_iter().map(|it| it.0).collect())
+    }
+
     /// The same statement with its place in the log, as C2SP tlog-proof.
     ///
     /// # Errors
@@ -49,7 +83,7 @@ impl Client {
     /// # Errors
     /// `no-checkpoint` while there is no newer one, `history-not-held`.
     pub async fn consistency(&self, from: u64) -> Result<Vec<u8>, ClientError> {
-        self.bytes(&["v1", "consistency"], &[("from", from)]).await
+        self.bytes(&["v1", "consistency"], &[("from", &from.to_string())]).await
     }
 
     /// The evidence against nodes that the node keeps.
@@ -72,7 +106,7 @@ impl Client {
         Ok(accepted(self.request(Method::GET, path).send().await?).await?.text().await?)
     }
 
-    async fn bytes(&self, path: &[&str], query: &[(&str, u64)]) -> Result<Vec<u8>, ClientError> {
+    async fn bytes(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Vec<u8>, ClientError> {
         let response = self.request(Method::GET, path).query(query).send().await?;
         Ok(accepted(response).await?.bytes().await?.into())
     }

@@ -1,7 +1,7 @@
 //! Checks that the filters of all lists share. A filter that cannot match is an error, because an empty list would say
 //! that nothing is on record.
 
-use precinto_protocol::identity::MemberId;
+use precinto_protocol::{identity::MemberId, proof::Removals};
 use precinto_records::nearest;
 
 use crate::{error::ApiError, port::NodePort};
@@ -13,6 +13,11 @@ const MAX_LISTED: usize = 20;
 pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiError> {
     let former = node.former_members().await?.into_iter().map(|it| it.member);
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
+}
+
+/// Returns the removals of members. Read them after the data that they apply to, so that none is missed.
+pub(super) async fn removals(node: &dyn NodePort) -> Result<Removals, ApiError> {
+    Ok(Removals::new(node.former_members().await?))
 }
 
 /// Refuses a parameter that names neither a member nor a former member.

@@ -14,10 +14,11 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::aeo::queries::ask_contract;
+use super::{aeo::queries::ask_contract, receipts::SealsParams};
 use crate::{
     codes,
     error::{ApiError, Problem},
+    extract::ApiQuery,
     limits::MAX_PAGE,
     model::ConsistencyParam,
     port::NodePort,
@@ -30,9 +31,10 @@ const MAX_IDENTITIES: usize = 10_000;
 
 /// Returns the channel's trust file, for verifying proofs offline.
 ///
-/// A verifier that does not trust this node must compare `channel`, `signers` and `contracts` with another source.
+/// With `seals=true`, the response is the current trust file, which also verifies short proofs. A verifier that does not
+/// trust this node must compare the file, or its fingerprint, with another member's.
 #[utoipa::path(
-    get, path = "/v1/trust", operation_id = "show_trust", tag = "network",
+    get, path = "/v1/trust", operation_id = "show_trust", tag = "network", params(SealsParams),
     responses(
         (status = 200, description = "The trust file", body = TrustFile),
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
@@ -40,11 +42,15 @@ const MAX_IDENTITIES: usize = 10_000;
 )]
 pub(crate) async fn trust(
     State(node): State<Arc<dyn NodePort>>,
+    ApiQuery(params): ApiQuery<SealsParams>,
 ) -> Result<Json<TrustFile>, ApiError> {
     let genesis: Genesis = cbor::decode(&node.genesis())
         .map_err(|error| ApiError::undecodable("the genesis", error))?;
     let mut trust = TrustFile::from(&genesis);
     trust.contracts.extend(node.contracts().await?.into_iter().map(|it| (it.name, it.id)));
+    if params.seals {
+        trust.seals = Some(node.seals()?.iter().map(Into::into).collect());
+    }
     Ok(Json(trust))
 }
 

@@ -234,6 +234,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(checkpoints::list))
         .routes(routes!(checkpoints::own))
         .routes(routes!(receipts::of_consistency))
+        .routes(routes!(receipts::consistency_proof))
         .routes(routes!(webhooks::add, webhooks::list))
         .routes(routes!(webhooks::remove))
         .routes(routes!(session::show, session::log_out))

@@ -3,20 +3,44 @@
 use std::sync::Arc;
 
 use axum::{
+    Json,
     extract::State,
     http::header,
     response::{IntoResponse, Response},
 };
-use serde::Deserialize;
+use precinto_protocol::receipt::SealedStatement;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     error::{ApiError, Problem},
     extract::{ApiPath, ApiQuery},
+    port::NodePort,
     reading::Reading,
     tlog::TlogPort,
 };
+
+/// Whether a response includes the seals. Its routes have always ignored other parameters.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SealsParams {
+    /// `true`: include the seals, which link the present signers to the genesis.
+    #[serde(default)]
+    pub(super) seals: bool,
+}
+
+impl SealsParams {
+    fn respond(&self, node: &dyn NodePort, statement: Vec<u8>) -> Result<Response, ApiError> {
+        if !self.seals {
+            return Ok(cose(statement));
+        }
+        let mut file = SealedStatement::decode(&statement)
+            .map_err(|error| ApiError::undecodable("a receipt", error))?;
+        file.seals = node.seals()?.into_iter().map(|it| it.seal).collect();
+        Ok(cose(file.encode()))
+    }
+}
 
 /// Returns the statement of a committed transaction with this node's receipt.
 ///
@@ -30,7 +54,7 @@ use crate::{
 /// member's node.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipt", operation_id = "transaction_receipt", tag = "transactions",
-    params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
+    params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
     responses(
         (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
@@ -38,13 +62,15 @@ use crate::{
 )]
 pub(crate) async fn of_transaction(
     State(tlog): State<Arc<dyn TlogPort>>,
+    State(node): State<Arc<dyn NodePort>>,
     reading: Reading,
     ApiPath(id): ApiPath<String>,
+    ApiQuery(params): ApiQuery<SealsParams>,
 ) -> Result<Response, ApiError> {
     let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let statement = tlog.receipt(id).await?;
     reading.record(json!({ "transaction": id.to_string() }), None, None)?;
-    Ok(cose(statement))
+    params.respond(&*node, statement)
 }
 
 /// Returns the statement of a committed transaction with the receipts of all reachable nodes.
@@ -53,7 +79,7 @@ pub(crate) async fn of_transaction(
 /// that verify. The errors are those of `/v1/transactions/{id}/receipt`, and occur only if no node has a receipt.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipts", operation_id = "transaction_receipts", tag = "transactions",
-    params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
+    params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
     responses(
         (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
@@ -61,13 +87,15 @@ pub(crate) async fn of_transaction(
 )]
 pub(crate) async fn of_all_nodes(
     State(tlog): State<Arc<dyn TlogPort>>,
+    State(node): State<Arc<dyn NodePort>>,
     reading: Reading,
     ApiPath(id): ApiPath<String>,
+    ApiQuery(params): ApiQuery<SealsParams>,
 ) -> Result<Response, ApiError> {
     let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let statement = tlog.receipts(id).await?;
     reading.record(json!({ "transaction": id.to_string() }), None, None)?;
-    Ok(cose(statement))
+    params.respond(&*node, statement)
 }
 
 /// An older log.
@@ -102,6 +130,43 @@ pub(crate) async fn of_consistency(
         ));
     }
     Ok(cose(tlog.consistency(params.from).await?))
+}
+
+/// Two sizes of the log.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SizesParams {
+    /// Size of the older log in leaves.
+    from: u64,
+    /// Size of the newer log in leaves.
+    to: u64,
+}
+
+/// A consistency proof (RFC 9162).
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ConsistencyProofAnswer {
+    /// The hashes of the proof.
+    path: Vec<String>,
+}
+
+/// Returns the unsigned consistency proof between two checkpoints that the caller already has.
+#[utoipa::path(
+    get, path = "/v1/consistency-proof", operation_id = "consistency_proof", tag = "ledger", params(SizesParams),
+    responses(
+        (status = 200, description = "The proof", body = ConsistencyProofAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn consistency_proof(
+    State(node): State<Arc<dyn NodePort>>,
+    ApiQuery(SizesParams { from, to }): ApiQuery<SizesParams>,
+) -> Result<Json<ConsistencyProofAnswer>, ApiError> {
+    if !(1..=to).contains(&from) {
+        return Err(ApiError::parameter("from", "must be between 1 and `to`"));
+    }
+    let path = node.consistency_proof(from, to)?.iter().map(|it| it.to_hex()).collect();
+    Ok(Json(ConsistencyProofAnswer { path }))
 }
 
 fn cose(bytes: Vec<u8>) -> Response {

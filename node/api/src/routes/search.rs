@@ -3,7 +3,7 @@
 use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{
-        Scheme, StandingAuthorization,
+        self, Scheme, StandingAuthorization,
         query::{FindAnswer, FindQuery, NumberQuery},
     },
     agreements::RecordRef,
@@ -11,6 +11,7 @@ use precinto_protocol::{
     hash::Hash,
     identity::MemberId,
     outcome::{Status, code::UNKNOWN_CONTRACT},
+    proof::Removals,
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
@@ -84,9 +85,12 @@ struct OperatorHit {
     member: String,
     /// Authorization number.
     number: String,
-    /// Present status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
-    /// `annulled`.
+    /// Present status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`,
+    /// `annulled` or `issuer-left`.
     standing: &'static str,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
     /// Legal name, if this node holds a record that the caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
@@ -176,8 +180,12 @@ pub(crate) async fn search(
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
         note_reads(&*state.records, &caller, same[0].0, &read).await?;
     }
+    let removals = filters::removals(&*state.node).await?;
     Ok(Json(SearchAnswer {
-        operators: operators.into_iter().map(|it| OperatorHit::new(it, &names)).collect(),
+        operators: operators
+            .into_iter()
+            .map(|it| OperatorHit::new(it, &names, &removals))
+            .collect(),
         records: records.into_iter().map(RecordHit::from).collect(),
         transactions,
         blocks,
@@ -189,12 +197,16 @@ pub(crate) async fn search(
 }
 
 impl OperatorHit {
-    fn new(found: StandingAuthorization, names: &Names) -> OperatorHit {
-        let StandingAuthorization { authorization, standing, .. } = found;
+    fn new(found: StandingAuthorization, names: &Names, removals: &Removals) -> OperatorHit {
+        // A search is about the present, so every recorded removal applies.
+        let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
+        let (standing, _) = removals.authorization(&found, latest);
+        let authorization = found.authorization;
         let details = names.get(&authorization.member, &authorization.number);
         let private = || details?.identifiers.first().cloned();
         OperatorHit {
-            standing: standing.name(),
+            standing,
+            issuer_left_ms: removals.removed_ms(&authorization.member, latest.recorded_ms),
             name: details.map(|it| it.name.clone()),
             identifier: authorization.terms.identifier.or_else(private).map(Into::into),
             member: authorization.member,

@@ -209,6 +209,7 @@ pub(crate) struct InForceParams {
     known: Option<String>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves every publication
     /// and withdrawal of the table, and therefore which version was in force on any day.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -233,10 +234,10 @@ pub(crate) async fn in_force(
     ApiPath((owner, name)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<InForceParams>,
 ) -> Result<Response, ApiError> {
-    if let Some(ProofParam::Bundle) = params.proof {
+    if let Some(format) = params.proof {
         let components = vec![HISTORY.to_vec(), read_owner(&owner).into(), name.clone().into()];
         let what = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
-        return proof::bundle(&*node, &format!("table-{owner}-{name}"), what).await;
+        return proof::bundle(&*node, format, &format!("table-{owner}-{name}"), what).await;
     }
     let known = params.known.as_deref().map(read_time).transpose();
     let day = params.day.map(|day| date("day", &day)).transpose().map_err(Wrong::parameter)?;

@@ -322,6 +322,7 @@ pub(crate) struct ShowParams {
     timeout_ms: Option<u64>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the outcome of the
     /// transaction.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// `true`: add the transaction's decoded events.
@@ -399,9 +400,9 @@ pub(crate) async fn show(
             let transaction = TransactionAnswer::from(view).searched_from(first);
             Ok(Json(ShownTransaction { transaction, events }).into_response())
         }
-        Some(ProofParam::Bundle) => {
+        Some(format) => {
             let what = vec![ProofOf::Transaction(id)];
-            proof::bundle(&*node, &id.to_string(), what).await
+            proof::bundle(&*node, format, &id.to_string(), what).await
         }
     }
 }

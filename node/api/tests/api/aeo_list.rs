@@ -123,3 +123,24 @@ async fn what_ends_soon_has_not_ended_yet() {
     let query = last::<ListQuery>(&api, "list").0;
     assert_eq!(query.filter.ends_by, Date::parse("2026-12-08"));
 }
+
+#[tokio::test]
+async fn a_former_members_authorization_is_not_listed_as_valid() {
+    let api = api();
+    let mut former = authorization("VE-1", "2028-12-31");
+    former.authorization.member = "ve-seniat".into();
+    let mut both = vec![authorization("UY-1", "2028-12-31"), former];
+    both.iter_mut().for_each(|it| it.standing = Standing::Valid);
+    page(&api, both, &[1]);
+    for (standing, expected) in
+        [("valid", json!(["UY-1", true, null])), ("issuer-left", json!(["VE-1", false, 1]))]
+    {
+        let first = api.get(&format!("{PATH}?standing={standing}&limit=1")).await.json();
+        let cursor = first["next"].as_str().unwrap();
+        let second = api.get(&format!("{PATH}?cursor={cursor}&limit=1")).await.json();
+        for page in [first, second] {
+            let [only] = &page["authorizations"].as_array().unwrap()[..] else { panic!("{page}") };
+            assert_eq!(json!([only["number"], only["in_force"], only["issuer_left_ms"]]), expected);
+        }
+    }
+}

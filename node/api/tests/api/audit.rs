@@ -30,6 +30,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/checkpoint",
     "/v1/checkpoints",
     "/v1/consistency",
+    "/v1/consistency-proof",
     "/v1/contracts",
     "/v1/governance",
     "/v1/governance/configuration",

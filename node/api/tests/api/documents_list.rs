@@ -92,3 +92,15 @@ async fn a_document_is_found_by_what_its_record_says() {
     api.node.answer("document", &None::<DocumentAnswer>);
     assert!(listed(&api, "text=arroz").await.is_empty());
 }
+
+#[tokio::test]
+async fn a_former_members_document_is_not_listed_as_valid() {
+    let (api, mut page) = (api(), two_documents());
+    page.items.iter_mut().for_each(|it| it.issuer = "ve-seniat".into());
+    api.node.answer("issued", &page);
+    for (standing, count) in [("valid", 0), ("issuer-left", 1), ("revoked", 1)] {
+        let found = listed(&api, &format!("issuer=ve-seniat&standing={standing}")).await;
+        assert_eq!(found.len(), count, "{standing}");
+        assert!(found.iter().all(|it| it["issuer_left_ms"] == 1));
+    }
+}

@@ -33,6 +33,14 @@ impl ProofPort for FakeNode {
     fn state_values(&self, _: &str, _: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError> {
         Ok(Vec::new())
     }
+
+    fn seals(&self) -> Result<Vec<precinto_protocol::proof::DatedSeal>, NodeError> {
+        Ok(Vec::new())
+    }
+
+    fn consistency_proof(&self, _: u64, _: u64) -> Result<Vec<Hash>, NodeError> {
+        Ok(Vec::new())
+    }
 }
 
 fn records(components: &[&[u8]]) -> ProofOf {

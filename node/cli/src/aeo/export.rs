@@ -15,7 +15,7 @@ use precinto_client::{
 use precinto_import::aeo::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH};
 
 use super::list::Pages;
-use crate::{exit::Failure, identity::known_member, output, progress::Progress};
+use crate::{exit::Failure, members::known_member, output, progress::Progress};
 
 /// Authorizations of one page: the most that the interface gives.
 const PAGE: u32 = 100;

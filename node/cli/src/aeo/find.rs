@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     exit::{Failure, Negative},
-    identity::known_member,
+    members::{known_member, print_former},
     output::{self, Table},
 };
 
@@ -47,6 +47,7 @@ impl Find {
             return Ok(());
         }
         print_matches(&text, &found.operators);
+        print_former(client, found.operators.iter().map(|it| &it.member).collect()).await?;
         if found.more {
             output::line(format_args!("There may be more matches: add words, or use --limit"));
         }
@@ -118,6 +119,8 @@ impl Eligibility {
                     .await?
                     .print();
             }
+            let issuers = results.iter().map(|it| &it.0.authorization.public.authorization.member);
+            print_former(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
             print_matches(&text, &[]);

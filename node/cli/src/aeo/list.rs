@@ -11,7 +11,11 @@ use super::{
     args::Times,
     show::{print_as_known, standings},
 };
-use crate::{identity::known_member, named::Named, output};
+use crate::{
+    members::{known_member, print_former},
+    named::{self, Named},
+    output,
+};
 
 /// Authorizations of one page: the most that the interface gives.
 const PAGE: u32 = 100;
@@ -23,8 +27,8 @@ pub struct List {
     #[arg(long)]
     member: Option<String>,
     /// Only authorizations with this status
-    #[arg(long, value_parser = Named(Standing::ALL, Standing::name))]
-    standing: Option<Standing>,
+    #[arg(long, value_parser = named::status(Standing::ALL, Standing::name))]
+    standing: Option<String>,
     /// Only authorizations of this type
     #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
@@ -59,7 +63,7 @@ impl List {
         let limit = if self.all { usize::MAX } else { self.limit };
         let filter = ListFilter {
             member: self.member,
-            standing: self.standing.map(|it| it.to_string()),
+            standing: self.standing,
             aeo_type: self.aeo_type.map(|it| it.to_string()),
             role: self.role.map(|it| it.to_string()),
             mra: self.mra,
@@ -83,6 +87,8 @@ impl List {
             return Ok(());
         }
         output::table(&standings(found.iter()));
+        print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
+            .await?;
         let rest = if more { "; more are available: use --limit or --all" } else { "" };
         output::line(format_args!("{} authorizations{rest}", found.len()));
         if let Some(as_of) = &as_of {

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     WAIT,
-    identity::known_member,
+    members::{present_member, print_former},
     network::print_as_of,
     output::{self, Table},
 };
@@ -103,6 +103,7 @@ pub async fn run(command: MraCommand, client: &Client, json: bool) -> anyhow::Re
                 output::json(&answer);
             } else {
                 print_mra(&answer.mra);
+                print_former(client, answer.mra.proposal.parties.iter().collect()).await?;
                 print_as_of(&answer.as_of);
             }
             return Ok(());
@@ -118,7 +119,7 @@ impl Propose {
         client: &Client,
     ) -> anyhow::Result<precinto_client::types::TransactionAnswer> {
         for party in &self.parties {
-            known_member(client, party).await?;
+            present_member(client, party).await?;
         }
         let mra = NewMra {
             id: self.id,
@@ -205,6 +206,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         ]);
     }
     output::table(&table);
+    print_former(client, all.iter().flat_map(|it| &it.proposal.parties).collect()).await?;
     print_as_of(&as_of);
     Ok(())
 }

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     exit::{Failure, Negative},
-    identity::known_member,
+    members::{all_members, known_member, print_former},
     named::Named,
     network::print_as_of,
     output::{self, Table, short},
@@ -98,16 +98,22 @@ impl Shown<'_> {
             output::json(&answer);
         } else {
             print_found(&answer, &schedules);
+            print_former(
+                self.client,
+                authorizations(&answer).map(|it| &it.public.authorization.member).collect(),
+            )
+            .await?;
         }
-        self.prove(ProofOf::Operator { scheme, identifier }).await?;
+        self.prove(ProofOf::Operator { scheme, identifier }, &answer.as_of).await?;
         Ok(authorizations(&answer).any(|it| it.public.in_force))
     }
 
-    async fn prove(&self, of: ProofOf<'_>) -> anyhow::Result<()> {
+    async fn prove(&self, of: ProofOf<'_>, as_of: &AsKnown) -> anyhow::Result<()> {
         self.proof
             .write_at(
                 self.client,
                 of,
+                as_of.state.time_ms,
                 [&self.asked.effective, &self.asked.known].map(Option::as_deref),
             )
             .await
@@ -116,12 +122,11 @@ impl Shown<'_> {
     /// Prints a hint if the text that was specified as an identifier is an authorization number.
     async fn suggest_number(&self, number: &str) {
         // The hint is optional, so its errors must not replace the command's result.
-        let Ok(answer) = self.client.members().await else { return };
-        for member in answer.members {
-            if self.client.aeo_number(&member.id, number, Consistency::Local).await.is_ok() {
+        let Ok(members) = all_members(self.client).await else { return };
+        for member in members {
+            if self.client.aeo_number(&member, number, Consistency::Local).await.is_ok() {
                 return output::notice(format_args!(
-                    "hint: {number} is an authorization number of {}; run: precinto aeo show --number {number}",
-                    member.id
+                    "hint: {number} is an authorization number of {member}; run: precinto aeo show --number {number}"
                 ));
             }
         }
@@ -133,7 +138,7 @@ impl Shown<'_> {
                 known_member(self.client, &member).await?;
                 vec![member]
             }
-            None => self.client.members().await?.members.into_iter().map(|it| it.id).collect(),
+            None => all_members(self.client).await?,
         };
         let (mut found, mut schedules, mut as_of) = (Vec::new(), Vec::new(), None);
         for member in &members {
@@ -163,11 +168,16 @@ impl Shown<'_> {
                 output::table(&standings(found.iter()));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
+                print_former(
+                    self.client,
+                    found.iter().map(|it| &it.public.authorization.member).collect(),
+                )
+                .await?;
             }
         }
-        if let [only] = &found[..] {
+        if let ([only], Some(as_of)) = (&found[..], &as_of) {
             let member = &only.public.authorization.member;
-            self.prove(ProofOf::Authorization { member, number }).await?;
+            self.prove(ProofOf::Authorization { member, number }, as_of).await?;
         } else if self.proof.proof.is_some() {
             let message = format!("a proof needs exactly one authorization, not {}", found.len());
             let hint = "check the number, and specify the issuer with --member";
@@ -306,6 +316,7 @@ impl History {
             print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?, &[]);
         } else {
             print_history(&entries, &versions);
+            print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
             print_as_of(&found.as_of.state);
         }
         Ok(())

@@ -8,7 +8,8 @@ use precinto_client::{
 use precinto_protocol::documents::{DocumentKind, DocumentStanding};
 
 use crate::{
-    named::Named,
+    members::print_former,
+    named::{self, Named},
     network::print_as_of,
     output::{self, Table, short},
 };
@@ -28,8 +29,8 @@ pub struct List {
     #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
     kind: Option<DocumentKind>,
     /// Only documents with this current status
-    #[arg(long, value_parser = Named(DocumentStanding::ALL, DocumentStanding::name))]
-    standing: Option<DocumentStanding>,
+    #[arg(long, value_parser = named::status(DocumentStanding::ALL, DocumentStanding::name))]
+    standing: Option<String>,
     /// Only documents issued from this date or time onwards
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
@@ -49,7 +50,7 @@ impl List {
             holder: self.holder,
             text: Some(self.text.join(" ")).filter(|text| !text.is_empty()),
             kind: self.kind.map(|it| it.to_string()),
-            standing: self.standing.map(|it| it.to_string()),
+            standing: self.standing,
             from: self.from,
             until: self.until,
         };
@@ -65,6 +66,7 @@ impl List {
             return Ok(());
         }
         output::table(&table(&found));
+        print_former(client, found.iter().map(|it| &it.issuer).collect()).await?;
         if page.next.is_some() {
             output::line(format_args!("Increase --limit to see more"));
         }

@@ -9,7 +9,7 @@ use precinto_protocol::{documents::DocumentStanding, hash::Hash};
 
 use super::{file::FileArg, goods::describe};
 use crate::{
-    aeo::args::consistency, exit::Negative, network::print_as_of, output, proof::ProofArgs,
+    aeo::args::consistency, exit::Negative, members, network::print_as_of, output, proof::ProofArgs,
 };
 
 /// `document verify`.
@@ -45,7 +45,10 @@ impl Verify {
             Some(document) => print(document, at.is_some()),
             None => print_unknown(digest),
         }
-        self.proof.write_at(client, ProofOf::Document(digest), [at, None]).await?;
+        // Any entry in the proof contradicts the result that the document is unknown.
+        let answered_ms =
+            found.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
+        self.proof.write_at(client, ProofOf::Document(digest), answered_ms, [at, None]).await?;
         let in_force =
             found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
         if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
@@ -71,6 +74,9 @@ fn print(found: &DetailedDocument, dated: bool) {
     ));
     output::line(format_args!("integrity  unchanged since then: SHA-256 {}", document.document));
     output::line(format_args!("origin     {}", origin(document)));
+    if let Some(removed_ms) = found.issuer_left_ms {
+        output::line(format_args!("           {}", members::left(&document.issuer, removed_ms)));
+    }
     if let Some(status) = later_status {
         output::line(format_args!("           {} after that time", status.to_uppercase()));
     }

@@ -7,10 +7,7 @@ use clap::Args;
 use precinto_analytics::classifier::AnyCard;
 use precinto_client::{Client, ProofOf, types::RecordFilter};
 use precinto_protocol::{
-    proof::{
-        ProofBundle,
-        trace::{self, ROOT_POINTER},
-    },
+    proof::trace::{self, ROOT_POINTER},
     records::{RecordId, control, reference},
 };
 
@@ -73,7 +70,7 @@ impl Trace {
         let id = self.record_id(client, kind, owner).await?;
         let bundle = async |record_type, member, id: &str, fields: &str| {
             let of = ProofOf::Record { record_type, member, id, version: None, fields };
-            anyhow::Ok(ProofBundle::decode(&proof::fetch(client, of).await?)?)
+            proof::fetch(client, of).await
         };
         let record = bundle(kind.record_type, owner, &id.to_string(), "").await?;
         let membership = model.manifest(client, json).await?.prove(owner, &id);

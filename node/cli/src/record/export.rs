@@ -59,7 +59,7 @@ impl Export {
         let opening = client.record_opening(record_type, id, self.version).await?;
         let (member, version) = (opening.member.as_str(), opening.version);
         let of = ProofOf::Record { record_type, member, id, version: Some(version), fields: "" };
-        let bundle = proof::fetch(client, of).await?;
+        let bundle = proof::fetch(client, of).await?.encode();
         let record = Record::read(self.record_type, opening.schema.parse()?, opening.record.get())?;
         let disclosure = record.show(&Secret::new(*keyfile::parse(&opening.secret)?), |_| true);
         let exported = ExportedRecord {

@@ -205,6 +205,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
         RecordCommand::Show { record_type, id, member, version, document, fields, proof } => {
             let (client, record_type) = (client()?, record_type.name());
             let member = member.as_deref();
+            let started_ms = proof.start(&client).await?;
             let found = match version {
                 None => client.record(record_type, &id, member).await?,
                 Some(number) => client.record_version(record_type, &id, member, number).await?,
@@ -220,6 +221,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                         version,
                         fields: &fields,
                     },
+                    started_ms,
                 )
                 .await?;
             if document {

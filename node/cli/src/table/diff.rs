@@ -69,6 +69,7 @@ impl Diff {
     /// Compares the versions that were in force.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let ((owner, name), known) = (&self.table, self.known.as_deref());
+        let started_ms = self.proof.start(client).await?;
         let (was, old) = read(client, (owner, name), Some(&self.old), known).await?;
         let (is, new) = read(client, (owner, name), self.new.as_deref(), known).await?;
         let difference = compare(old, &new, self.key)?;
@@ -78,7 +79,7 @@ impl Diff {
             output::line(format_args!("{owner}/{name}: from {} to {}", words(&was), words(&is)));
             print(&difference);
         }
-        self.proof.write(client, ProofOf::Table { owner, name }).await
+        self.proof.write(client, ProofOf::Table { owner, name }, started_ms).await
     }
 }
 

@@ -98,6 +98,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         TableCommand::List => list(&client()?, json).await,
         TableCommand::Show { table: (owner, name), day, known, proof } => {
             let (client, day, known) = (client()?, day.as_deref(), known.as_deref());
+            let started_ms = proof.start(&client).await?;
             let version = client.table_in_force(&owner, &name, day, known).await?;
             if json {
                 output::json(&version);
@@ -105,7 +106,12 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
                 print(&version);
             }
             proof
-                .write_at(&client, ProofOf::Table { owner: &owner, name: &name }, [day, known])
+                .write_at(
+                    &client,
+                    ProofOf::Table { owner: &owner, name: &name },
+                    started_ms,
+                    [day, known],
+                )
                 .await
         }
         TableCommand::Versions { table: (owner, name) } => {

@@ -5,11 +5,12 @@ use precinto_client::types::{self, Acceptance, Activation, Departure, NewMra};
 use precinto_protocol::{
     aeo::{
         AeoType, AsOf, BenefitReason, Mra, SupplyChainRole,
-        benefit::explain,
+        benefit::explain_with,
         eligibility::{Eligibility, Question},
         proven::ProvenOperators,
     },
     hash::Hash,
+    proof::Removals,
 };
 use serde::Serialize;
 
@@ -126,7 +127,11 @@ impl BenefitArgs {
                     due: decision.reason == BenefitReason::Due,
                     reason: decision.reason.name(),
                     complete: decision.complete,
-                    results: decision.results.into_iter().map(result).collect(),
+                    results: decision
+                        .results
+                        .into_iter()
+                        .map(|it| result(it, proven.removals()))
+                        .collect(),
                 });
             }
             any_due = any_due.max(Some(it.eligibility.iter().any(|it| it.due)));
@@ -139,10 +144,10 @@ fn names(all: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
     all.into_iter().map(|it| it.to_string()).collect()
 }
 
-fn result(it: Eligibility) -> ShownResult {
+fn result(it: Eligibility, removals: &Removals) -> ShownResult {
     let authorization = it.authorization.map(|it| it.authorization);
     ShownResult {
-        explanation: explain(&it.query, &it.answer),
+        explanation: explain_with(&it.query, &it.answer, removals),
         party: it.query.member,
         issuer: it.query.partner,
         consent: authorization.as_ref().map(|it| it.terms.consent),
@@ -223,12 +228,9 @@ impl ShownArrangement {
             results.iter().for_each(ShownResult::print);
             if !complete {
                 output::line(format_args!(
-                    "Not proven: that no alias leads to another authorization, which may be eligible."
+                    "Not proven: that no other result is eligible. The proof omits an alias, a history or a membership."
                 ));
             }
-        }
-        if self.mra.is_some() {
-            output::line(format_args!("Not proven: that no party was removed from the network."));
         }
     }
 }

@@ -7,13 +7,17 @@ use precinto_protocol::{
     evidence::{Evidence, Misconduct},
     genesis::Genesis,
     identity::NodeId,
-    proof::ProofError,
-    registry::FIRST_ROOT_SIGNER,
+    proof::{ProofError, Verifier},
+    registry::{FIRST_ROOT_SIGNER, SignerSet},
 };
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
-use super::refused;
+use super::{
+    refused,
+    signers::refused_by_chain,
+    trust::{self, TrustFile},
+};
 use crate::{exit::Failure, output};
 
 /// What was found, for people and machines.
@@ -21,7 +25,7 @@ use crate::{exit::Failure, output};
 struct Report {
     channel: String,
     node: u64,
-    /// Absent if the node came after the genesis.
+    /// Absent if the genesis or the trust file does not list the key.
     member: Option<String>,
     key: String,
     misconduct: &'static str,
@@ -29,32 +33,30 @@ struct Report {
     does_not_show: &'static str,
 }
 
-/// Verifies evidence and says whom it convicts, by the channel's genesis.
+/// The member that owns the accused key.
+enum Owner {
+    Node(String),
+    RootKey(String),
+}
+
+/// Verifies evidence and names the accused.
 pub(super) fn show(
     evidence: Result<Evidence, ProofError>,
+    trusted: &TrustFile,
     genesis: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
     let mut evidence = evidence.map_err(|error| refused(&error))?;
-    let genesis = read_genesis(genesis)?;
-    let later = remove_later_cosigners(&mut evidence.misconduct, &genesis);
-    let accused = evidence.verify(&genesis.hash(), &genesis.nodes).map_err(|error| match error {
-        ProofError::TooFewMembers { found, needed } if later > 0 => Failure::failed(
-            "proof-refused",
-            format!(
-                "PROVES NOTHING with this genesis: the accused key signed a history that contradicts another one, but \
-                 nodes of the genesis signed the other history for only {found} of {needed} required members; {later} \
-                 further signatures are by signers that the genesis does not list"
-            ),
-            "check whether the ledger recorded this evidence: the ledger verifies it against the current nodes",
-        ),
-        error => refused(&error),
-    })?;
-    let root = genesis.members.iter().find(|it| it.root_key == evidence.key);
+    let (channel, owner) = if trusted.seals.is_some() {
+        (trusted.channel.clone(), by_chain(&evidence, &trust::parse(trusted)?)?)
+    } else {
+        let genesis = read_genesis(genesis)?;
+        (genesis.hash().to_hex(), by_genesis(&mut evidence, &genesis)?)
+    };
     let report = Report {
-        channel: genesis.hash().to_hex(),
+        channel,
         node: evidence.node,
-        member: accused.map(|node| &node.member).or(root.map(|it| &it.id)).cloned(),
+        member: owner.as_ref().map(|(Owner::Node(id) | Owner::RootKey(id))| id.clone()),
         key: hex::encode(evidence.key),
         misconduct: evidence.misconduct.code(),
         shows: shows(&evidence.misconduct),
@@ -69,22 +71,58 @@ pub(super) fn show(
         output::json(&report);
         return Ok(());
     }
-    let Report { node, member, key, shows, does_not_show, .. } = report;
-    let who = match member {
-        Some(member) if accused.is_none() => format!("Misconduct proven: the root key of {member}"),
-        Some(member) => format!("Misconduct proven: node {node} of {member}"),
+    let Report { node, key, shows, does_not_show, .. } = report;
+    let who = match owner {
+        Some(Owner::RootKey(member)) => format!("Misconduct proven: the root key of {member}"),
+        Some(Owner::Node(member)) => format!("Misconduct proven: node {node} of {member}"),
         None if node >= FIRST_ROOT_SIGNER => format!(
-            "Misconduct proven: the key {key} (not in the genesis; check on the ledger whether it is a member's \
+            "Misconduct proven: the key {key} (not in the genesis or trust file; check on the ledger whether it is a member's \
              root key)"
         ),
         None => format!(
-            "Misconduct proven: the key {key} (not in the genesis; check on the ledger that node {node} has this \
+            "Misconduct proven: the key {key} (not in the genesis or trust file; check on the ledger that node {node} has this \
              key, and which member owns the node)"
         ),
     };
     output::line(format_args!("{who} {shows}."));
     output::line(format_args!("Not proven: {does_not_show}."));
     Ok(())
+}
+
+/// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are in no set.
+fn by_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
+    let sets = verifier.signer_sets().map_err(refused_by_chain)?;
+    let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
+    // Only a node's contemporaries can outvote it: retired keys must not accuse a later node.
+    let results = sets.iter().rev().filter_map(|set| {
+        let member = set.signer(evidence.node).filter(|it| it.key == evidence.key)?.member.clone();
+        let owner = if evidence.node < FIRST_ROOT_SIGNER { Owner::Node } else { Owner::RootKey };
+        Some(verify(set).map(|()| Some(owner(member))))
+    });
+    let result = results.min_by_key(Result::is_err);
+    result
+        .unwrap_or_else(|| verify(sets[sets.len() - 1]).map(|()| None))
+        .map_err(|error| refused(&error))
+}
+
+fn by_genesis(evidence: &mut Evidence, genesis: &Genesis) -> Result<Option<Owner>, Failure> {
+    let later = remove_later_cosigners(&mut evidence.misconduct, genesis);
+    let accused = evidence.verify(&genesis.hash(), &genesis.nodes).map_err(|error| match error {
+        ProofError::TooFewMembers { found, needed } if later > 0 => Failure::failed(
+            "proof-refused",
+            format!(
+                "PROVES NOTHING with this genesis: the accused key signed a history that contradicts another one, but \
+                 nodes of the genesis signed the other history for only {found} of {needed} required members; {later} \
+                 further signatures are by signers that the genesis does not list"
+            ),
+            "use --trust with a current trust file from `precinto trust`",
+        ),
+        error => refused(&error),
+    })?;
+    let root = genesis.members.iter().find(|it| it.root_key == evidence.key);
+    Ok(accused
+        .map(|it| Owner::Node(it.member.clone()))
+        .or(root.map(|it| Owner::RootKey(it.id.clone()))))
 }
 
 /// Removes the cosignatures that the genesis has no key for, and returns their number. The others may still be a majority.
@@ -130,7 +168,7 @@ fn shows(misconduct: &Misconduct) -> String {
             let nodes: Vec<String> = cosignatures.iter().map(|it| it.node.to_string()).collect();
             format!(
                 "signed a history of {} entries that contradicts the history of {} entries that more than half of the \
-                 founding members signed (nodes {})",
+                 members signed (nodes {})",
                 checkpoint.checkpoint.size,
                 other.size,
                 nodes.join(", ")

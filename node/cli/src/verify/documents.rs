@@ -8,7 +8,7 @@ use precinto_protocol::{
         self, DocumentAnswer, DocumentChange, DocumentStanding, HISTORY, MOVEMENTS, NOTES,
         title::ISSUER,
     },
-    proof::{Listing, RecordValue},
+    proof::{Listing, RecordValue, Removals},
     state::RecordLogEntry,
 };
 use serde::Serialize;
@@ -39,6 +39,8 @@ struct Stood {
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     standing: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
 }
 
 #[derive(Debug, Serialize)]
@@ -81,11 +83,11 @@ impl ShownDocument {
 }
 
 /// Interprets a listing; `None` if it is neither a document's history nor a carnet's movements.
-pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<Shown> {
+pub(super) fn shown(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
     match kind.as_slice() {
-        HISTORY => history(listing, digest, as_of).map(Shown::Document),
+        HISTORY => history(listing, digest, removals, as_of).map(Shown::Document),
         MOVEMENTS => movements(listing, digest, as_of).map(Shown::Movements),
         _ => None,
     }
@@ -106,7 +108,12 @@ fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovem
     Some(ShownMovements { document: hex::encode(digest), movements })
 }
 
-fn history(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownDocument> {
+fn history(
+    listing: &Listing,
+    digest: &[u8],
+    removals: &Removals,
+    as_of: AsOf,
+) -> Option<ShownDocument> {
     let entries: &[RecordLogEntry] = match listing.records().first().map(|it| &it.value) {
         Some(RecordValue::Log(entries)) => entries,
         Some(RecordValue::Plain(_)) => return None,
@@ -121,7 +128,7 @@ fn history(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownDocumen
         .map(|(then, last)| (then.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
-        stood: then.map(stood),
+        stood: then.map(|it| stood(&it, removals, as_of)),
         later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
         changes: entries
             .iter()
@@ -131,13 +138,15 @@ fn history(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownDocumen
     })
 }
 
-fn stood(DocumentAnswer { document, standing, .. }: DocumentAnswer) -> Stood {
+fn stood(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> Stood {
+    let document = &answer.document;
     Stood {
         document_kind: document.kind.name(),
         issuer: document.issuer.clone(),
         valid_from: document.valid_from.to_string(),
         valid_until: document.valid_until.map(|day| day.to_string()),
-        standing: standing.name(),
+        standing: removals.document(answer, as_of),
+        issuer_left_ms: removals.removed_ms(&document.issuer, as_of.recorded_ms),
     }
 }
 
@@ -157,7 +166,7 @@ pub(super) fn print(shown: &ShownDocument) {
     output::line(format_args!("Document with SHA-256 {document}:"));
     match stood {
         None => output::line(format_args!("  not issued by any member at that time")),
-        Some(Stood { document_kind, issuer, valid_from, valid_until, standing }) => {
+        Some(Stood { document_kind, issuer, valid_from, valid_until, standing, .. }) => {
             let until = valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
             output::line(format_args!(
                 "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"

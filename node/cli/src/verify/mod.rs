@@ -4,12 +4,15 @@
 mod aliases;
 mod benefit;
 mod convicted;
+pub mod current;
 mod documents;
 mod exported;
 mod lookup;
+mod note;
 mod receipts;
 mod record;
 mod shown;
+mod signers;
 mod subject;
 mod tables;
 #[cfg(test)]
@@ -23,15 +26,23 @@ use anyhow::Context;
 use clap::Args;
 use precinto_protocol::{
     aeo::{self, AsOf, Scheme, Standing, proven::ProvenOperators},
+    checkpoint::VerifierKey,
     evidence::Evidence,
     hash::Hash,
-    proof::{ProofBundle, ProofError, Proven, trace::Trace},
-    receipt::TransparentStatement,
+    proof::{ProofBundle, ProofError, Proven, Removals, trace::Trace},
+    receipt::SealedStatement,
     registry::FIRST_ROOT_SIGNER,
 };
 use serde::Serialize;
 
-use self::{benefit::BenefitArgs, shown::Shown, subject::Subject, trust::TrustFile};
+use self::{
+    benefit::BenefitArgs,
+    note::NoteFile,
+    shown::Shown,
+    signers::{Replaced, refused_by_chain},
+    subject::Subject,
+    trust::TrustFile,
+};
 use super::{
     document::file::digest,
     exit::{Failure, Negative},
@@ -45,18 +56,21 @@ use precinto_server::keyfile;
 #[derive(Debug, Args)]
 pub struct Verify {
     /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file from `record export`,
-    /// or the receipts from `tx receipt`; - for standard input
+    /// the receipts from `tx receipt`, a signed note or a tlog-proof; - for standard input
     file: PathBuf,
     /// Genesis file of the channel; default: the genesis in the network directory
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Trust file to use instead of a genesis; see --remember
+    /// Trust file to use instead of a genesis; see `precinto trust` and --remember
     #[arg(long, value_name = "FILE", conflicts_with = "genesis")]
     trust: Option<PathBuf>,
     /// Number of members that must have signed the proof and every earlier change of signers; default: more than half
     /// of the members
     #[arg(long, value_name = "NUMBER")]
     members: Option<usize>,
+    /// Verifier key (NAME+ID+BASE64) of a witness that must have cosigned the note or tlog-proof; can be repeated
+    #[arg(long = "witness", value_name = "KEY", value_parser = note::witness_key)]
+    witnesses: Vec<VerifierKey>,
     /// Operator that the proof must be about; needs the channel's lookup key
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
@@ -99,6 +113,8 @@ struct Report<'a, T> {
     log_root: String,
     epoch: u64,
     signer_set: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    signers_replaced: Option<Replaced>,
     effective_ms: u64,
     known_ms: u64,
     /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is proven is no answer.
@@ -121,25 +137,20 @@ impl Verify {
         let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
+        if let Some(note) = NoteFile::read(&file)? {
+            self.refuse_questions("a signed note proves only the state of the log")?;
+            return Ok(note.verify(&trust::parse(&trusted)?, &self.witnesses, json)?);
+        }
+        if !self.witnesses.is_empty() {
+            let message = "only signed notes and tlog-proofs have cosignatures of witnesses";
+            let hint = "leave out --witness, or request /tlog/checkpoint from a node";
+            return Err(Failure::failed("no-proof", message, hint).into());
+        }
         if let Some((exported, bundle)) = exported::read(&file)? {
             return self.bundle(&bundle, Some(&exported), (&trusted, target), json);
         }
-        if let Ok(receipts) = TransparentStatement::decode(&file) {
-            let about_more = self.operator.is_some() || self.document.is_some() || self.check;
-            if about_more
-                || self.effective.is_some()
-                || self.known.is_some()
-                || self.remember.is_some()
-            {
-                let hint = "with receipts, use only --genesis, --trust and --members";
-                return Err(Failure::failed(
-                    "no-proof",
-                    "receipts prove only that a transaction was committed",
-                    hint,
-                )
-                .into());
-            }
-            self.benefit.refuse()?;
+        if let Ok(receipts) = SealedStatement::decode(&file) {
+            self.refuse_questions("receipts prove only that a transaction was committed")?;
             return Ok(receipts::verify(&receipts, &trust::parse(&trusted)?, json)?);
         }
         match Trace::decode(&file) {
@@ -159,11 +170,23 @@ impl Verify {
             }
             evidence => {
                 self.benefit.refuse()?;
-                return convicted::show(evidence, &genesis, json);
+                return convicted::show(evidence, &trusted, &genesis, json);
             }
         }
         let bundle = ProofBundle::decode(&file).map_err(|error| refused(&error))?;
         self.bundle(&bundle, None, (&trusted, target), json)
+    }
+
+    /// Fails with `message` if an option needs a proof bundle.
+    fn refuse_questions(&self, message: &str) -> Result<(), Failure> {
+        let about_more = self.operator.is_some() || self.document.is_some() || self.check;
+        if about_more || self.effective.is_some() || self.known.is_some() || self.remember.is_some()
+        {
+            let hint =
+                "leave out --operator, --document, --check, --effective, --known and --remember";
+            return Err(Failure::failed("no-proof", message, hint));
+        }
+        self.benefit.refuse()
     }
 
     /// Verifies a proof bundle, and the exported record that it belongs to.
@@ -174,11 +197,14 @@ impl Verify {
         (trusted, target): (&TrustFile, &TargetArgs),
         json: bool,
     ) -> anyhow::Result<()> {
-        let proven = bundle.verify(&trust::parse(trusted)?).map_err(|error| refused(&error))?;
+        let verifier = trust::parse(trusted)?;
+        let proven = verifier.bundle(bundle).map_err(refused_by_chain)?;
+        let replaced = Replaced::of(&verifier, &proven.signers);
+        let removals = Removals::proven(bundle, &proven.signers);
         let subject = self.subject(target, proven.checkpoint.genesis)?;
         let subject = subject.as_ref();
         let as_of = self.as_of(bundle.head.block.time_ms)?;
-        let mut shown = Shown::all(bundle, &trusted.contracts, as_of);
+        let mut shown = Shown::all(bundle, &trusted.contracts, &removals, as_of);
         let record = exported
             .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
             .transpose()?;
@@ -201,12 +227,12 @@ impl Verify {
         about?;
         let operators =
             trusted.contracts.get(aeo::CONTRACT).map(|id| ProvenOperators::read(bundle, *id));
-        let in_force =
-            self.answer(&mut shown, &operators.unwrap_or_default(), subject, as_of)? && is_current;
+        let operators = operators.unwrap_or_default().with_removals(removals);
+        let in_force = self.answer(&mut shown, &operators, subject, as_of)? && is_current;
         if json {
-            output::json(&report(bundle, &proven, as_of, subject, &shown));
+            output::json(&report(bundle, &proven, replaced, as_of, subject, &shown));
         } else {
-            print(bundle, &proven, as_of);
+            print(bundle, &proven, replaced, as_of);
             for shown in &shown {
                 shown::print(shown, subject.and_then(|subject| subject.name(shown)));
             }
@@ -244,7 +270,8 @@ impl Verify {
             // The proof lists all authorizations of an alias's operator, also those that the alias does not lead to.
             let mut reached =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
-            return Ok(reached.any(|it| it.standing == Standing::Valid));
+            let status = |it| operators.removals().authorization(&it, as_of).0;
+            return Ok(reached.any(|it| status(it) == Standing::Valid.name()));
         }
         Ok(in_force)
     }
@@ -258,12 +285,14 @@ impl Verify {
             return Err(Failure::failed("no-proof", message, hint).into());
         }
         self.benefit.refuse()?;
-        let (traced, proven) = trace::verify(trace, &trusted)?;
+        let verifier = trust::parse(&trusted)?;
+        let (traced, proven) = trace::verify(trace, &verifier, &trusted)?;
+        let replaced = Replaced::of(&verifier, &proven.signers);
         let as_of = self.as_of(trace.model.head.block.time_ms)?;
         if json {
-            output::json(&report(&trace.model, &proven, as_of, None, &[&traced]));
+            output::json(&report(&trace.model, &proven, replaced, as_of, None, &[&traced]));
         } else {
-            print(&trace.model, &proven, as_of);
+            print(&trace.model, &proven, replaced, as_of);
             traced.print(trace);
         }
         if let Some(file) = &self.remember {
@@ -349,8 +378,8 @@ fn refused(error: &ProofError) -> Failure {
         }
         ProofError::WrongChannel(_) => "specify the genesis of the channel that the proof is about",
         ProofError::BehindPin => {
-            "request a new proof; if that proof is also refused, keep it and the earlier proof: \
-             one of the two is false"
+            "retired keys could forge an older file, so link it to the pin: precinto trust --to TRUST_FILE --link FILE. \
+             If a new proof is also refused, keep it and the pinned proof: one of the two is false"
         }
         _ => "do not rely on this file: request a new proof from the same node or another node",
     };
@@ -376,7 +405,7 @@ fn print_epoch(epoch: u64) {
     }
 }
 
-fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
+fn print(bundle: &ProofBundle, proven: &Proven, replaced: Option<Replaced>, as_of: AsOf) {
     let block = &bundle.head.block;
     let members: Vec<&str> = signed_by(bundle, proven).map(|it| it.member).collect();
     let all = proven.signers.members();
@@ -388,6 +417,9 @@ fn print(bundle: &ProofBundle, proven: &Proven, as_of: AsOf) {
         output::time(block.time_ms)
     ));
     print_epoch(proven.checkpoint.epoch);
+    if let Some(replaced) = replaced {
+        replaced.print(&proven.signers);
+    }
     if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
         let (effective, known) =
             (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));
@@ -410,6 +442,7 @@ fn signed_by<'a>(
 fn report<'a, T>(
     bundle: &'a ProofBundle,
     proven: &'a Proven,
+    signers_replaced: Option<Replaced>,
     as_of: AsOf,
     subject: Option<&'a Subject>,
     shown: &'a [T],
@@ -424,6 +457,7 @@ fn report<'a, T>(
         log_root: proven.checkpoint.root.to_hex(),
         epoch: proven.checkpoint.epoch,
         signer_set: proven.signers.version,
+        signers_replaced,
         effective_ms: as_of.effective_ms,
         known_ms: as_of.recorded_ms,
         about: subject.map(Subject::key),

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, StandingAuthorization, proven::read_history},
+    aeo::{self, AsOf, proven::read_history},
     cbor, documents,
     outcome::Outcome,
-    proof::{Claim, Listing, ProofBundle, RecordValue, TransactionClaim},
+    proof::{Claim, Listing, ProofBundle, RecordValue, Removals, TransactionClaim},
     statement::Statement,
     tables,
 };
@@ -20,7 +20,10 @@ use super::{
     record::{self, ShownFields, ShownVersion},
     tables::ShownTable,
 };
-use crate::output::{self, Table, short};
+use crate::{
+    members,
+    output::{self, Table, short},
+};
 
 /// One thing that is proven.
 #[derive(Debug, Serialize)]
@@ -48,6 +51,10 @@ pub(super) enum Shown {
     Movements(ShownMovements),
     /// A reference table.
     Table(ShownTable),
+    /// A member that was removed from the network.
+    FormerMember { member: String, removed_ms: u64 },
+    /// An issuer or a party of which the proof does not show whether it was removed.
+    UnprovenMember { member: String },
     /// Something that this program knows no words for.
     Records { prefix: String, records: usize },
 }
@@ -93,6 +100,8 @@ struct ShownAuthorization {
     consent: bool,
     standing: String,
     since_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
     changes: Vec<ShownChange>,
 }
 
@@ -109,14 +118,15 @@ impl Shown {
     pub(super) fn all(
         bundle: &ProofBundle,
         contracts: &BTreeMap<String, u32>,
+        removals: &Removals,
         as_of: AsOf,
     ) -> Vec<Shown> {
         let listed = |listing: &Listing| {
             let id = listing.prefix.contract();
             let name = contracts.iter().find(|(_, it)| **it == id)?.0;
             match name.as_str() {
-                aeo::CONTRACT => of_aeo(listing, as_of),
-                documents::CONTRACT => super::documents::shown(listing, as_of),
+                aeo::CONTRACT => of_aeo(listing, removals, as_of),
+                documents::CONTRACT => super::documents::shown(listing, removals, as_of),
                 tables::CONTRACT => super::tables::shown(listing, as_of).map(Shown::Table),
                 name => Some(Shown::Versions { versions: record::versions(listing, name)? }),
             }
@@ -126,7 +136,23 @@ impl Shown {
             Claim::Listing(listing) => listed(listing).unwrap_or_else(|| records(listing)),
         };
         let fields = record::disclosed(bundle).map(Shown::Fields);
-        bundle.claims.iter().map(shown).chain(fields).collect()
+        // Removals come last, so that the requested records keep their positions.
+        let is_removal =
+            |it: &Claim| matches!(it, Claim::Listing(it) if Removals::read_listing(it).is_some());
+        let former = removals.former().iter().map(|it| Shown::FormerMember {
+            member: it.member.id.clone(),
+            removed_ms: it.removed_ms,
+        });
+        let unproven = bundle.named_members().into_iter().filter(|it| removals.is_unproven(it));
+        let members = former.chain(unproven.map(|member| Shown::UnprovenMember { member }));
+        bundle
+            .claims
+            .iter()
+            .filter(|it| !is_removal(it))
+            .map(shown)
+            .chain(fields)
+            .chain(members)
+            .collect()
     }
 
     /// Whether `--check` can ask about it.
@@ -171,13 +197,14 @@ fn records(listing: &Listing) -> Shown {
 }
 
 /// Records of the contract `aeo`; `None` if they are of a kind without words.
-fn of_aeo(listing: &Listing, as_of: AsOf) -> Option<Shown> {
+fn of_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let text = |at: usize| parts.get(at).map(|part| String::from_utf8_lossy(part).into_owned());
     // A longer prefix lists nothing, or only a part, so it proves no absence.
     let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
     if of(aeo::HISTORY, 4) {
-        let histories = listing.records().iter().map(|record| history(&record.value, as_of));
+        let histories =
+            listing.records().iter().map(|record| history(&record.value, removals, as_of));
         return Some(Shown::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
             by: text(2),
@@ -212,11 +239,16 @@ where
 
 /// How an authorization stood, by its whole history. `None` if it is none; `Some(None)` if nothing
 /// was recorded by then.
-fn history(value: &RecordValue, as_of: AsOf) -> Option<Option<ShownAuthorization>> {
+fn history(
+    value: &RecordValue,
+    removals: &Removals,
+    as_of: AsOf,
+) -> Option<Option<ShownAuthorization>> {
     let RecordValue::Log(entries) = value else { return None };
     let all = read_history(value)?;
     let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
-    let StandingAuthorization { authorization, standing, since_ms, .. } = stood;
+    let (standing, since_ms) = removals.authorization(&stood, as_of);
+    let authorization = stood.authorization;
     let changes = entries.iter().zip(all).map(|(entry, recorded)| ShownChange {
         action: recorded.transition.action.to_string(),
         recorded_ms: recorded.recorded_ms,
@@ -225,6 +257,7 @@ fn history(value: &RecordValue, as_of: AsOf) -> Option<Option<ShownAuthorization
     });
     Some(Some(ShownAuthorization {
         changes: changes.collect(),
+        issuer_left_ms: removals.removed_ms(&authorization.member, as_of.recorded_ms),
         member: authorization.member,
         number: authorization.number,
         types: authorization.terms.types.iter().map(ToString::to_string).collect(),
@@ -263,6 +296,12 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
         Shown::Versions { versions } => record::print_versions(versions),
         Shown::Record(record) => record.print(),
         Shown::Fields(fields) => record::print_fields(fields),
+        Shown::FormerMember { member, removed_ms } => {
+            output::line(format_args!("{}", members::left(member, *removed_ms)));
+        }
+        Shown::UnprovenMember { member } => output::line(format_args!(
+            "Not proven: that {member} is a member. It is not among the signers, and the proof omits whether it left."
+        )),
         Shown::Records { prefix, records } => {
             output::line(format_args!("{records} records under the state key {prefix}"));
         }

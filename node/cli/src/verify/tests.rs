@@ -5,10 +5,11 @@ use clap::Parser;
 use precinto_protocol::{cbor, genesis::Genesis, proof::ProofBundle};
 use serde_json::Value;
 
-use super::{Verify, refused, trust, trust::TrustFile};
+use super::{Verify, current, refused_by_chain, trust, trust::TrustFile};
 use crate::{exit::Negative, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../schemas/vectors/governance.json");
+const CHAIN: &str = include_str!("../../../../schemas/vectors/chain.json");
 const PROOFS: &str = include_str!("../../../../schemas/vectors/proof.json");
 
 #[derive(Parser)]
@@ -32,8 +33,8 @@ fn a_refusal_never_calls_a_root_key_a_node() {
     for vector in vectors["refused"].as_array().unwrap() {
         trusted.pin = serde_json::from_value(vector["pin"].clone()).unwrap();
         let bundle = ProofBundle::decode(&bytes(&vector["bundle"])).unwrap();
-        let error = bundle.verify(&trust::parse(&trusted).unwrap()).unwrap_err();
-        let message = refused(&error).to_string();
+        let error = trust::parse(&trusted).unwrap().bundle(&bundle).unwrap_err();
+        let message = refused_by_chain(error).to_string();
         assert!(!message.contains("2814749767"), "{message}");
     }
 }
@@ -50,4 +51,47 @@ fn a_check_that_depends_on_an_unlisted_contract_is_an_error_not_a_no() {
     assert!(answer(&trusted).is::<Negative>());
     trusted.contracts.remove("aeo");
     assert!(answer(&trusted).to_string().contains("does not list the contract with id 2"));
+}
+
+#[test]
+fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
+    let vectors: Value = serde_json::from_str(CHAIN).unwrap();
+    let former = &vectors["former"];
+    let trusted: TrustFile = serde_json::from_value(former["trust"].clone()).unwrap();
+    for proof in former["proofs"].as_array().unwrap() {
+        let (mut bundle, now) =
+            (ProofBundle::decode(&bytes(&proof["bundle"])).unwrap(), &proof["questions"][0]);
+        let passes = |bundle: &ProofBundle, more: &[&str]| {
+            let Command { verify, target } =
+                Command::parse_from([&["verify", "-", "--check"], more].concat());
+            let result = verify.bundle(bundle, None, (&trusted, &target), true);
+            result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
+        };
+        assert_eq!(passes(&bundle, &[]), now["reason"] == "due", "{now}");
+        let document = ["--document", former["document"].as_str().unwrap()];
+        assert_eq!(passes(&bundle, &document), now["document_standing"] == "valid", "{now}");
+        // Without the document and the arrangement, and then without the aliases.
+        for removed in [2, 1] {
+            bundle.claims.truncate(bundle.claims.len() - removed);
+            assert_eq!(passes(&bundle, &[]), now["standing"] == "valid", "{now}");
+        }
+    }
+}
+
+#[test]
+fn an_update_of_a_trust_file_only_adds() {
+    let vectors: Value = serde_json::from_str(CHAIN).unwrap();
+    let file = |name: &str| -> TrustFile {
+        serde_json::from_value(vectors["trusts"][name]["file"].clone()).unwrap()
+    };
+    let update = |old, new| current::extend(old, file(new)).ok();
+    assert_eq!(update(file("set-2"), "current"), Some(file("current")));
+    assert_eq!(
+        update(TrustFile { seals: None, ..file("linked") }, "current"),
+        Some(file("linked"))
+    );
+    assert_eq!(update(TrustFile { seals: None, ..file("pinned") }, "set-2"), None);
+    for other in ["set-2", "early-time", "version-3"] {
+        assert_eq!(update(file("current"), other), None, "{other}");
+    }
 }

@@ -1,7 +1,7 @@
 //! Verifying a proof of whether a control result or a scan is in a model's training set.
 
 use precinto_protocol::{
-    proof::{Claim, ProofBundle, ProofError, Proven, trace::Trace},
+    proof::{Claim, ProofBundle, ProofError, Proven, Verifier, trace::Trace},
     records::model,
 };
 use serde::Serialize;
@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::{
     record::{self, ShownVersion},
     refused,
+    signers::refused_by_chain,
     trust::{self, TrustFile},
 };
 use crate::{
@@ -39,10 +40,13 @@ pub(super) struct Traced {
 }
 
 /// Verifies both bundles and the path in the manifest, and that the three belong together.
-pub(super) fn verify(trace: &Trace, trusted: &TrustFile) -> anyhow::Result<(Traced, Proven)> {
-    let trust = trust::parse(trusted)?;
-    trace.record.verify(&trust).map_err(|error| refused(&error))?;
-    let proven = trace.model.verify(&trust).map_err(|error| refused(&error))?;
+pub(super) fn verify(
+    trace: &Trace,
+    verifier: &Verifier,
+    trusted: &TrustFile,
+) -> anyhow::Result<(Traced, Proven)> {
+    verifier.bundle(&trace.record).map_err(refused_by_chain)?;
+    let proven = verifier.bundle(&trace.model).map_err(refused_by_chain)?;
     trust::contract_id(&trusted.contracts, model::CONTRACT)?;
     let data = data_kind(trace, trusted)?;
     let check = || {

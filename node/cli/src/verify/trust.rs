@@ -3,11 +3,13 @@
 use std::{collections::BTreeMap, path::Path};
 
 use anyhow::Context;
+use base64ct::{Base64, Encoding};
 pub(super) use precinto_api::trust::TrustFile;
-use precinto_api::trust::{PinEntry, SignerEntry};
+use precinto_api::trust::{LinkEntry, PinEntry, SealEntry, SignerEntry};
 use precinto_protocol::{
+    cbor,
     hash::Hash,
-    proof::{Claim, Pin, ProofBundle, Trust},
+    proof::{DatedSeal, Pin, ProofBundle, Trust, Verifier},
     registry::{SYSTEM_CONTRACT, Signer, SignerSet},
 };
 use precinto_server::genesis::read_genesis;
@@ -16,7 +18,7 @@ use crate::exit::Failure;
 
 /// How to verify records of a contract that the genesis does not list.
 pub(super) const CONTRACT_HINT: &str = "if members installed the contract after the genesis, use --trust with a current \
-     trust file from a node that you trust (GET /v1/trust)";
+     trust file from a node that you trust (`precinto trust`, or GET /v1/trust)";
 
 /// Returns the id of a contract, without which its records cannot be told from those of another contract.
 pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Result<u32, Failure> {
@@ -25,10 +27,7 @@ pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Resu
 
 /// Returns the id of the first contract that the bundle lists records of and `trusted` does not name.
 pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
-    let mut listed = bundle.claims.iter().filter_map(|claim| match claim {
-        Claim::Listing(listing) => Some(listing.prefix.contract()),
-        Claim::Transaction(_) => None,
-    });
+    let mut listed = bundle.listings().map(|it| it.prefix.contract());
     listed.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
 }
 
@@ -40,7 +39,11 @@ pub(super) fn unknown_contract(contract: &str) -> Failure {
 
 /// Reads a trust file, or the genesis of a channel.
 pub(super) fn read(trust: Option<&Path>, genesis: &Path) -> anyhow::Result<TrustFile> {
-    let Some(file) = trust else { return Ok(TrustFile::from(&read_genesis(genesis)?)) };
+    trust.map_or_else(|| Ok(TrustFile::from(&read_genesis(genesis)?)), read_file)
+}
+
+/// Reads a trust file.
+pub(super) fn read_file(file: &Path) -> anyhow::Result<TrustFile> {
     let name = file.display();
     let text = precinto_server::files::read_small_text(file)
         .with_context(|| format!("cannot read {name}"))?;
@@ -51,13 +54,34 @@ pub(super) fn read(trust: Option<&Path>, genesis: &Path) -> anyhow::Result<Trust
 pub(super) fn remember(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
     let Pin { version, signers, size, root } = *pin;
     let root = root.map(|root| root.to_hex());
-    let pin = Some(PinEntry { version, signers: signers.to_hex(), size, root });
-    let text = serde_json::to_string_pretty(&TrustFile { pin, ..trusted.clone() })?;
+    // A linked older proof must not move the pin back.
+    let newer = trusted.pin.clone().filter(|it| it.size > size);
+    let pin = newer.or(Some(PinEntry { version, signers: signers.to_hex(), size, root }));
+    write(&TrustFile { pin, ..trusted.clone() }, file)
+}
+
+/// Writes a trust file.
+pub(super) fn write(trusted: &TrustFile, file: &Path) -> anyhow::Result<()> {
+    let text = serde_json::to_string_pretty(trusted)?;
     std::fs::write(file, text + "\n").with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Parses the keys and hashes of a trust file.
-pub(super) fn parse(trusted: &TrustFile) -> anyhow::Result<Trust> {
+/// Parses the keys, hashes and seals of a trust file.
+pub(super) fn parse(trusted: &TrustFile) -> anyhow::Result<Verifier> {
+    let seal = |it: &SealEntry| {
+        let seal = cbor::decode(&Base64::decode_vec(&it.seal).ok()?).ok()?;
+        Some(DatedSeal::new(seal, it.height, it.time_ms))
+    };
+    let link = |it: &LinkEntry| Some((it.size, it.root.parse().ok()?));
+    let seals: Option<_> = trusted.seals.iter().flatten().map(seal).collect();
+    let linked: Option<_> = trusted.linked.iter().map(link).collect();
+    let mut verifier = Verifier::new(parse_trust(trusted)?);
+    verifier.seals = seals.context("the trust file has a malformed seal")?;
+    verifier.linked = linked.context("the trust file has a malformed root in `linked`")?;
+    Ok(verifier)
+}
+
+fn parse_trust(trusted: &TrustFile) -> anyhow::Result<Trust> {
     let signer = |entry: &SignerEntry| {
         let key: Hash = entry.key.parse()?;
         Ok(Signer { node: entry.node, member: entry.member.clone(), key: key.0 })

@@ -128,6 +128,9 @@ pub struct DetailedDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub later_status: Option<String>,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issuer_left_ms: Option<u64>,
     /// All movements under an ATA carnet, in order of recording.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub movements: Vec<CarnetMovement>,

@@ -129,6 +129,8 @@ async fn upgrade_aeo_while_chile_is_down(network: &mut Network, author: &Author)
 
 async fn remove_peru(network: &mut Network) {
     let shell = shell(network);
+    let certified = shell
+        .json(PE, "aeo certify aeo ANDES PE-1 --types AEOS --roles importer --from 2026-01-01");
     let proposal = propose(network, &format!("--remove-member {PE}"));
     let admin = format!("--admin-key {PE}/members/{PE}/admin.key");
     shell.refused(UY, &format!("proposal vote {proposal} no {admin}"), "not-entitled");
@@ -140,7 +142,28 @@ async fn remove_peru(network: &mut Network) {
     shell.refused(UY, &again, "identity-revoked");
     let agreement = shell.json(UY, "agreement show pool");
     assert_eq!(agreement["parties"][0]["left_ms"], removed["closed_ms"].as_u64().unwrap());
+    prove_perus_authorization(network, &certified, &removed["closed_ms"]).await;
     network.kill(3);
+}
+
+async fn prove_perus_authorization(network: &Network, certified: &Value, removed_ms: &Value) {
+    let shell = shell(network);
+    shell.until(UY, "aeo show PE-1 --proof andes.precinto --short", |_| true).await;
+    shell.refused(UY, "verify andes.precinto", "signer set 3");
+    shell.ok(UY, "trust --to trust.json");
+    let (online, offline) =
+        (format!("aeo show PE-1 --member {PE}"), "verify andes.precinto --trust trust.json");
+    for (command, pointer) in
+        [(&*online, "/authorizations/0"), (offline, "/proves/0/authorizations/0")]
+    {
+        let found = shell.json(UY, command).pointer(pointer).unwrap().clone();
+        assert_eq!((&found["standing"], &found["since_ms"]), (&json!("issuer-left"), removed_ms));
+        assert_eq!(shell.run(UY, &format!("{command} --check")).status.code(), Some(5));
+        shell.ok(UY, &format!("{command} --check --effective {}", certified["time_ms"]));
+    }
+    assert_eq!(shell.json(UY, "aeo find PE-1")["operators"][0]["standing"], "issuer-left");
+    shell.ok(UY, &format!("tx receipt {} --out andes.cose", certified["id"].as_str().unwrap()));
+    assert_eq!(shell.json(UY, "verify andes.cose")["signer_set"], 3);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

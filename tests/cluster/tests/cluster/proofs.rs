@@ -114,7 +114,7 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
 }
 
 #[tokio::test]
-async fn a_proof_says_that_it_is_older_than_the_answer() {
+async fn an_older_state_is_proven_only_if_it_gives_the_same_answer() {
     let mut network = Network::start().await;
     // There is nothing to sign before the first block.
     let certify = ["aeo", "certify", "uy-rut", UNKNOWN, "UY-0", "--types", "AEOS"];
@@ -128,7 +128,14 @@ async fn a_proof_says_that_it_is_older_than_the_answer() {
     network.kill(LEARNER);
     network.leader_among(&VOTERS[..2]).await;
     withdrawn(&network);
+    std::fs::remove_file(&before).unwrap();
     let shown = run(&network, "uy-dna", &show);
+    let errors = String::from_utf8_lossy(&shown.stderr);
+    assert!(
+        !shown.status.success() && errors.contains("not-attested") && !before.exists(),
+        "{errors}"
+    );
+    let shown = run(&network, "uy-dna", &["aeo", "show", "aeo", "NOBODY", "--proof", &path]);
     let notices = String::from_utf8_lossy(&shown.stderr);
     assert!(shown.status.success() && notices.contains("proves the state at height"), "{notices}");
     let said = verified(&network, &before, &[]);
@@ -179,6 +186,11 @@ async fn new_signers_are_sealed_and_remembered() {
     assert_eq!(verified(&network, &after, &["--remember", remember])["signer_set"], 2);
     verified(&network, &before, &[]);
     refused(&network, &before, &["--trust", remember], "known history");
+    json(&network, "br-rfb", &["trust", "--to", remember, "--link", &path]);
+    let linked = verified(&network, &before, &["--trust", remember, "--remember", remember]);
+    assert!(linked["signers_replaced"]["height"].as_u64() > linked["height"].as_u64(), "{linked}");
+    let trusted: Value = serde_json::from_slice(&std::fs::read(&remembered).unwrap()).unwrap();
+    assert_eq!(trusted["pin"]["version"], 2, "a pin never moves back");
 }
 
 /// Brazil translates an identifier into that of an operator whom Uruguay certified. The proof shows both, and says

@@ -4,6 +4,7 @@ use precinto_protocol::{
     aeo::{self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition},
     cbor,
     outcome::Event,
+    proof::Removals,
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -28,6 +29,11 @@ impl AsKnown {
     pub(super) fn new(as_of: AsOf, asked: aeo::AsOf) -> AsKnown {
         let known_ms = asked.recorded_ms.min(as_of.time_ms);
         AsKnown { as_of, effective_ms: asked.effective_ms, known_ms }
+    }
+
+    /// Returns the effective and the recorded time.
+    pub(super) fn times(self) -> aeo::AsOf {
+        aeo::AsOf { effective_ms: self.effective_ms, recorded_ms: self.known_ms }
     }
 }
 
@@ -120,7 +126,7 @@ pub(crate) struct StandingAnswer {
     #[serde(flatten)]
     authorization: AuthorizationAnswer,
     /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
-    /// `withdrawn` or `annulled`.
+    /// `withdrawn` or `annulled`. From the issuer's removal on, `issuer-left` replaces the first three.
     standing: String,
     /// Whether the authorization was in force, that is, `standing` is `valid`.
     in_force: bool,
@@ -128,19 +134,28 @@ pub(crate) struct StandingAnswer {
     since_ms: u64,
     /// Time since which the authorization had these terms, Unix time in milliseconds.
     terms_since_ms: u64,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) details: Option<OperatorDetailsAnswer>,
 }
 
-impl From<aeo::StandingAuthorization> for StandingAnswer {
-    fn from(standing: aeo::StandingAuthorization) -> StandingAnswer {
+impl StandingAnswer {
+    pub(super) fn new(
+        standing: aeo::StandingAuthorization,
+        removals: &Removals,
+        as_of: AsKnown,
+    ) -> StandingAnswer {
+        let (status, since_ms) = removals.authorization(&standing, as_of.times());
         StandingAnswer {
+            issuer_left_ms: removals.removed_ms(&standing.authorization.member, as_of.known_ms),
             authorization: standing.authorization.into(),
-            standing: standing.standing.to_string(),
-            in_force: standing.standing == Standing::Valid,
-            since_ms: standing.since_ms,
+            standing: status.into(),
+            in_force: status == Standing::Valid.name(),
+            since_ms,
             terms_since_ms: standing.terms_ms,
             details: None,
         }
@@ -346,6 +361,19 @@ pub(crate) struct MraAnswer {
     acceptances: Vec<AcceptanceAnswer>,
     /// Departures of parties, in chronological order.
     departures: Vec<DepartureAnswer>,
+    /// The parties that were removed from the network; absent if there is none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(super) former_parties: Vec<FormerPartyAnswer>,
+}
+
+/// A party that was removed from the network.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct FormerPartyAnswer {
+    /// Member id of the party.
+    pub(super) member: String,
+    /// Ledger time of the removal, Unix time in milliseconds.
+    pub(super) removed_ms: u64,
 }
 
 /// The start date of a multilateral arrangement between two of its parties.
@@ -410,6 +438,7 @@ impl From<Mra> for MraAnswer {
             proposed_by: mra.proposed_by,
             acceptances: acceptances.collect(),
             departures: departures.collect(),
+            former_parties: Vec::new(),
         }
     }
 }

@@ -68,6 +68,7 @@ pub(crate) struct BenefitParams {
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the inputs of the
     /// decision: the arrangement and the operator's authorizations. The file contains their complete
     /// history, so do not specify a time.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -88,6 +89,12 @@ pub(crate) struct BenefitAnswer {
     /// The authorization on which the decision is based, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<StandingAnswer>,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
+    /// Time at which the granting party was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    party_left_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,
 }
@@ -140,23 +147,28 @@ pub(crate) async fn benefit(
     let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
     let reached: Vec<_> = found.operators.into_iter().flat_map(|it| it.authorizations).collect();
     let answer = aeo::benefit::benefit(&query, found.as_of, mra.as_ref(), &reached);
-    let answer = answer.after_removals(&query, &node.former_members().await?);
+    let removals = filters::removals(&*node).await?;
+    let answer = answer.after_removals(&query, removals.former());
     let asked = json!({
         "operator": query.tag.to_hex(), "mra": query.mra, "partner": query.partner,
     });
     reading.record(asked, at.height, usize::from(answer.authorization.is_some()))?;
-    if let Some(ProofParam::Bundle) = params.proof {
+    if let Some(format) = params.proof {
         let parties = mra.map(|it| it.terms.parties).unwrap_or_default();
         let what = proof::of_benefit(&*node, query.tag, &query.mra, &parties)?;
-        return proof::bundle(&*node, &format!("benefit-{}", query.mra), what).await;
+        return proof::bundle(&*node, format, &format!("benefit-{}", query.mra), what).await;
     }
+    let as_of = AsKnown::new(at, answer.as_of);
+    let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
     let answer = BenefitAnswer {
         due: answer.is_due(),
         reason: answer.reason.to_string(),
-        explanation: aeo::benefit::explain(&query, &answer),
+        explanation: aeo::benefit::explain_with(&query, &answer, &removals),
         since_ms: answer.since_ms,
-        as_of: AsKnown::new(at, answer.as_of),
-        authorization: answer.authorization.map(StandingAnswer::from),
+        issuer_left_ms: left_ms(&query.partner),
+        party_left_ms: left_ms(&query.member),
+        as_of,
+        authorization: answer.authorization.map(|it| StandingAnswer::new(it, &removals, as_of)),
     };
     Ok(Json(answer).into_response())
 }

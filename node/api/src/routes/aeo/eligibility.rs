@@ -25,6 +25,7 @@ use crate::{
     model::ConsistencyParam,
     port::NodePort,
     reading::Reading,
+    routes::filters::removals,
 };
 
 /// Maximum number of arrangements between two members that one request evaluates.
@@ -53,6 +54,9 @@ pub(crate) struct EligibilityAnswer {
     /// One entry for each arrangement to which this node's member and the issuer are both parties,
     /// sorted by id. Empty for the member's own authorizations.
     arrangements: Vec<ArrangementEligibility>,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,
 }
@@ -104,11 +108,13 @@ pub(crate) async fn eligibility(
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
     let (party, issuer) = (node.member(), &standing.authorization.member);
     let question = Question::new(standing.authorization.operator, as_of);
-    let (shared, former) = (arrangements_with(&*node, issuer).await?, node.former_members().await?);
-    let evaluate = |mra| question.evaluate(mra, (&party, issuer), Some(standing.clone()), &former);
+    let (shared, removals) = (arrangements_with(&*node, issuer).await?, removals(&*node).await?);
+    let evaluate =
+        |mra| question.evaluate(mra, (&party, issuer), Some(standing.clone()), removals.former());
     let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();
     reading.record(asked, at.height, 1)?;
-    Ok(Json(EligibilityAnswer { arrangements, as_of: AsKnown::new(at, as_of) }))
+    let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
+    Ok(Json(EligibilityAnswer { arrangements, issuer_left_ms, as_of: AsKnown::new(at, as_of) }))
 }
 
 async fn arrangements_with(node: &dyn NodePort, partner: &String) -> Result<Vec<Mra>, ApiError> {

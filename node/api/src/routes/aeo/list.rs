@@ -16,6 +16,7 @@ use precinto_protocol::{
     },
     cbor,
     hash::sha256,
+    proof::{ISSUER_LEFT, Removals},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -26,7 +27,7 @@ use super::{
     answers::{AsKnown, StandingAnswer},
     fields::{self, Wrong},
     names::{Names, key},
-    queries::{ask, read_limit},
+    queries::{aeo_now, ask, read_limit},
     times,
     versions::History,
 };
@@ -39,7 +40,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
-    routes::filters::check_member,
+    routes::filters::{self, check_member},
     state::AppState,
 };
 
@@ -58,7 +59,7 @@ pub(crate) struct ListParams {
     /// Only authorizations that this member granted.
     member: Option<String>,
     /// Only authorizations with this status at the effective time: `not-yet-valid`, `valid`,
-    /// `suspended`, `expired`, `revoked`, `withdrawn` or `annulled`.
+    /// `suspended`, `expired`, `revoked`, `withdrawn`, `annulled` or `issuer-left`.
     standing: Option<String>,
     /// Only authorizations of this type: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
@@ -134,13 +135,15 @@ pub(crate) async fn list(
     let limit = read_limit(params.limit)? as usize;
     let mut place = Place::read(&*node, &params).await?;
     let mut items = Vec::new();
-    let mut at;
+    let (mut at, mut as_of, mut removals);
     let mut calls = 0;
     loop {
         let wanted = limit - items.len();
         let page;
         (page, at) = place.ask(&*node, wanted, params.consistency).await?;
-        items.extend(page.into_iter().filter(|it| place.wants(it)));
+        as_of = AsKnown::new(at, place.as_of.unwrap_or(aeo_now(at)));
+        removals = filters::removals(&*node).await?;
+        items.extend(page.into_iter().filter(|it| place.wants(it, &removals, as_of)));
         calls += 1;
         if items.len() >= limit || place.after.is_empty() || calls >= MAX_LIST_CALLS {
             break;
@@ -154,11 +157,9 @@ pub(crate) async fn list(
     let names = Names::read(&state, &caller, params.names, keys).await;
     reading.record(names.audited(place.asked()), at.height, items.len())?;
     let names = names.reported(&state, &caller).await;
-    let items = items.into_iter().map(|it| names.standing(it)).collect();
-    let asked =
-        place.as_of.unwrap_or(aeo::AsOf { effective_ms: at.time_ms, recorded_ms: at.time_ms });
+    let items = items.into_iter().map(|it| names.standing(it, &removals, as_of)).collect();
     let next = (!place.after.is_empty()).then(|| hex::encode(cbor::encode(&place)));
-    Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of: AsKnown::new(at, asked) }))
+    Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }
 
 /// Returns the first time after `after_ms` for which a change of one of these authorizations was scheduled.
@@ -196,6 +197,9 @@ struct Place {
     /// The contract's cursor.
     #[cbor(n(5), with = "minicbor::bytes")]
     after: Vec<u8>,
+    /// Set if the wanted status is `issuer-left`, which the contract does not know.
+    #[n(6)]
+    issuer_left: Option<bool>,
 }
 
 impl Place {
@@ -241,7 +245,8 @@ impl Place {
             filter.ends_by = Some(Date(today.0.saturating_add(days)));
         }
         let asked = params.digest().unwrap_or_default();
-        Ok(Place { asked, height: 0, as_of, filter, ends_from, after: Vec::new() })
+        let issuer_left = (params.standing.as_deref() == Some(ISSUER_LEFT)).then_some(true);
+        Ok(Place { issuer_left, asked, height: 0, as_of, filter, ends_from, after: Vec::new() })
     }
 
     /// Asks the contract for what comes next, and moves on.
@@ -269,16 +274,23 @@ impl Place {
 
     /// For the audit trail: whose, and of which kind.
     fn asked(&self) -> serde_json::Value {
-        let ListFilter { member, standing, mra, .. } = &self.filter;
+        let ListFilter { member, mra, .. } = &self.filter;
         json!({
-            "member": member, "standing": standing.map(|it| it.name()), "mra": mra,
+            "member": member, "standing": self.status(), "mra": mra,
             "after": hex::encode(&self.after),
         })
     }
 
-    fn wants(&self, standing: &StandingAuthorization) -> bool {
+    /// Returns the name of the wanted status.
+    fn status(&self) -> Option<&'static str> {
+        self.issuer_left.map(|_| ISSUER_LEFT).or(self.filter.standing.map(|it| it.name()))
+    }
+
+    fn wants(&self, standing: &StandingAuthorization, removals: &Removals, as_of: AsKnown) -> bool {
+        let (status, _) = removals.authorization(standing, as_of.times());
         let valid_until = standing.authorization.terms.valid_until;
         self.ends_from.is_none_or(|from| valid_until.is_some_and(|until| until >= from))
+            && self.status().is_none_or(|wanted| wanted == status)
     }
 }
 
@@ -287,7 +299,10 @@ impl ListParams {
         let ends_by = self.ends_by.as_deref();
         Ok(ListFilter {
             member: self.member.clone(),
-            standing: fields::optional("standing", self.standing.as_deref())?,
+            standing: fields::optional(
+                "standing",
+                self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),
+            )?,
             aeo_type: fields::optional("type", self.aeo_type.as_deref())?,
             role: fields::optional("role", self.role.as_deref())?,
             mra: self.mra.clone(),

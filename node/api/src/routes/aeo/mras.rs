@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::MraAnswer,
+    answers::{FormerPartyAnswer, MraAnswer},
     commands::{Answer, run},
     fields::{self, Wrong},
     forms::call,
@@ -272,7 +272,13 @@ fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
         }
     }
     mra.departures.sort_by_key(|it| it.recorded_ms);
-    mra.into()
+    let parties = former.iter().filter(|it| mra.terms.parties.contains(&it.member.id));
+    let parties = parties
+        .map(|it| FormerPartyAnswer { member: it.member.id.clone(), removed_ms: it.removed_ms })
+        .collect();
+    let mut answer = MraAnswer::from(mra);
+    answer.former_parties = parties;
+    answer
 }
 
 /// How fresh the answer must be.
@@ -285,6 +291,7 @@ pub(crate) struct MraParams {
     #[param(inline)]
     consistency: ConsistencyParam,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the arrangement.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -325,9 +332,9 @@ pub(crate) async fn show(
             let mra = with_removals(found, &node.former_members().await?);
             Ok(Json(OneMraAnswer { mra, as_of }).into_response())
         }
-        Some(ProofParam::Bundle) => {
+        Some(format) => {
             let what = vec![proof::of_mra(&query.id)];
-            proof::bundle(&*node, &mra, what).await
+            proof::bundle(&*node, format, &mra, what).await
         }
     }
 }

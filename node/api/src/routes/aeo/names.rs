@@ -1,11 +1,13 @@
 //! Operators' names from private `aeo` records, added to public authorizations.
 
-use precinto_protocol::{aeo::Authorization, agreements::reading::Content, identity::MemberId};
+use precinto_protocol::{
+    aeo::Authorization, agreements::reading::Content, identity::MemberId, proof::Removals,
+};
 use precinto_records::RecordType;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::answers::{IdentifierAnswer, StandingAnswer};
+use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
 use crate::{
     auth::Caller, routes::records::check_reader, search::OperatorDetails, state::AppState,
 };
@@ -85,9 +87,11 @@ impl Names {
     pub(super) fn standing(
         &self,
         standing: precinto_protocol::aeo::StandingAuthorization,
+        removals: &Removals,
+        as_of: AsKnown,
     ) -> StandingAnswer {
         let details = self.answer(&standing.authorization.member, &standing.authorization.number);
-        let mut answer = StandingAnswer::from(standing);
+        let mut answer = StandingAnswer::new(standing, removals, as_of);
         answer.details = details;
         answer
     }

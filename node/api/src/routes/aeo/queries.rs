@@ -34,6 +34,7 @@ use crate::{
     port::{NodePort, QueryCall},
     proof::{self, ProofParam},
     reading::Reading,
+    routes::filters::removals,
     state::AppState,
 };
 
@@ -55,6 +56,7 @@ pub(crate) struct AsOfParams {
     pub(super) consistency: ConsistencyParam,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the result and
     /// contains the complete history, so do not specify a time.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
     /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
@@ -120,13 +122,16 @@ pub(crate) struct ViaAnswer {
 }
 
 impl OperatorAnswer {
-    fn new(found: FoundOperator, names: &Names) -> OperatorAnswer {
+    fn new(
+        found: FoundOperator,
+        standing: impl Fn(StandingAuthorization) -> StandingAnswer,
+    ) -> OperatorAnswer {
         let via = found.via.into_iter();
         let via = via.map(|it| ViaAnswer { member: it.member, mode: it.mode.to_string() });
         OperatorAnswer {
             operator: found.operator.to_hex(),
             via: via.collect(),
-            authorizations: found.authorizations.into_iter().map(|it| names.standing(it)).collect(),
+            authorizations: found.authorizations.into_iter().map(standing).collect(),
         }
     }
 }
@@ -167,18 +172,24 @@ pub(crate) async fn find(
     let asked = names.audited(json!({ "operator": operator.tag.to_hex() }));
     reading.record(asked, at.height, results)?;
     let names = names.reported(&state, &caller).await;
-    if let Some(ProofParam::Bundle) = params.proof {
+    if let Some(format) = params.proof {
         let name = format!("{}-{}", operator.scheme, operator.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
         let what = proof::of_identifier(operator.tag, operators);
-        return proof::bundle(&*node, &name, what).await;
+        return proof::bundle(&*node, format, &name, what).await;
     }
+    let (removals, as_of) = (removals(&*node).await?, AsKnown::new(at, found.as_of));
+    let standing = |it| names.standing(it, &removals, as_of);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
-        operators: found.operators.into_iter().map(|it| OperatorAnswer::new(it, &names)).collect(),
-        as_of: AsKnown::new(at, found.as_of),
+        operators: found
+            .operators
+            .into_iter()
+            .map(|it| OperatorAnswer::new(it, standing))
+            .collect(),
+        as_of,
     };
     Ok(Json(answer).into_response())
 }
@@ -219,35 +230,37 @@ pub(crate) async fn number(
     let query = NumberQuery { member, number, as_of };
     let asked = json!({ "member": query.member, "number": query.number });
     // A proof needs only the operator's tag, which the index of numbers has.
-    if let (Some(ProofParam::Bundle), ConsistencyParam::Local) = (params.proof, params.consistency)
+    if let (Some(format), ConsistencyParam::Local) = (params.proof, params.consistency)
         && let Ok(number) = fields::number(&query.number)
         && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
     {
         reading.record(asked, height, 1)?;
-        return prove_number(&*node, &operator, &query.member, &number).await;
+        return prove_number(&*node, format, &operator, &query.member, &number).await;
     }
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
     reading.record(names.audited(asked), at.height, 1)?;
     let names = names.reported(&state, &caller).await;
-    if let Some(ProofParam::Bundle) = params.proof {
+    if let Some(format) = params.proof {
         let Authorization { operator, member, number, .. } = &authorization.authorization;
-        return prove_number(&*node, operator, member, number).await;
+        return prove_number(&*node, format, operator, member, number).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| aeo_now(at)));
-    Ok(Json(NumberAnswer { authorization: names.standing(authorization), as_of }).into_response())
+    let authorization = names.standing(authorization, &removals(&*node).await?, as_of);
+    Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
 
 /// Responds with the proof of one authorization's history.
 async fn prove_number(
     node: &dyn NodePort,
+    format: ProofParam,
     operator: &Hash,
     member: &str,
     number: &str,
 ) -> Result<Response, ApiError> {
     let what = vec![proof::of_authorization(operator, member, number)];
-    proof::bundle(node, &format!("{member}-{number}"), what).await
+    proof::bundle(node, format, &format!("{member}-{number}"), what).await
 }
 
 /// The present of a state: both times are its ledger time.

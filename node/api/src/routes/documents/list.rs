@@ -9,6 +9,7 @@ use precinto_protocol::{
         DocumentStanding, HeldQuery, ISSUED, IssuedQuery,
     },
     hash::Hash,
+    proof::ISSUER_LEFT,
     state::StateKey,
 };
 use precinto_records::{RecordType, Terms};
@@ -34,7 +35,7 @@ use crate::{
             fields::{Wrong, named},
             queries::{ask_contract, read_limit},
         },
-        filters::{check_member, check_range, check_words},
+        filters::{check_member, check_range, check_words, removals},
         records::{
             check_reader,
             finding::{first_ms, last_ms},
@@ -59,8 +60,8 @@ pub(crate) struct ListParams {
     /// Only documents of this kind: `certificate-of-origin`, `ata-carnet`, `phytosanitary`,
     /// `bill-of-lading` or `other`.
     kind: Option<String>,
-    /// Only documents with this status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
-    /// `surrendered`.
+    /// Only documents with this status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced`,
+    /// `surrendered` or `issuer-left`.
     standing: Option<String>,
     /// Earliest time of issue: a date, an RFC 3339 time or Unix time in milliseconds.
     from: Option<String>,
@@ -120,6 +121,7 @@ pub(crate) async fn list(
     };
     let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
     let (mut documents, as_of) = (Vec::new(), AsOf::newest(&*node).await?);
+    let removals = removals(&*node).await?;
     for _ in 0..MAX_LIST_CALLS {
         let page;
         (page, after) = source.page(&*node, after, limit - documents.len()).await?;
@@ -131,8 +133,11 @@ pub(crate) async fn list(
             standing: document.standing(as_of.time_ms),
             document,
         });
-        let found = answers.filter(|it| filter.fits(it));
-        documents.extend(found.map(|it| view(it, Vec::new(), None)));
+        let found = answers
+            .filter(|it| filter.fits(&it.document))
+            .map(|it| view(it, &removals, as_of.time_ms));
+        documents
+            .extend(found.filter(|it| filter.standing.is_none_or(|wanted| wanted == it.standing)));
         if after.is_empty() || documents.len() >= limit {
             break;
         }
@@ -147,7 +152,7 @@ struct Filter {
     issuer: Option<String>,
     holder: Option<[u8; 32]>,
     kind: Option<DocumentKind>,
-    standing: Option<DocumentStanding>,
+    standing: Option<&'static str>,
     from_ms: u64,
     until_ms: u64,
 }
@@ -156,23 +161,25 @@ impl Filter {
     fn read(params: &ListParams) -> Result<Filter, ApiError> {
         let holder = params.holder.as_deref().map(|it| bytes("holder", it)).transpose();
         let kind = params.kind.as_deref().map(|it| named("kind", it)).transpose();
-        let standing = params.standing.as_deref().map(|it| named("standing", it)).transpose();
+        let standing = params.standing.as_deref().map(|it| match it {
+            ISSUER_LEFT => Ok(ISSUER_LEFT),
+            _ => named("standing", it).map(DocumentStanding::name),
+        });
         Ok(Filter {
             issuer: params.issuer.clone(),
             holder: holder.map_err(Wrong::parameter)?,
             kind: kind.map_err(Wrong::parameter)?,
-            standing: standing.map_err(Wrong::parameter)?,
+            standing: standing.transpose().map_err(Wrong::parameter)?,
             from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
             until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |it| last_ms("until", it))?,
         })
     }
 
-    fn fits(&self, DocumentAnswer { standing, document, .. }: &DocumentAnswer) -> bool {
+    fn fits(&self, document: &Document) -> bool {
         let held_by = document.title.as_ref().map(|title| title.holder);
         self.issuer.as_ref().is_none_or(|it| *it == document.issuer)
             && self.holder.is_none_or(|it| Some(it) == held_by)
             && self.kind.is_none_or(|it| it == document.kind)
-            && self.standing.is_none_or(|it| it == *standing)
             && (self.from_ms..=self.until_ms).contains(&document.issued_ms)
     }
 }

@@ -14,6 +14,7 @@ use precinto_protocol::{
         DocumentKind, DocumentQuery, HISTORY, MOVEMENTS, carnet::ON_ITS_WAY, title::ISSUER,
     },
     hash::Hash,
+    proof::Removals,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -31,7 +32,7 @@ use crate::{
     port::{NodePort, ProofOf},
     proof::{self, ProofParam},
     reading::Reading,
-    routes::{aeo::queries::ask_contract, read_time},
+    routes::{aeo::queries::ask_contract, filters::removals, read_time},
 };
 
 /// When, and in which form.
@@ -46,6 +47,7 @@ pub(crate) struct DocumentParams {
     at: Option<String>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves the complete
     /// history of the document, and the movements of an ATA carnet.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -63,8 +65,11 @@ pub(crate) struct DocumentView {
     /// `other`.
     kind: &'static str,
     /// Status of the document: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
-    /// `surrendered`.
-    standing: &'static str,
+    /// `surrendered`. From the issuer's removal on, `issuer-left` replaces the first two.
+    pub(super) standing: &'static str,
+    /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
     /// `revoked`, `replaced` or `surrendered`, if that happened after the time `at`.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
@@ -149,10 +154,10 @@ pub(crate) async fn show(
     let at = params.at.as_deref().map(read_time).transpose();
     let as_of_ms = at.map_err(|rule| ApiError::parameter("at", rule))?;
     let asked = json!({ "document": document, "at_ms": as_of_ms });
-    if let Some(ProofParam::Bundle) = params.proof {
+    if let Some(format) = params.proof {
         reading.record(asked, None, None)?;
         let what = proof_of(&*node, digest);
-        return proof::bundle(&*node, &format!("document-{}", digest.short()), what).await;
+        return proof::bundle(&*node, format, &format!("document-{}", digest.short()), what).await;
     }
     let (view, height) = ask(&*node, digest, as_of_ms, params.consistency).await?;
     reading.record(asked, height, usize::from(view.is_some()))?;
@@ -194,12 +199,13 @@ async fn ask(
         (places, as_of) = goods(node, digest).await?;
         movements = logs::movements(node, digest, as_of.time_ms).await?;
     } else if at_ms.is_none() {
-        let height = as_of.height;
-        return Ok((Some(view(current, places, Some(as_of))), height));
+        let view = view(current, &removals(node).await?, as_of.time_ms);
+        return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
     // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed meanwhile.
     let (height, recorded_ms) = (as_of.height, as_of.time_ms);
     let history = logs::read(node, "history", digest).await?;
+    let removals = removals(node).await?;
     let at = |effective_ms| {
         documents::standing(&history, aeo::AsOf { effective_ms, recorded_ms })
             .map_err(|error| ApiError::undecodable("the history of a document", error))
@@ -207,7 +213,13 @@ async fn ask(
     let view = at(at_ms.unwrap_or(recorded_ms))?.zip(at(recorded_ms)?).map(|(then, now)| {
         let status = now.document.status;
         let later_status = (status != then.document.status).then(|| status.name());
-        DocumentView { later_status, movements, ..view(then, places, Some(as_of)) }
+        DocumentView {
+            later_status,
+            movements,
+            goods: places,
+            as_of: Some(as_of),
+            ..view(then, &removals, recorded_ms)
+        }
     });
     Ok((view, height))
 }
@@ -224,11 +236,10 @@ async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsO
     Ok((goods.collect(), as_of))
 }
 
-pub(super) fn view(
-    answer: DocumentAnswer,
-    goods: Vec<GoodsView>,
-    as_of: Option<AsOf>,
-) -> DocumentView {
+/// Describes a document, without its goods, as known at `recorded_ms`.
+pub(super) fn view(answer: DocumentAnswer, removals: &Removals, recorded_ms: u64) -> DocumentView {
+    let standing =
+        removals.document(&answer, aeo::AsOf { effective_ms: answer.as_of_ms, recorded_ms });
     let Document { digest, kind, issuer, issued_ms, issue, valid_from, valid_until, .. } =
         answer.document;
     let title = answer.document.title.map(|title| TitleView {
@@ -239,7 +250,8 @@ pub(super) fn view(
     DocumentView {
         document: digest.to_hex(),
         kind: kind.name(),
-        standing: answer.standing.name(),
+        standing,
+        issuer_left_ms: removals.removed_ms(&issuer, recorded_ms),
         issuer,
         issued_ms,
         transaction: issue.to_string(),
@@ -249,9 +261,9 @@ pub(super) fn view(
         replaces: answer.document.replaces.map(|it| it.to_hex()),
         replaced_by: answer.document.replaced_by.map(|it| it.to_hex()),
         title,
-        goods,
+        goods: Vec::new(),
         movements: Vec::new(),
         later_status: None,
-        as_of,
+        as_of: None,
     }
 }

@@ -316,6 +316,7 @@ pub(crate) struct ShowParams {
     version: Option<u32>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves all versions of
     /// the record.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// With `proof`: the fields to disclose in the file (selective disclosure), as comma-separated JSON
@@ -363,7 +364,7 @@ pub(crate) async fn show(
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
     note_reads(&*keeper, &caller, record_type, std::slice::from_ref(&found)).await?;
-    let Some(ProofParam::Bundle) = proof else {
+    let Some(format) = proof else {
         if fields.is_some() {
             return Err(ApiError::parameter("fields", "requires proof=bundle"));
         }
@@ -373,11 +374,11 @@ pub(crate) async fn show(
     let what = vec![proof::of_record(contract, &found.version.member, &id)];
     let name = format!("{record_type}-{id}");
     match fields {
-        None => proof::bundle(&*node, &name, what).await,
+        None => proof::bundle(&*node, format, &name, what).await,
         Some(fields) => {
             let fields = fields.split(',').map(str::to_owned).collect();
             let disclosure = keeper.disclose(record_type, id, version, fields).await?;
-            proof::bundle_with(&*node, &name, what, disclosure).await
+            proof::bundle_with(&*node, format, &name, what, disclosure).await
         }
     }
 }

@@ -67,5 +67,5 @@ pub(crate) async fn prove(
     reading.record(json!({ "type": record_type.name(), "proof": true }), None, records.len())?;
     let contract = contract(record_type).expect("the path names a type that has one");
     let what = records.iter().map(|(member, id)| proof::of_record(contract, member, id)).collect();
-    proof::bundle(&*node, record_type.name(), what).await
+    proof::bundle(&*node, proof::ProofParam::Bundle, record_type.name(), what).await
 }

@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use precinto_api::{NodeError, ProofOf, ProofPort, StateValue, codes};
 use precinto_core::{
-    prove::{ProveError, Question},
+    log_path,
+    prove::{ProveError, Question, dated_seals},
     retained::Retained,
 };
-use precinto_protocol::{outcome::code, state::StateKey};
+use precinto_protocol::{
+    hash::Hash, log::consistency_proof, outcome::code, proof::DatedSeal, state::StateKey,
+};
 use precinto_storage::MAX_READ_ITEMS;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
 use super::{Port, SharedPort, internal};
 
@@ -17,31 +20,36 @@ use super::{Port, SharedPort, internal};
 const SIGNED_WITHIN: Duration = Duration::from_secs(2);
 
 impl Port {
-    /// An encoded bundle that proves all of `what`.
+    /// Returns an encoded bundle that proves all of `what`, with the results of the present state or a later one.
     pub(super) async fn prove(&self, what: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
-        let questions = self.questions(what)?;
-        // An unreadable ledger is told of below.
-        let is_current = |question| self.provable.is_current(question).unwrap_or(true);
-        if !questions.iter().all(is_current) {
-            let mut signed = self.signed.clone();
-            let current = signed.wait_for(|_| questions.iter().all(is_current));
-            // If members do not sign, an older state has to do.
-            let _ = timeout(SIGNED_WITHIN, current).await;
-        }
-        let proven = self.provable.proven().ok_or_else(not_attested)?;
-        proven.prove_encoded(&questions).map_err(refused)
-    }
-
-    fn questions(&self, what: &[ProofOf]) -> Result<Vec<Question>, NodeError> {
-        let newest = self.provable.newest().ok_or_else(not_attested)?;
-        let question = |what: &ProofOf| match what {
-            ProofOf::Transaction(id) => Ok(Question::Transaction(*id)),
-            ProofOf::Records { contract, components } => {
-                state_key(&newest, contract, components).map(Question::Records)
+        // The target is fixed here, so records that change in every block are still proven.
+        let requested = self.provable.newest().ok_or_else(not_attested)?;
+        let questions = questions(&requested, what)?;
+        let (mut signed, deadline) = (self.signed.clone(), Instant::now() + SIGNED_WITHIN);
+        loop {
+            signed.mark_unchanged();
+            let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {
+                proven.prove_current(&questions, &requested, &self.ledger.view()).map_err(refused)
+            });
+            let is_early = result.as_ref().is_err_and(|it| it.code == codes::NOT_ATTESTED);
+            if !is_early
+                || Instant::now() >= deadline
+                || matches!(timeout_at(deadline, signed.changed()).await, Ok(Err(_)))
+            {
+                return result;
             }
-        };
-        what.iter().map(question).collect()
+        }
     }
+}
+
+fn questions(version: &Retained, what: &[ProofOf]) -> Result<Vec<Question>, NodeError> {
+    let question = |what: &ProofOf| match what {
+        ProofOf::Transaction(id) => Ok(Question::Transaction(*id)),
+        ProofOf::Records { contract, components } => {
+            state_key(version, contract, components).map(Question::Records)
+        }
+    };
+    what.iter().map(question).collect()
 }
 
 impl ProofPort for SharedPort {
@@ -57,6 +65,25 @@ impl ProofPort for SharedPort {
         let prefix = state_key(&newest, contract, prefix)?;
         let found = newest.view.state_scan(prefix.as_bytes(), None, MAX_READ_ITEMS);
         Ok(found.map_err(|error| internal(&error.into()))?.into_iter().map(|it| it.1).collect())
+    }
+
+    fn seals(&self) -> Result<Vec<DatedSeal>, NodeError> {
+        dated_seals(&self.0.ledger.view()).map_err(refused)
+    }
+
+    fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>, NodeError> {
+        let size = self.0.provable.newest().map_or(0, |it| it.block.log_size);
+        if size < to {
+            let message = format!("this node's log has only {size} leaves, not {to}");
+            return Err(NodeError::new(codes::NODE_BEHIND, message).retryable());
+        }
+        let path = log_path(&self.0.ledger.view(), |node| consistency_proof(from, to, node));
+        path.map_err(|error| internal(&error.into()))?.ok_or_else(|| {
+            NodeError::new(
+                codes::HISTORY_NOT_HELD,
+                "this node does not have that older part of the log",
+            )
+        })
     }
 }
 
@@ -83,7 +110,9 @@ fn state_key(
 fn refused(error: ProveError) -> NodeError {
     let message = error.to_string();
     match error {
-        ProveError::NotCovered(_) => NodeError::new(codes::NOT_ATTESTED, message).retryable(),
+        ProveError::NotCovered(_) | ProveError::Outdated(_) => {
+            NodeError::new(codes::NOT_ATTESTED, message).retryable()
+        }
         ProveError::NotHeld(_) => NodeError::new(codes::HISTORY_NOT_HELD, message),
         ProveError::TooLarge => NodeError::new(codes::PROOF_TOO_LARGE, message),
         ProveError::Storage(_) | ProveError::View(_) | ProveError::Unreadable(_) => {

@@ -1,0 +1,53 @@
+//! Present and former members in arguments and results.
+
+use precinto_client::{Client, ClientError, types::FormerMember};
+
+use crate::{exit::Failure, output, suggest};
+
+async fn former(client: &Client) -> Result<Vec<FormerMember>, ClientError> {
+    match client.governance().await {
+        // A node of the first release has no governance, so no member was removed.
+        Err(error) if error.code() == Some(precinto_api::codes::UNKNOWN_PATH) => Ok(Vec::new()),
+        answer => Ok(answer?.former_members),
+    }
+}
+
+/// Returns the ids of the present and the former members.
+pub async fn all_members(client: &Client) -> anyhow::Result<Vec<String>> {
+    let present = client.members().await?.members.into_iter().map(|it| it.id);
+    Ok(present.chain(former(client).await?.into_iter().map(|it| it.id)).collect())
+}
+
+/// Refuses an id that no member ever had. Queries and filters use this check.
+pub async fn known_member(client: &Client, member: &str) -> anyhow::Result<()> {
+    let members = all_members(client).await?;
+    if members.iter().any(|known| known == member) {
+        return Ok(());
+    }
+    let hint = suggest::hint(member, &members.iter().map(String::as_str).collect::<Vec<_>>());
+    Err(Failure::usage("unknown-member", format!("unknown member {member:?}"), hint).into())
+}
+
+/// Refuses an id that is not a present member's. Proposals use this check.
+pub async fn present_member(client: &Client, member: &str) -> anyhow::Result<()> {
+    match former(client).await?.iter().find(|it| it.id == member) {
+        Some(it) => {
+            let message = left(member, it.removed_ms);
+            Err(Failure::usage("unknown-member", message, "name only present members").into())
+        }
+        None => known_member(client, member).await,
+    }
+}
+
+/// Prints a line for each of these members that has left the network.
+pub async fn print_former(client: &Client, members: Vec<&String>) -> anyhow::Result<()> {
+    for it in former(client).await?.iter().filter(|it| members.contains(&&it.id)) {
+        output::line(format_args!("{}", left(&it.id, it.removed_ms)));
+    }
+    Ok(())
+}
+
+/// States a member's removal.
+pub fn left(member: &str, removed_ms: u64) -> String {
+    format!("{member} left the network on {} UTC", output::time(removed_ms))
+}

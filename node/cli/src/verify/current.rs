@@ -1,0 +1,169 @@
+//! `precinto trust`: the current trust file.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::{ArgGroup, Args};
+use precinto_api::trust::LinkEntry;
+use precinto_client::Client;
+use precinto_protocol::{
+    checkpoint::Checkpoint,
+    log::verify_consistency,
+    proof::{Pin, ProofBundle, ProofError, Verifier, trace::Trace},
+    receipt::SealedStatement,
+};
+use serde_json::json;
+
+use super::{
+    exported,
+    note::NoteFile,
+    read, refused,
+    signers::{refused_by_chain, refused_signatures},
+    trust::{self, TrustFile},
+};
+use crate::{
+    exit::Failure,
+    output,
+    target::{Target, TargetArgs},
+};
+
+/// Arguments of `precinto trust`.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("trust_file").required(true)))]
+pub struct TrustArgs {
+    /// File to write. An existing trust file keeps its pin and its required number of members, and must agree with the
+    /// node's
+    #[arg(long, value_name = "FILE", group = "trust_file")]
+    to: Option<PathBuf>,
+    /// Let the pinned trust file accept this older proof or receipt, after checking that the pinned log extends the
+    /// older one; can be repeated
+    #[arg(long, value_name = "FILE", conflicts_with = "show")]
+    link: Vec<PathBuf>,
+    /// Check the seals of this trust file offline, and print its fingerprint
+    #[arg(long, value_name = "FILE", group = "trust_file")]
+    show: Option<PathBuf>,
+}
+
+impl TrustArgs {
+    /// Writes or shows the trust file.
+    pub async fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+        let file = self.to.as_ref().or(self.show.as_ref()).context("specify --to or --show")?;
+        let trusted = match self.to {
+            Some(_) => self.updated(&Target::from_args(target)?.client()?, file).await?,
+            None => trust::read_file(file)?,
+        };
+        let verifier = trust::parse(&trusted)?;
+        let sets = verifier.signer_sets().context("the trust file has an invalid seal")?;
+        let newest = sets[sets.len() - 1];
+        if self.to.is_some() {
+            trust::write(&trusted, file)?;
+        }
+        let fingerprint = verifier.fingerprint(&trusted.contracts).to_hex();
+        let (name, channel, version) =
+            (file.display().to_string(), &trusted.channel, newest.version);
+        let since_ms = verifier.seals.last().map(|it| it.time_ms);
+        let since = since_ms.map_or("the genesis".into(), |it| output::time(it) + " UTC");
+        let required =
+            trusted.members.map(|it| format!(" (includes the requirement of {it} members)"));
+        output::result(
+            json,
+            &json!({
+                "file": name, "channel": channel, "signer_set": version, "since_ms": since_ms,
+                "fingerprint": fingerprint, "linked": trusted.linked,
+            }),
+            format_args!(
+                "trust file   {name}\n\
+                 channel      {channel}\n\
+                 signer set   {version}, with {} members, since {since}\n\
+                 fingerprint  {fingerprint}{}\n\
+                 Compare the fingerprint with another member's before you rely on this file.",
+                newest.members(),
+                required.unwrap_or_default()
+            ),
+        );
+        Ok(())
+    }
+
+    async fn updated(&self, client: &Client, file: &Path) -> anyhow::Result<TrustFile> {
+        let mut trusted = fetch(client).await?;
+        if file.is_file() && file.metadata()?.len() > 0 {
+            trusted = extend(trust::read_file(file)?, trusted)?;
+        }
+        for older in &self.link {
+            link(client, &mut trusted, &read(older)?).await?;
+        }
+        Ok(trusted)
+    }
+}
+
+/// Returns the node's current trust file. Pins and requirements are the verifier's choice, never the node's.
+pub(crate) async fn fetch(client: &Client) -> anyhow::Result<TrustFile> {
+    let served: TrustFile = serde_json::from_slice(&client.trust_file().await?)
+        .context("cannot read the node's trust file")?;
+    if served.seals.is_none() {
+        let message = "the node's release does not serve current trust files";
+        return Err(Failure::failed("node-too-old", message, "use a node of this release").into());
+    }
+    Ok(TrustFile { members: None, pin: None, linked: Vec::new(), ..served })
+}
+
+/// Adds the node's seals and contracts to an existing trust file, none of whose content may change.
+pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile> {
+    let (known, served) = (trust::parse(&old)?, trust::parse(&new)?);
+    let mut sets = served.seals.iter().map(|it| &it.seal.next).chain([&served.trust.signers]);
+    let has_set = |pin: Pin| sets.any(|it| (it.version, it.digest()) == (pin.version, pin.signers));
+    let problem = if known.trust.channel != served.trust.channel
+        || known.trust.signers != served.trust.signers
+    {
+        "is for another channel, or has other first signers"
+    } else if !served.seals.starts_with(&known.seals) || !known.trust.pin.is_none_or(has_set) {
+        "has a signer set that the node does not know"
+    } else if old.contracts.iter().any(|(name, id)| new.contracts.get(name) != Some(id)) {
+        "has a contract that the node does not list with the same id"
+    } else {
+        return Ok(TrustFile { seals: new.seals, contracts: new.contracts, ..old });
+    };
+    let hint = "check --channel, or try another member's node; after a recovery, write a new file and compare its fingerprint";
+    Err(Failure::failed("trust-conflict", format!("the existing trust file {problem}"), hint)
+        .into())
+}
+
+/// Adds the checkpoints of an older file to `linked`, each after verifying a consistency proof to the pin.
+async fn link(client: &Client, trusted: &mut TrustFile, file: &[u8]) -> anyhow::Result<()> {
+    let mut unpinned = trust::parse(trusted)?;
+    let Some(Pin { size, root: Some(root), .. }) = unpinned.trust.pin.take() else {
+        let hint = "pin a new proof first: precinto verify PROOF --trust FILE --remember FILE";
+        return Err(Failure::usage("no-pin", "the trust file pins no log to link to", hint).into());
+    };
+    for older in checkpoints(file, &unpinned)?.into_iter().filter(|it| it.size <= size) {
+        let path = client.consistency_proof(older.size, size).await?;
+        verify_consistency(older.size, &older.root, size, &root, &path).map_err(|_| {
+            let message = "the node cannot show that the pinned log extends the log of the older file";
+            let hint = "try another member's node; if that also fails, the file or the pinned proof is false";
+            Failure::failed("proof-refused", message, hint)
+        })?;
+        let entry = LinkEntry { size: older.size, root: older.root.to_hex() };
+        if !trusted.linked.contains(&entry) {
+            trusted.linked.push(entry);
+        }
+    }
+    checkpoints(file, &trust::parse(trusted)?).map(drop)
+}
+
+/// Verifies the members' signatures in a file of any kind, and returns the signed checkpoints.
+fn checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<Checkpoint>> {
+    if let Ok(receipts) = SealedStatement::decode(file) {
+        let attested = verifier.receipts(&receipts).map_err(refused_signatures)?;
+        return Ok(attested.signed.into_iter().map(|it| it.1).collect());
+    }
+    if let Some(file) = NoteFile::read(file)? {
+        return Ok(vec![verifier.note(&file.note).map_err(refused_signatures)?.0]);
+    }
+    let bundles = match (exported::read(file)?, Trace::decode(file)) {
+        (Some((_, bundle)), _) => Ok(vec![bundle]),
+        (None, Err(ProofError::UnknownFormat)) => ProofBundle::decode(file).map(|it| vec![it]),
+        (None, trace) => trace.map(|it| vec![it.model, it.record]),
+    };
+    let verify = |bundle| Ok(verifier.bundle(&bundle).map_err(refused_by_chain)?.checkpoint);
+    bundles.map_err(|error| refused(&error))?.into_iter().map(verify).collect()
+}

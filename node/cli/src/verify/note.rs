@@ -1,0 +1,194 @@
+//! Verification of a signed note (`/tlog/checkpoint`) or a tlog-proof, with the cosignatures of witnesses.
+
+use base64ct::{Base64, Encoding};
+use precinto_protocol::{
+    checkpoint::{Checkpoint, KeyKind, Note, VerifierKey},
+    hash::Hash,
+    log::{leaf_hash, verify_inclusion},
+    proof::Verifier,
+    statement::Statement,
+};
+use serde::Serialize;
+use serde_json::json;
+
+use super::{
+    receipts::committed,
+    refused,
+    signers::{self, refused_signatures},
+};
+use crate::{exit::Failure, output};
+
+const PROOF_HEADER: &str = "c2sp.org/tlog-proof@v1\n";
+
+/// A note, perhaps with a statement's inclusion proof. Nothing is verified yet.
+pub(super) struct NoteFile {
+    pub(super) note: Note,
+    included: Option<Included>,
+}
+
+struct Included {
+    statement: Statement,
+    index: u64,
+    path: Vec<Hash>,
+}
+
+#[derive(Serialize)]
+struct Witnessed<'a> {
+    name: &'a str,
+    time_s: u64,
+}
+
+/// Parses the value of `--witness`.
+pub(super) fn witness_key(text: &str) -> Result<VerifierKey, String> {
+    let key = text.parse::<VerifierKey>().map_err(|it| it.to_string())?;
+    match key.kind {
+        KeyKind::Cosigner => Ok(key),
+        KeyKind::Log => Err("expected a cosignature key (type 0x04), not a log's key".into()),
+    }
+}
+
+impl NoteFile {
+    /// Reads a note or a tlog-proof; returns `None` for a file of another kind.
+    pub(super) fn read(file: &[u8]) -> Result<Option<NoteFile>, Failure> {
+        let Ok(text) = std::str::from_utf8(file) else { return Ok(None) };
+        let malformed = |reason: String| {
+            let hint = "save the node's response unchanged, with its final newline";
+            Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
+        };
+        let (included, text) = match text.strip_prefix(PROOF_HEADER) {
+            Some(proof) => proof
+                .split_once("\n\n")
+                .and_then(|(lines, note)| Some((Some(Included::parse(lines)?), note)))
+                .ok_or_else(|| malformed("the tlog-proof is malformed".into()))?,
+            None if text.starts_with("precinto/") => (None, text),
+            None => return Ok(None),
+        };
+        let note = Note::parse(text).map_err(|it| malformed(it.to_string()))?;
+        Ok(Some(NoteFile { note, included }))
+    }
+
+    /// Checks the signatures of the members and of all `witnesses`, and prints what they prove.
+    pub(super) fn verify(
+        &self,
+        verifier: &Verifier,
+        witnesses: &[VerifierKey],
+        json: bool,
+    ) -> Result<(), Failure> {
+        let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
+        let Checkpoint { size, root, .. } = checkpoint;
+        if let Some(Included { statement, index, path }) = &self.included {
+            verify_inclusion(&leaf_hash(&statement.encode()), *index, size, path, &root)
+                .map_err(|error| refused(&error.into()))?;
+        }
+        let witnessed = witnesses.iter().map(|key| self.witnessed(&checkpoint, key));
+        let witnessed = witnessed.collect::<Result<Vec<_>, _>>()?;
+        let own = format!("precinto/{}/", checkpoint.genesis);
+        let names = self.note.signatures.iter().map(|line| line.name.as_str());
+        let unchecked: Vec<_> = names
+            .filter(|name| !name.starts_with(&own) && witnesses.iter().all(|it| it.name != *name))
+            .collect();
+        let (proves, text) = self.included.as_ref().map(|it| committed(&it.statement)).unzip();
+        if json {
+            let mut report = signers::report(verifier, &attested);
+            report["log_size"] = size.into();
+            report["log_root"] = root.to_hex().into();
+            report["witnesses"] = json!(witnessed);
+            report["unchecked_witnesses"] = json!(unchecked);
+            report["proves"] = proves.into_iter().collect();
+            output::json(&report);
+            return Ok(());
+        }
+        signers::print(verifier, &attested);
+        output::line(format_args!("The log had {size} entries, with the root {root}"));
+        text.iter().for_each(|text| output::line(format_args!("{text}")));
+        for Witnessed { name, time_s } in witnessed {
+            output::line(format_args!(
+                "Witness {name} states that this log existed by {} UTC, and extends every log of this channel and \
+                 epoch that the witness cosigned before",
+                output::time(time_s.saturating_mul(1000))
+            ));
+        }
+        for name in unchecked {
+            let name = name.escape_debug();
+            output::line(format_args!(
+                "Not checked: the signature of {name}; specify its key with --witness"
+            ));
+        }
+        output::line(format_args!(
+            "Not proven: the status of any authorization or record; that this is the newest log. Witnesses do not see \
+             or check the entries."
+        ));
+        Ok(())
+    }
+
+    fn witnessed<'k>(
+        &self,
+        checkpoint: &Checkpoint,
+        key: &'k VerifierKey,
+    ) -> Result<Witnessed<'k>, Failure> {
+        let name = &key.name;
+        let time_s = checkpoint.cosigned(key, &self.note).ok_or_else(|| {
+            let reason = match key.line(&self.note) {
+                Some(_) => format!("the cosignature of {name} is invalid"),
+                None => format!("the note has no cosignature by this key of {name}"),
+            };
+            let hint = "check the key, and request a new note from a node that uses this witness";
+            Failure::failed("proof-refused", format!("NOT WITNESSED: {reason}"), hint)
+        })?;
+        Ok(Witnessed { name, time_s })
+    }
+}
+
+impl Included {
+    fn parse(text: &str) -> Option<Included> {
+        let mut lines = text.split('\n');
+        let leaf = Base64::decode_vec(lines.next()?.strip_prefix("extra ")?).ok()?;
+        let index = lines.next()?.strip_prefix("index ")?.parse().ok()?;
+        let hash = |line| Some(Hash(Base64::decode_vec(line).ok()?.try_into().ok()?));
+        let path = lines.map(hash).collect::<Option<_>>()?;
+        Some(Included { statement: Statement::decode(&leaf).ok()?, index, path })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{
+        checkpoint::{NoteSignature, SignedCheckpoint},
+        keys::SigningKey,
+        proof::Trust,
+        registry::{Signer, SignerSet},
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_note_needs_the_members_and_every_named_witness() {
+        let key = |seed| SigningKey::from_seed(&[seed; 32]);
+        let public = |seed| key(seed).public().to_bytes();
+        let signers = vec![Signer { node: 1, member: "uy-dna".into(), key: public(1) }];
+        let signers = SignerSet { version: 1, attest_members: None, signers };
+        let verifier =
+            Verifier::new(Trust { channel: Hash::ZERO, signers, members: None, pin: None });
+        let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 3, root: Hash::ZERO };
+        let line = |seed| {
+            SignedCheckpoint::sign(checkpoint, 1, 9, &key(seed)).note_signature(&public(seed))
+        };
+        let witness =
+            |seed| VerifierKey { name: "w".into(), kind: KeyKind::Cosigner, key: public(seed) };
+        let as_witness =
+            |seed| NoteSignature { name: "w".into(), key_id: witness(2).id(), ..line(seed) };
+        let verify = |signatures, witnesses: &[VerifierKey]| {
+            let text = Note { text: checkpoint.body(), signatures }.to_string();
+            let file = NoteFile::read(text.as_bytes()).unwrap().unwrap();
+            file.verify(&verifier, witnesses, true).map_err(|it| it.to_string())
+        };
+        assert_eq!(verify(vec![line(1), as_witness(2)], &[witness(2)]), Ok(()));
+        for (signatures, witnesses, cause) in [
+            (vec![line(1), as_witness(2)], &[witness(2), witness(3)][..], "no cosignature"),
+            (vec![line(1), as_witness(3)], &[witness(2)], "is invalid"),
+            (vec![as_witness(2)], &[witness(2)], "too few members"),
+        ] {
+            assert!(verify(signatures, witnesses).unwrap_err().contains(cause), "{cause}");
+        }
+    }
+}
