@@ -20,6 +20,7 @@ use precinto_storage::{LedgerView, MAX_READ_ITEMS, StorageError};
 
 use crate::{
     log_path,
+    mutated::mutated,
     provable::{Provable, SignedVersion, Version, signer_set},
     retained::cached,
 };
@@ -118,7 +119,7 @@ impl SignedVersion {
         live: &LedgerView,
     ) -> Result<Vec<u8>, ProveError> {
         let Version { block, trie, .. } = &**self.version;
-        let is_older = block.height < requested.block.height;
+        let is_older = block.height < requested.block.height && !mutated("prove-outdated");
         let changed =
             |key: &StateKey| is_older && trie.prefix_hash(key) != requested.trie.prefix_hash(key);
         if questions.iter().any(|it| matches!(it, Question::Records(prefix) if changed(prefix))) {

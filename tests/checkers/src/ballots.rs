@@ -45,7 +45,9 @@ pub struct Decided {
 struct Motion {
     terms: Propose,
     ballots: BTreeMap<MemberId, bool>,
-    /// Whether the proposal was enacted or withdrawn.
+    /// The quorums of its actions, and of the proposals that it cancels.
+    quorums: Vec<String>,
+    /// Whether the proposal was enacted, withdrawn or cancelled.
     closed: bool,
 }
 
@@ -76,8 +78,13 @@ impl BallotChecker {
         let nodes = &mut self.decided.nodes;
         match method {
             "propose" => {
-                let terms = cbor::decode(args).map_err(malformed)?;
-                let motion = Motion { terms, ballots: BTreeMap::new(), closed: false };
+                let terms: Propose = cbor::decode(args).map_err(malformed)?;
+                let mut quorums: Vec<String> =
+                    terms.actions.iter().flat_map(quorums).map(Into::into).collect();
+                for target in cancelled(&terms.actions) {
+                    quorums.extend_from_slice(&self.motion(target)?.quorums);
+                }
+                let motion = Motion { terms, quorums, ballots: BTreeMap::new(), closed: false };
                 self.motions.insert(self.motions.len() as u64 + 1, motion);
             }
             "vote" => {
@@ -110,7 +117,7 @@ impl BallotChecker {
     /// Applies a proposal that a node enacted at this ledger time and height, and returns its actions.
     ///
     /// # Errors
-    /// The proposal lacks yes ballots, is closed, has expired, or is not due yet.
+    /// The proposal lacks yes ballots, is closed, has expired, is not due yet, or cancels a closed proposal.
     pub fn enacted(
         &mut self,
         id: ProposalId,
@@ -140,11 +147,17 @@ impl BallotChecker {
             _ => true,
         };
         let enough = 2 * yes > members.len() as u64
-            && actions.iter().flat_map(quorums).all(reaches)
+            && self.motions[&id].quorums.iter().all(reaches)
             && actions.iter().all(consents);
         ensure(enough, CHECKER, || {
             format!("proposal {id} is enacted with the ballots {ballots:?} of {members:?}")
         })?;
+        for target in cancelled(&actions) {
+            let was_closed = std::mem::replace(&mut self.motion(target)?.closed, true);
+            ensure(!was_closed, CHECKER, || {
+                format!("proposal {id} cancels the closed proposal {target}")
+            })?;
+        }
         actions.iter().for_each(|action| self.decided.apply(action));
         Ok(actions)
     }
@@ -176,6 +189,15 @@ impl BallotChecker {
     }
 }
 
+/// Returns the proposals that the actions cancel.
+fn cancelled(actions: &[Action]) -> BTreeSet<ProposalId> {
+    let target = |action: &Action| match action {
+        Action::CancelProposal { proposal, .. } => Some(*proposal),
+        _ => None,
+    };
+    actions.iter().filter_map(target).collect()
+}
+
 /// Returns the quorums that an action must reach.
 fn quorums(action: &Action) -> Vec<&str> {
     match action {
@@ -187,6 +209,8 @@ fn quorums(action: &Action) -> Vec<&str> {
         Action::SetPolicy { contract, .. } if contract != CONTRACT => vec!["policies"],
         Action::InstallContract(it) if it.name != CONTRACT => vec!["contracts", "policies"],
         Action::ActivateProtocol(_) => vec!["protocol"],
+        // The quorums that the proposer names do not count.
+        Action::CancelProposal { .. } => Vec::new(),
         _ => QUORUMS.into(),
     }
 }

@@ -50,6 +50,11 @@ impl LedgerChecker {
         self.blocks.last().map(|(_, block)| block)
     }
 
+    /// Returns all blocks, from the genesis on.
+    pub fn blocks(&self) -> impl Iterator<Item = BlockSeen> {
+        self.blocks.iter().map(|(_, block)| *block)
+    }
+
     /// A node starts, or has installed a snapshot, with this block as its newest.
     ///
     /// # Errors

@@ -4,7 +4,7 @@
 //! Whoever runs nodes (the simulator, or a test with real processes) tells each checker what it saw:
 //! a replica's state, a block that was executed, what a client was told. A checker keeps only what
 //! it needs and answers every report with nothing or with a [`Violation`]. No checker looks at a
-//! node by itself, and none shares code with what it checks beyond the formats.
+//! node by itself, and none shares code with what it checks beyond the formats and their verifiers.
 //!
 //! | checker | asks |
 //! |---|---|
@@ -17,6 +17,9 @@
 //! | [`exchange`] | are private records given and taken where that is agreed, and nowhere else |
 //! | [`ballots`] | does the configuration change only by proposals with enough yes ballots |
 //! | [`checkpoint`] | are all signatures of one log, and does no node sign below what it signed |
+//! | [`proofs`] | does a new proof verify from the genesis, and show the node's present state |
+//! | [`receipts`] | do all nodes' receipts for a transaction of any age verify from the genesis |
+//! | [`history`] | does every active node serve every block |
 //!
 //! # Invariants
 //! Same reports, same answers: no clock, no randomness, no I/O. Times are the owner's, in any unit.
@@ -26,10 +29,13 @@ pub mod ballots;
 pub mod checkpoint;
 pub mod client;
 pub mod exchange;
+pub mod history;
 pub mod ledger;
 pub mod linear;
 pub mod model;
+pub mod proofs;
 pub mod raft;
+pub mod receipts;
 pub mod root;
 
 /// Something that may not have happened.

@@ -20,6 +20,7 @@ use precinto_protocol::{
     hash::{Hash, sha256, tagged},
     identity::{KeyId, MemberId, NodeId, Role},
     keys::SigningKey,
+    proof::Trust,
     records::control,
     registry::{ContractEntry, Identity, IdentityStatus, Member, MethodPolicy, Node, NodeRole},
 };
@@ -36,6 +37,7 @@ pub(crate) const END_MS: u64 = START_MS + 365 * 24 * 3_600_000;
 
 /// The contract that clients call.
 pub(crate) const PROBE: &str = "probe";
+pub(crate) const PROBE_ID: u32 = 7;
 
 /// Ids of the contracts of agreements and of control results, as every network has them.
 pub(crate) const AGREEMENTS_ID: u32 = 8;
@@ -86,6 +88,8 @@ pub(crate) fn member_of(node: NodeId, genesis: &Genesis, nodes: &[Node]) -> Memb
 pub(crate) struct Channel {
     /// Its genesis.
     pub genesis: Genesis,
+    /// What a verifier takes from the genesis.
+    pub trust: Trust,
     /// Ledger and epoch.
     pub origin: Origin,
     /// The signed statement with which the epoch began.
@@ -98,7 +102,7 @@ impl Channel {
     pub(crate) fn new(parameters: &Parameters) -> Channel {
         let genesis = genesis(parameters);
         let origin = Origin { channel: genesis.hash(), epoch: 0 };
-        Channel { genesis, origin, recovery: None }
+        Channel { trust: Trust::in_genesis(&genesis), genesis, origin, recovery: None }
     }
 
     /// What execution needs, with every module.
@@ -212,7 +216,9 @@ fn contracts() -> Vec<ContractEntry> {
     );
     let by_nodes =
         |method: &str| MethodPolicy { method: method.into(), policy: "owner.node".into() };
-    governance.policies.extend(["advance", "installed", "seal"].map(by_nodes));
+    governance
+        .policies
+        .extend(["advance", "installed", "seal", governance::START_SIGNING].map(by_nodes));
     governance.policies.sort_by(|a, b| a.method.cmp(&b.method));
     vec![
         contract(AGREEMENTS_ID, agreements::CONTRACT, "owner.admin", &agreements),
@@ -223,7 +229,7 @@ fn contracts() -> Vec<ContractEntry> {
             &["correct", "notarize", "withdraw"],
         ),
         governance,
-        contract(7, PROBE, "owner.officer", &["append", "remove", "set", "set-then-reject"]),
+        contract(PROBE_ID, PROBE, "owner.officer", &["append", "remove", "set", "set-then-reject"]),
     ]
 }
 

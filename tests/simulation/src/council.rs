@@ -7,7 +7,7 @@ use precinto_protocol::{
         Action, Applicant, CONTRACT, Installation, NewNode, Proposal, ProposalStatus, Propose, Vote,
     },
     identity::{MemberId, NodeId},
-    limits::GOVERNED_VERSION,
+    limits::{GOVERNED_VERSION, NEWEST_VERSION},
     registry::{Node, NodeRole},
     transaction::Transaction,
 };
@@ -119,7 +119,7 @@ impl World {
         let (now_ms, random) = (stage.wall_ms(), &mut stage.random);
         let (lifetime_ms, not_before_ms) = match random.below(10) {
             0 => (random.between(200, 800), 0),
-            1 => (LIFETIME_MS, now_ms + random.below(1_500)),
+            1 => (LIFETIME_MS, now_ms + random.below(3_000)),
             _ => (LIFETIME_MS, 0),
         };
         let terms = Propose {
@@ -145,13 +145,24 @@ impl World {
         }
         let before = &self.stage.watch.registry.configuration;
         let after = before.after(&actions, self.stage.wall_ms()).ok()?;
-        (after != *before).then_some(actions)
+        let stays = |node| after.node(node).is_some_and(Node::is_active);
+        let is_safe = before.active_nodes().all(|it| stays(it.id)) || self.keeps_history(stays);
+        let cancels = actions.iter().any(|it| matches!(it, Action::CancelProposal { .. }));
+        (is_safe && (cancels || after != *before)).then_some(actions)
     }
 
     fn action(&mut self) -> Option<Action> {
         let configuration = self.stage.watch.registry.configuration.clone();
-        if configuration.protocol < GOVERNED_VERSION {
-            return Some(Action::ActivateProtocol(GOVERNED_VERSION));
+        let (protocol, now_ms) = (configuration.protocol, self.stage.wall_ms());
+        let random = &mut self.stage.random;
+        if protocol < GOVERNED_VERSION || (protocol < NEWEST_VERSION && random.chance(200)) {
+            return Some(Action::ActivateProtocol(protocol + 1));
+        }
+        // A cancellation usually comes too late, unless its target waits for its time.
+        if let Some(target) = random.pick(&self.stage.watch.registry.pending)
+            && random.chance(if target.terms.not_before_ms > now_ms { 400 } else { 30 })
+        {
+            return Some(Action::CancelProposal { proposal: target.id, quorums: Vec::new() });
         }
         let nodes: Vec<&Node> = configuration.active_nodes().collect();
         let (leader, owner) = (self.leader(), self.any_member());

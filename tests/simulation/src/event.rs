@@ -3,7 +3,8 @@
 use precinto_core::intake::ForwardAnswer;
 use precinto_exchange::Given;
 use precinto_protocol::{
-    checkpoint::SignedCheckpoint, identity::NodeId, transaction::TransactionId,
+    block::ExecutedBlock, checkpoint::SignedCheckpoint, identity::NodeId,
+    transaction::TransactionId,
 };
 
 use crate::{contacts::Contacts, faults::Ending, history::Told};
@@ -27,6 +28,8 @@ pub(crate) enum Event {
     Fault,
     /// A process ends at a moment that is worth it.
     Crash(NodeId),
+    /// A machine loses power between two steps of its backfill.
+    InterruptBackfill(NodeId),
     /// A fault ends.
     Ends(Ending),
     /// The operator looks after lost nodes.
@@ -61,6 +64,8 @@ pub(crate) enum Wake {
     Tell,
     /// A snapshot is built.
     Build,
+    /// The backfill takes a step.
+    Backfill,
     /// It is looked which records of others are lacking.
     Look,
     /// Somebody files a record, or decides about an agreement.
@@ -102,6 +107,17 @@ pub(crate) enum Body {
     },
     /// A chunk; empty if the snapshot is gone.
     Chunk(u64, Vec<u8>),
+    /// 0 if the sender holds the whole history, otherwise the height of its first block.
+    HistoryFrom(u64),
+    /// Requests earlier blocks.
+    AskBlocks {
+        /// The sender's number.
+        request: u64,
+        /// Height of the first block.
+        from: u64,
+    },
+    /// The requested blocks; none if the sender lacks the first.
+    Blocks(u64, Vec<ExecutedBlock>),
     /// Asks for private records; the number is the sender's.
     AskRecords(u64, precinto_exchange::Ask),
     /// What is given of them.

@@ -87,11 +87,11 @@ impl World {
     }
 
     /// A process ends, if it still runs and this is a time of trouble.
-    pub(crate) fn crash(&mut self, node: NodeId) {
+    pub(crate) fn crash(&mut self, node: NodeId, power: bool, name: &'static str) {
         if !self.stage.calm && self.machines[&node].state == State::Up {
             let outage = self.stage.random.around(100 * MS);
-            self.kill(node, false, outage);
-            self.stage.count("fault: crash after entries were replaced");
+            self.kill(node, power, outage);
+            self.stage.count(name);
         }
     }
 

@@ -23,6 +23,7 @@
 //! `precinto-server`, `precinto-network`, tokio.
 #![forbid(unsafe_code)]
 
+mod auditor;
 mod channel;
 mod clients;
 mod contacts;

@@ -1,6 +1,7 @@
 //! The operators of the administrations: they replace nodes that are lost, one at a time, by
-//! governance as `precinto node replace` and `precinto node promote` do.
+//! governance as `precinto node replace` and `precinto node promote` do. They also complete stuck seals.
 
+use precinto_checkers::Verdict;
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, PromoteNode, ReplaceNode, Successor},
@@ -16,9 +17,9 @@ use crate::{
     channel::{END_MS, KeyUse, address, key, storage_id},
     clients::{call, nobody},
     event::{Ask, Event, Request},
+    guard::guarded,
     machine::{Machine, State},
     parameters::MS,
-    stage::Step,
     world::World,
 };
 
@@ -50,7 +51,7 @@ impl Operator {
 
 impl World {
     /// Whether `node` may be lost now: nothing else is, and a majority of voters is left that is on
-    /// its feet or gets up again.
+    /// its feet or gets up again, as is a holder of the history.
     pub(crate) fn may_lose(&self, node: NodeId) -> bool {
         let nodes = self.stage.watch.nodes();
         let listed = nodes.iter().find(|it| it.id == node && it.is_active());
@@ -61,6 +62,14 @@ impl World {
             && self.is_whole()
             && !self.is_deciding()
             && *self.stage.watch.raft.group() == wanted
+            && self.keeps_history(|other| other != node)
+    }
+
+    /// Whether a running node that `stays` holds the whole history, as the pre-flight check of a retirement demands.
+    pub(crate) fn keeps_history(&self, stays: impl Fn(NodeId) -> bool) -> bool {
+        let staying =
+            self.machines.values().filter(|it| stays(it.node) && !self.is_replaced(it.node));
+        staying.filter_map(|it| it.process.as_ref()).any(|it| it.holds_history())
     }
 
     /// Whether no node is lost or being replaced.
@@ -70,16 +79,13 @@ impl World {
     }
 
     /// The operators look after the nodes.
-    ///
-    /// # Errors
-    /// As [`Machine::new`].
-    pub(crate) fn look_after(&mut self) -> Step {
+    pub(crate) fn look_after(&mut self) {
         self.stage.after(LOOK_EVERY, Event::Operator);
         self.operator.looks += 1;
         if self.operator.is_idle() {
             self.look_for_loss();
         }
-        let Some(task) = self.operator.task else { return Ok(()) };
+        let Some(task) = self.operator.task else { return };
         let nodes = self.stage.watch.nodes();
         let find = |id| nodes.iter().find(|node| node.id == id);
         let (member, step) = match (find(task.old), find(task.new)) {
@@ -94,13 +100,24 @@ impl World {
             _ => {
                 self.operator.task = None;
                 self.stage.count("nodes replaced");
-                return Ok(());
+                return;
             }
         };
         if self.operator.looks.is_multiple_of(PATIENCE) {
             self.submit(member, step);
         }
-        Ok(())
+    }
+
+    /// An operator looks at the status of any node, and has the members complete a stuck seal.
+    pub(crate) fn look_after_seal(&mut self) -> Verdict {
+        if !self.operator.looks.is_multiple_of(PATIENCE) {
+            return Ok(());
+        }
+        let Some(node) = self.any_running() else { return Ok(()) };
+        let up: Vec<NodeId> = self.in_state(State::Up).collect();
+        let process = self.machines[&node].process.as_ref().expect("the node is up");
+        let result = guarded(|| process.seal_with_root_keys(&up, &mut self.stage));
+        self.settle(node, result)
     }
 
     /// A lost node is seen at once, a damaged one that still runs after a while.

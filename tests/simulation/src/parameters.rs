@@ -1,7 +1,7 @@
 //! What a seed decides about a world.
 
 use precinto_consensus::{Margin, Timing};
-use precinto_protocol::limits::{GOVERNED_VERSION, PROTOCOL_VERSION};
+use precinto_protocol::limits::{GOVERNED_VERSION, NEWEST_VERSION, PROTOCOL_VERSION};
 
 use crate::random::Random;
 
@@ -197,10 +197,16 @@ impl Parameters {
         let mut parameters =
             Parameters { scenario: Scenario::of(seed), ..Parameters::plain(random) };
         parameters.busy_links = seed > LAST_PLAIN_SEED && seed.is_multiple_of(15);
+        if seed > LAST_PLAIN_SEED {
+            parameters.protocol = NEWEST_VERSION;
+        }
         if parameters.is_governed() {
             let recovers = parameters.scenario == Scenario::Recovery;
-            let activates = !recovers && random.chance(250);
-            parameters.protocol = if activates { PROTOCOL_VERSION } else { GOVERNED_VERSION };
+            parameters.protocol = match random.below(5) {
+                0 if !recovers => PROTOCOL_VERSION,
+                1 => GOVERNED_VERSION,
+                _ => NEWEST_VERSION,
+            };
             parameters.upgrades = random.chance(500);
             parameters.members = random.between(3, 4);
             // Proposals, not clients, should take most of a run's time.

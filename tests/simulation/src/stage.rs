@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 
 use precinto_checkers::Violation;
 use precinto_consensus::StartError;
-use precinto_core::{apply::ApplyError, open::OpenError};
+use precinto_core::{
+    apply::ApplyError, backfill::BackfillError, open::OpenError, prove::ProveError,
+};
 use precinto_exchange::VaultError;
 use precinto_execution::ViewError;
-use precinto_protocol::{cbor::CborError, identity::NodeId};
+use precinto_protocol::{cbor::CborError, identity::NodeId, state::StateKeyError};
 use precinto_storage::StorageError;
 
 use crate::{
@@ -55,6 +57,9 @@ ends_the_process!(
     StorageError,
     ApplyError,
     OpenError,
+    BackfillError,
+    ProveError,
+    StateKeyError,
     StartError,
     ViewError,
     VaultError,

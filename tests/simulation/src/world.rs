@@ -8,6 +8,7 @@ use precinto_protocol::{
 };
 
 use crate::{
+    auditor::{audit, is_history_lost},
     clients::Clients,
     council::{self, Council},
     event::{Event, Life},
@@ -74,6 +75,12 @@ pub fn run(seed: u64, lines: Option<Box<dyn Write>>) -> Report {
     }
 }
 
+/// Returns the running processes of the active nodes.
+fn active<'a>(machines: &'a BTreeMap<NodeId, Machine>, stage: &Stage) -> Vec<&'a Process> {
+    let nodes = stage.watch.nodes().iter().filter(|node| node.is_active());
+    nodes.filter_map(|node| machines.get(&node.id)?.process.as_deref()).collect()
+}
+
 impl World {
     fn new(mut stage: Stage) -> World {
         let ids: Vec<NodeId> = stage.channel.genesis.nodes.iter().map(|node| node.id).collect();
@@ -110,7 +117,8 @@ impl World {
             self.happens(event)?;
             if self.stage.calm && self.stage.now >= look_at {
                 look_at = self.stage.now + LOOK_EVERY;
-                let unsettled = self.unsettled().or_else(|| self.undelivered());
+                let unsettled =
+                    self.unsettled().or_else(|| self.undelivered()).or_else(|| self.unfilled());
                 let Some(unsettled) = unsettled else { return self.finish(seed) };
                 if self.stage.now > healed_at + SETTLES_WITHIN {
                     return Err(Violation::new("liveness", unsettled));
@@ -158,7 +166,11 @@ impl World {
                 Ok(())
             }
             Event::Crash(node) => {
-                self.crash(node);
+                self.crash(node, false, "fault: crash after entries were replaced");
+                Ok(())
+            }
+            Event::InterruptBackfill(node) => {
+                self.crash(node, true, "fault: power failure during a backfill");
                 Ok(())
             }
             Event::Ends(ending) => {
@@ -173,10 +185,10 @@ impl World {
                 Stop::Violation(violation) => violation,
                 stop => Violation::new("recovery", format!("{stop:?}")),
             }),
-            Event::Operator => match self.look_after() {
-                Err(Stop::Violation(violation)) => Err(violation),
-                _ => Ok(()),
-            },
+            Event::Operator => {
+                self.look_after();
+                self.look_after_seal()
+            }
         }
     }
 
@@ -213,7 +225,11 @@ impl World {
     }
 
     /// Deals with what a step of a process came to.
-    fn settle(&mut self, node: NodeId, result: Result<Step, String>) -> Result<(), Violation> {
+    pub(crate) fn settle(
+        &mut self,
+        node: NodeId,
+        result: Result<Step, String>,
+    ) -> Result<(), Violation> {
         let reason = match result {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(Stop::Violation(violation))) => return Err(violation),
@@ -279,9 +295,7 @@ impl World {
         if let Some(waiting) = self.clients.waiting() {
             return Some(waiting);
         }
-        let broken =
-            self.machines.values().any(|it| it.state == State::Lost && !self.is_replaced(it.node));
-        if !self.operator.is_idle() || broken {
+        if !self.is_whole() {
             return Some("a node is not replaced".into());
         }
         if self.is_deciding() {
@@ -298,8 +312,16 @@ impl World {
             if *status.membership != wanted || status.leader.is_none() {
                 return Some(format!("node {id} waits for a leader or a change: {status:?}"));
             }
-            process.unsigned()
+            process.unsigned().unwrap_or_else(|stop| Some(format!("node {id}: {stop:?}")))
         })
+    }
+
+    /// A node that still fetches earlier blocks which the active nodes can supply.
+    fn unfilled(&self) -> Option<String> {
+        let nodes = active(&self.machines, &self.stage);
+        let node = nodes.iter().find(|it| it.is_backfilling())?;
+        let is_lost = matches!(is_history_lost(&nodes, &self.stage), Ok(true));
+        (!is_lost).then(|| format!("the backfill of node {} does not end", node.host.node))
     }
 
     /// A private record that a node is owed and lacks, or has without its owner knowing. What only a node had that
@@ -337,26 +359,14 @@ impl World {
     fn finish(&mut self, seed: u64) -> Result<(), Violation> {
         self.clients.give_up(&mut self.stage);
         let World { machines, stage, .. } = self;
-        let active: Vec<NodeId> = stage
-            .watch
-            .nodes()
-            .iter()
-            .filter(|node| node.is_active())
-            .map(|node| node.id)
-            .collect();
-        stage.watch.ledger.converged(active.iter().copied())?;
-        for id in &active {
-            let machine = &machines[id];
-            let Some(process) = &machine.process else { continue };
-            let compared = stage.watch.compare(*id, &process.view());
-            match compared.and_then(|()| process.check_proof(&stage.channel.genesis)) {
-                Err(Stop::Violation(violation)) => return Err(violation),
-                Err(stop) if !machine.damaged => {
-                    return Err(Violation::new("node", format!("node {id} at the end: {stop:?}")));
-                }
-                _ => {}
-            }
-        }
+        let nodes = active(machines, stage);
+        stage.watch.ledger.converged(nodes.iter().map(|it| it.host.node))?;
+        let compared =
+            nodes.iter().try_for_each(|it| stage.watch.compare(it.host.node, &it.view()));
+        compared.and_then(|()| audit(&nodes, stage)).map_err(|stop| match stop {
+            Stop::Violation(violation) => violation,
+            stop => Violation::new("node", format!("at the end: {stop:?}")),
+        })?;
         let (calls, undecided) = stage.watch.finish(&stage.channel, seed)?;
         stage.counts.insert("calls checked for linearizability", calls as u64);
         stage.counts.insert("keys undecided", undecided as u64);

@@ -84,6 +84,11 @@ fn the_selection_holds_and_faults_happen_in_it() {
         "enacted: parameter set",
         "enacted: contract upgraded",
         "enacted: protocol activated",
+        "enacted: proposal cancelled",
+        "calls of start-signing",
+        "seals completed by root keys",
+        "fault: power failure during a backfill",
+        "proofs refused as outdated",
         "group: voters demoted",
         "group: learners promoted",
         "proposals rejected",
@@ -101,6 +106,14 @@ fn the_selection_holds_and_faults_happen_in_it() {
         let counted = total.get(what).copied().unwrap_or_default();
         assert!(counted >= least, "only {counted} {what}");
     };
+    enough("histories backfilled", SELECTION.end);
+    enough("checked: whole histories", 4 * SELECTION.end);
+    enough("checked: final proofs", 4 * SELECTION.end);
+    enough("checked: proofs of an earlier, equal state", SELECTION.end);
+    enough("checked: receipts of the first signers", SELECTION.end);
+    enough("checked: receipts of later signers", SELECTION.end);
+    let exempt: u64 = total.iter().filter(|it| it.0.starts_with("exempt:")).map(|it| it.1).sum();
+    assert!(exempt <= SELECTION.end / 4, "too many runs are exempt from checks: {total:#?}");
     enough("elections", 2 * SELECTION.end);
     enough("transactions committed", 20 * SELECTION.end);
     enough("calls checked for linearizability", 20 * SELECTION.end);

@@ -37,6 +37,11 @@ fn genesis() -> Genesis {
 /// Returns a checker in which proposal 1 has yes ballots of the members in `yes`.
 fn voted(action: Action, yes: &str) -> BallotChecker {
     let mut checker = BallotChecker::new(&genesis());
+    propose(&mut checker, 1, action, yes);
+    checker
+}
+
+fn propose(checker: &mut BallotChecker, proposal: u64, action: Action, yes: &str) {
     let terms = Propose {
         actions: vec![action],
         reason: "test".into(),
@@ -46,9 +51,10 @@ fn voted(action: Action, yes: &str) -> BallotChecker {
     };
     checker.called("a", "propose", &cbor::encode(&terms)).expect("a proposal");
     for member in yes.split(' ') {
-        checker.called(member, "vote", &ballot(true)).expect("a first ballot");
+        checker
+            .called(member, "vote", &cbor::encode(&Vote { proposal, approve: true }))
+            .expect("a first ballot");
     }
-    checker
 }
 
 fn ballot(approve: bool) -> Vec<u8> {
@@ -84,6 +90,21 @@ fn an_early_late_repeated_or_withdrawn_enactment_is_found() {
     assert!(twice.enacted(1, 51, 2).is_err());
     withdrawn.called("a", "withdraw", &cbor::encode(&1_u64)).expect("an open proposal");
     assert!(withdrawn.enacted(1, 50, 1).is_err());
+}
+
+#[test]
+fn a_cancellation_needs_the_quorum_of_its_target_and_excludes_its_enactment() {
+    let cancelling = |yes| {
+        let mut checker = voted(Action::RetireNode(1), "a b c d e");
+        propose(&mut checker, 2, Action::CancelProposal { proposal: 1, quorums: Vec::new() }, yes);
+        checker
+    };
+    assert!(cancelling("a b c d").enacted(2, 50, 1).is_err());
+    for (first, second) in [(1, 2), (2, 1)] {
+        let mut checker = cancelling("a b c d e");
+        checker.enacted(first, 50, 1).expect("all members approve");
+        assert!(checker.enacted(second, 51, 2).is_err());
+    }
 }
 
 #[test]

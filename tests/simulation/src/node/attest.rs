@@ -1,23 +1,21 @@
 //! Attestation: the newest block boundary is signed, and told to peers once it is safe.
 
-use std::{collections::BTreeSet, mem, sync::Arc};
+use std::{mem, sync::Arc};
 
 use precinto_checkers::Violation;
 use precinto_core::{
     LedgerCell, StatePort,
     attest::{Attestation, Attester, Notice},
     provable::Provable,
-    prove::{ProveError, Question, Sealing},
+    prove::Sealing,
+    root_seal::SealFile,
 };
 use precinto_execution::Registry;
 use precinto_protocol::{
     cbor,
     checkpoint::SignedCheckpoint,
-    genesis::Genesis,
     identity::NodeId,
-    proof::{ProofBundle, Trust},
-    registry::{Node, RegistryKey, Signer},
-    transaction::TransactionId,
+    registry::{FIRST_ROOT_SIGNER, Node},
 };
 use precinto_storage::StorageError;
 
@@ -26,7 +24,8 @@ use crate::{
     channel::{KeyUse, key, member_of},
     contacts::Contacts,
     event::Body,
-    stage::{Stage, Step, Stop},
+    operator::member_number,
+    stage::{Stage, Step},
 };
 
 /// Attestation of a process that starts.
@@ -71,6 +70,8 @@ impl Process {
             self.to_all(&Body::Checkpoint(*newest), stage);
         }
         self.to_all(&Body::Nodes(Contacts::of(&self.nodes)), stage);
+        self.to_all(&Body::HistoryFrom(self.view().history_from()?), stage);
+        self.check_lagging_proof(stage)?;
         self.seal(stage)
     }
 
@@ -80,8 +81,7 @@ impl Process {
         if self.replica.status().leader != Some(node) {
             return Ok(());
         }
-        let sealing = Sealing::of(&self.ledger.view(), &self.provable);
-        let sealing = sealing.map_err(|error| Stop::Ends(error.to_string()))?;
+        let sealing = Sealing::of(&self.ledger.view(), &self.provable)?;
         if let Sealing::Due(seal) | Sealing::Incomplete(seal) = sealing {
             self.call_governance("seal", cbor::encode(&*seal), stage);
             stage.count("seals submitted");
@@ -89,45 +89,56 @@ impl Process {
         Ok(())
     }
 
-    /// What members have not signed yet although they can; `None` if nothing.
-    pub(crate) fn unsigned(&self) -> Option<String> {
-        let state = StatePort(self.ledger.view());
-        let signers = Registry::new(&state).signer_set().expect("the registry has a signer set");
-        let alive = |it: &&Signer| self.nodes.iter().any(|n| n.id == it.node && n.is_active());
-        let can: BTreeSet<_> = signers.signers.iter().filter(alive).map(|it| &it.member).collect();
-        if can.len() < signers.majority() {
-            // Those who could seal other signers have lost their keys.
-            return None;
+    /// Completes a seal for which the nodes that are `up` do not suffice, as `precinto root seal`, `sign` and `submit` do.
+    pub(crate) fn seal_with_root_keys(&self, up: &[NodeId], stage: &mut Stage) -> Step {
+        if !self.is_stuck(|node| up.contains(&node))? {
+            return Ok(());
         }
-        let node = self.host.node;
-        if !matches!(Sealing::of(&state.0, &self.provable), Ok(Sealing::Nothing)) {
-            return Some(format!("node {node} waits for other signers to be sealed"));
+        let Some(mut file) = SealFile::draft(&self.view(), &self.provable)? else { return Ok(()) };
+        let signers = file.signers.clone();
+        for root in signers.signers.iter().filter(|it| it.node >= FIRST_ROOT_SIGNER) {
+            let signed = file.sign(&key(KeyUse::Root, member_number(&root.member)));
+            signed.map_err(|objection| Violation::new("seal", objection.message))?;
+            if file.signed().len() >= signers.majority() {
+                self.call_governance("seal", cbor::encode(&file.seal), stage);
+                break;
+            }
         }
-        let signed = self.provable.proven().map(|proven| proven.version.block.height);
-        (signed != Some(self.height()))
-            .then(|| format!("node {node} has no signed state: {signed:?}"))
+        Ok(())
     }
 
-    /// Proves something of the newest signed state and verifies it, knowing the genesis alone.
-    pub(crate) fn check_proof(&self, genesis: &Genesis) -> Step {
-        let wrong =
-            |what: String| Violation::new("proof", format!("node {}: {what}", self.host.node));
-        let Some(proven) = self.provable.proven() else { return Ok(()) };
-        let view = &proven.version.view;
-        let mut questions = vec![Question::Records(RegistryKey::nodes())];
-        let executed = view.outcomes(proven.version.block.height, 0, 1).unwrap_or_default();
-        // Of the block that a snapshot is of, the outcomes came with it, but not the transactions.
-        let held = matches!(view.block(proven.version.block.height), Ok(Some(_)));
-        let executed = executed.iter().filter(|_| held);
-        questions.extend(executed.map(|it| Question::Transaction(TransactionId(it.id))));
-        let bundle = proven.prove(&questions).map_err(|error| match error {
-            ProveError::Storage(error) => error.into(),
-            error => Stop::from(wrong(error.to_string())),
-        })?;
-        let read =
-            ProofBundle::decode(&bundle.encode()).map_err(|error| wrong(error.to_string()))?;
-        read.verify(&Trust::in_genesis(genesis)).map_err(|error| wrong(error.to_string()))?;
-        Ok(())
+    /// Whether a seal is pending, and too few members have an `available` node among the signers.
+    fn is_stuck(&self, available: impl Fn(NodeId) -> bool) -> Step<bool> {
+        let state = StatePort(self.view());
+        let registry = Registry::new(&state);
+        Ok(registry.next_signer_set()?.is_some()
+            && registry.configuration()?.sealing_members(available).len()
+                < registry.signer_set()?.majority())
+    }
+
+    /// Whether a seal is stuck permanently, because a signer set of protocol version 1 has no root keys.
+    pub(crate) fn is_unsealable(&self) -> Step<bool> {
+        let set = Registry::new(&StatePort(self.view())).signer_set()?;
+        Ok(set.nodes().count() == set.signers.len() && self.is_stuck(|_| true)?)
+    }
+
+    /// What members have not signed yet although they can; `None` if nothing.
+    pub(crate) fn unsigned(&self) -> Step<Option<String>> {
+        let size = self.ledger.get().head().map(|it| it.block.log_size);
+        let awaited = if self.is_unsealable()? {
+            return Ok(None);
+        } else if self.is_awaited()? {
+            "its member to become a signer"
+        } else if !matches!(Sealing::of(&self.view(), &self.provable)?, Sealing::Nothing) {
+            "other signers to be sealed"
+        } else if self.attestation.newest().map(|it| it.checkpoint.size) != size {
+            "its own checkpoint"
+        } else if self.attestation.proven() != self.height() {
+            "members to sign its state"
+        } else {
+            return Ok(None);
+        };
+        Ok(Some(format!("node {} waits for {awaited}", self.host.node)))
     }
 
     fn to_all(&self, body: &Body, stage: &mut Stage) {

@@ -1,10 +1,10 @@
-//! A node's own governance calls: reporting installations, advancing proposals, and completing a recovery.
+//! A node's own governance calls: reporting installations, advancing proposals, becoming a signer, and completing a recovery.
 
 use precinto_core::StatePort;
 use precinto_execution::Registry;
 use precinto_protocol::{
     cbor,
-    governance::{CONTRACT, Installed, ROOT_STATEMENT},
+    governance::{CONTRACT, Installed, ROOT_STATEMENT, START_SIGNING},
 };
 
 use super::Process;
@@ -31,6 +31,10 @@ impl Process {
         {
             self.call_governance(ROOT_STATEMENT, cbor::encode(statement), stage);
         }
+        if self.is_awaited()? {
+            self.call_governance(START_SIGNING, cbor::encode(&()), stage);
+            stage.count("calls of start-signing");
+        }
         for proposal in registry.pending_proposals()? {
             let report = proposal.installs.iter().find(|it| it.node == node);
             let reported = report.map(|it| it.problem.clone());
@@ -48,6 +52,12 @@ impl Process {
             }
         }
         Ok(())
+    }
+
+    /// Whether this node's member stays outside the signer set until it calls `start-signing`.
+    pub(super) fn is_awaited(&self) -> Step<bool> {
+        let awaited = Registry::new(&StatePort(self.view())).awaited_members()?;
+        Ok(self.nodes.iter().any(|it| it.id == self.host.node && awaited.contains(&it.member)))
     }
 
     /// Tries to obtain the module of the upgrade, and returns whether the node has it now.

@@ -8,15 +8,19 @@
 //! | snapshots | [`snapshots`]: built, fetched in chunks, staged, installed |
 //! | clients and peers | [`serve`]: admission, forwarding, reads, status |
 //! | attestation | [`attest`] |
+//! | proofs and receipts | [`prove`] |
+//! | history | [`backfill`] |
 //! | private records | [`exchange`] |
 //! | governance tasks | [`duties`] |
 
 mod agreed;
 mod attest;
+mod backfill;
 mod duties;
 mod exchange;
 mod execute;
 mod office;
+mod prove;
 mod raft;
 mod serve;
 mod snapshots;
@@ -33,6 +37,7 @@ use precinto_core::{
     LedgerCell, LogPort, StatePort,
     apply::Applier,
     attest::Attestation,
+    backfill::Backfill,
     intake::{Intake, Now},
     open::{self, Tools, applied},
     pending::Pending,
@@ -44,6 +49,7 @@ use precinto_protocol::{identity::NodeId, registry::Node};
 use precinto_storage::{ChannelDirectory, LedgerView, RaftLog};
 
 use self::{
+    backfill::Backfilling,
     exchange::Exchange,
     execute::Work,
     serve::{Forward, ReadFor},
@@ -121,6 +127,7 @@ pub(crate) struct Process {
     /// Height when attestation was last seen to.
     attended: u64,
     exchange: Exchange,
+    backfill: Backfilling,
 }
 
 impl Process {
@@ -139,6 +146,7 @@ impl Process {
         let (raft_log, ledger) = host.directory.open(node, &stage.channel.origin.channel)?;
         let tools = host.code.tools();
         let executor = open::open(&ledger, genesis, &tools)?;
+        let backfill = Backfill::new(host.directory.clone(), genesis.clone(), tools.clone());
         let nodes = Registry::new(&StatePort(ledger.view())).nodes()?;
         if nodes.iter().any(|it| it.id == node && !it.is_active()) {
             return Err(Stop::Retired);
@@ -191,6 +199,7 @@ impl Process {
             attestation,
             attended: 0,
             exchange: Exchange::default(),
+            backfill: Backfilling::new(backfill),
             host,
         };
         process.begin(stage);
@@ -217,6 +226,7 @@ impl Process {
             self.wake(duties::LOOK_EVERY, Wake::Duties, stage);
         }
         self.reopen_snapshots(stage);
+        self.start_backfill(stage);
         self.soon_hand_on(stage);
     }
 
@@ -258,6 +268,7 @@ impl Process {
                 return self.tell(stage);
             }
             Wake::Build => return self.build(stage),
+            Wake::Backfill => return self.step_backfill(stage),
             Wake::Look => {
                 self.wake(LOOK_EVERY, Wake::Look, stage);
                 return self.look(stage);
@@ -291,6 +302,13 @@ impl Process {
                 self.serve_chunk((from, request), (index, chunk), stage);
             }
             Body::Chunk(number, bytes) => return self.chunk(number, &bytes, stage),
+            Body::HistoryFrom(height) => {
+                self.backfill.holders.insert(from, height);
+            }
+            Body::AskBlocks { request, from: height } => {
+                return self.serve_blocks((from, request), height, stage);
+            }
+            Body::Blocks(number, blocks) => self.hear_blocks(number, Some(blocks), stage),
             Body::AskRecords(number, ask) => return self.asked((from, number), ask, stage),
             Body::Records(number, given) => return self.hear_records(number, Some(given), stage),
             Body::Checkpoint(signed) => return self.hear_checkpoint(signed, from, stage),

@@ -175,6 +175,7 @@ impl Process {
 
     pub(super) fn give_up(&mut self, number: u64, stage: &mut Stage) -> Step {
         self.forwarded(number, None, stage);
+        self.hear_blocks(number, None, stage);
         self.hear_records(number, None, stage)?;
         self.chunk_is_late(number, stage)
     }

@@ -194,7 +194,10 @@ impl Process {
         let Some(Staged { ledger, executor, .. }) = staged else {
             return Err(Stop::Ends("the replica installs a snapshot that was not staged".into()));
         };
+        let replaced = self.heights()?;
         let ledger = ledger.activate(&self.raft_log, &self.ledger.get())?;
+        stage.watch.held.replaced(self.host.node, replaced);
+        self.start_backfill(stage);
         stage.watch.installed(self.host.node, &ledger)?;
         stage.trace.event(stage.now, self.host.node, "installed", mark.index, &[]);
         stage.count("snapshots installed");

@@ -207,6 +207,7 @@ fn enacted(action: &Action, leader: Option<NodeId>) -> &'static str {
         Action::SetParameter(_) => "enacted: parameter set",
         Action::InstallContract(_) => "enacted: contract upgraded",
         Action::ActivateProtocol(_) => "enacted: protocol activated",
+        Action::CancelProposal { .. } => "enacted: proposal cancelled",
         _ => "enacted: other",
     }
 }

@@ -10,6 +10,7 @@ use precinto_checkers::{
     checkpoint::CheckpointChecker,
     client::{ClientChecker, Execution, Told},
     exchange::ExchangeChecker,
+    history::HistoryChecker,
     ledger::{BlockSeen, LedgerChecker, latest_time},
     model::{Contents, Model},
     raft::{RaftChecker, Restart},
@@ -65,6 +66,8 @@ pub(crate) struct Watch {
     pub checkpoint: CheckpointChecker,
     /// Who was given which private records.
     pub exchange: ExchangeChecker,
+    /// The blocks that nodes held before they installed snapshots.
+    pub held: HistoryChecker,
     /// What the ledger must come to.
     pub model: Model,
     /// What clients did.
@@ -107,6 +110,7 @@ impl Watch {
             client: ClientChecker::new(),
             checkpoint: CheckpointChecker::new(),
             exchange: ExchangeChecker::default(),
+            held: HistoryChecker::default(),
             model: Model::new(genesis),
             history: History::default(),
             registry: Newest {

@@ -1,0 +1,144 @@
+//! The history thread: one step of the backfill at a time, with blocks from peers.
+
+use precinto_checkers::history::Heights;
+use precinto_core::{
+    Whole,
+    backfill::{self, Backfill, Holders},
+    whole_blocks,
+};
+use precinto_protocol::{block::ExecutedBlock, identity::NodeId};
+
+use super::Process;
+use crate::{
+    event::{Body, Event, Wake},
+    parameters::{MS, SECOND},
+    stage::{Stage, Step},
+};
+
+/// Pause after a step that could do nothing.
+const PAUSE: u64 = 200 * MS;
+
+/// Time that a peer has to reply.
+const REPLY_WITHIN: u64 = SECOND;
+
+/// Size of a reply: less than in a node, so that a short history takes several requests.
+const REPLY_BYTES: usize = 16 * 1024;
+
+/// The backfill of one process.
+pub(super) struct Backfilling {
+    steps: Backfill,
+    /// The last report of each peer, until a request to that peer times out.
+    pub holders: Holders,
+    /// The number and the peer of the open request.
+    request: Option<(u64, NodeId)>,
+    /// Whether a step or a reply is due.
+    running: bool,
+}
+
+impl Backfilling {
+    pub(super) fn new(steps: Backfill) -> Backfilling {
+        Backfilling { steps, holders: Holders::new(), request: None, running: false }
+    }
+}
+
+impl Process {
+    /// Starts the backfill, unless it is running.
+    pub(super) fn start_backfill(&mut self, stage: &mut Stage) {
+        if !std::mem::replace(&mut self.backfill.running, true) {
+            self.wake(MS, Wake::Backfill, stage);
+        }
+    }
+
+    /// Takes one step. No peer is Byzantine, so only a disk fault excuses an error.
+    pub(super) fn step_backfill(&mut self, stage: &mut Stage) -> Step {
+        let (node, ledger) = (self.host.node, self.ledger.get());
+        let before = ledger.view().base()?;
+        let pause = match self.backfill.steps.step(&ledger, &self.backfill.holders, &|| true)? {
+            backfill::Step::Complete => {
+                self.backfill.running = false;
+                return Ok(());
+            }
+            backfill::Step::Fetch { peer, from } => {
+                let request = self.number();
+                self.backfill.request = Some((request, peer));
+                stage.send(node, peer, Body::AskBlocks { request, from });
+                self.wake(REPLY_WITHIN, Wake::GiveUp(request), stage);
+                return Ok(());
+            }
+            backfill::Step::Module(_) => {
+                if !self.fetch_module(stage) {
+                    self.backfill.steps.receive(Vec::new());
+                }
+                PAUSE
+            }
+            backfill::Step::Waiting(reason) => {
+                stage.trace.remark(stage.now, || format!("n{node}: the backfill waits: {reason}"));
+                PAUSE
+            }
+            backfill::Step::Worked => {
+                let base = ledger.view().base()?;
+                let replayed = self.backfill.steps.replayed().to_be_bytes();
+                stage.trace.event(stage.now, node, "backfills below", base, &replayed);
+                if base == 0 {
+                    stage.count("histories backfilled");
+                }
+                // The steps that change the ledger in use are rare, and the most delicate.
+                if stage.random.chance(if base < before { 100 } else { 4 }) {
+                    stage.after(0, Event::InterruptBackfill(node));
+                }
+                if stage.calm { 100 } else { stage.random.around(stage.parameters.execute) }
+            }
+        };
+        self.wake(pause, Wake::Backfill, stage);
+        Ok(())
+    }
+
+    pub(super) fn serve_blocks(
+        &self,
+        (to, request): (NodeId, u64),
+        from: u64,
+        stage: &mut Stage,
+    ) -> Step {
+        stage.send(self.host.node, to, Body::Blocks(request, self.blocks(from, REPLY_BYTES)?));
+        Ok(())
+    }
+
+    /// Takes the reply to a request, or `None` after its time limit.
+    pub(super) fn hear_blocks(
+        &mut self,
+        request: u64,
+        blocks: Option<Vec<ExecutedBlock>>,
+        stage: &mut Stage,
+    ) {
+        let Some((_, peer)) = self.backfill.request.take_if(|it| it.0 == request) else { return };
+        if blocks.is_none() {
+            self.backfill.holders.remove(&peer);
+        }
+        self.backfill.steps.receive(blocks.unwrap_or_default());
+        self.wake(0, Wake::Backfill, stage);
+    }
+
+    /// Returns the blocks that a peer or an auditor gets from the height `from` on.
+    pub(crate) fn blocks(&self, from: u64, max_bytes: usize) -> Step<Vec<ExecutedBlock>> {
+        Ok(match whole_blocks(&self.view(), from, max_bytes)? {
+            Whole::Here(range) => range.blocks,
+            Whole::Elsewhere { .. } => Vec::new(),
+        })
+    }
+
+    /// Returns the heights of the blocks in the ledger.
+    pub(crate) fn heights(&self) -> Step<Heights> {
+        Ok(self.view().base()? + 1..=self.height())
+    }
+
+    /// Whether the backfill has not reported a complete history yet.
+    pub(crate) fn is_backfilling(&self) -> bool {
+        self.backfill.running
+    }
+
+    /// Whether `precinto status` would show this node as a holder of the whole history.
+    pub(crate) fn holds_history(&self) -> bool {
+        let is_registered = self.nodes.iter().any(|it| it.id == self.host.node);
+        is_registered && self.view().history_from().is_ok_and(|from| from == 0)
+    }
+}
