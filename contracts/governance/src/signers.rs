@@ -6,7 +6,7 @@ use precinto_contract::{Host, Key, Rejection, Result, author, decode_args, encod
 use precinto_protocol::{
     governance::{Configuration, SignersEvent},
     identity::{MemberId, NodeId},
-    limits::{GOVERNED_VERSION, REPAIRABLE_VERSION},
+    limits::REPAIRABLE_VERSION,
     proof::Seal,
     registry::{RegistryKey, SignerSet},
 };
@@ -82,7 +82,8 @@ pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result
     let sealing = configuration.sealing_members(|_| true).len();
     let left = configuration.sealing_members(|node| node != leaving).len();
     let is_needed = left < sealing && left < signers.majority();
-    if configuration.protocol >= GOVERNED_VERSION && sealing < signers.members() && is_needed {
+    let has_root_keys = signers.nodes().count() < signers.signers.len();
+    if has_root_keys && sealing < signers.members() && is_needed {
         let message = "the previous change of signers is not sealed yet, and its seal needs this node: see `precinto status`";
         return Err(Rejection::new(code::CHANGE_PENDING, message));
     }

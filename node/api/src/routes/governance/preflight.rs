@@ -4,7 +4,6 @@ use axum::{Json, extract::State};
 use precinto_protocol::{
     governance::{Configuration, Objection, Proposal, code},
     identity::NodeId,
-    limits::GOVERNED_VERSION,
     registry::NodeRole,
 };
 use serde::Serialize;
@@ -114,9 +113,11 @@ fn lost_seal(
     } else {
         format!(" (not connected: {})", offline.join(", "))
     };
-    let remedy = match after.protocol {
-        ..GOVERNED_VERSION => "Under protocol version 1, root keys cannot complete the seal",
-        _ => "If you force the change, members must complete the seal with `precinto root seal`",
+    let remedy = match before.signers.nodes().count() == before.signers.signers.len() {
+        true => "The signer set has no root keys yet that could complete the seal",
+        false => {
+            "If you force the change, members must complete the seal with `precinto root seal`"
+        }
     };
     let message = format!(
         "the nodes of only {} of the {needed} required members could seal this change{offline}, so no new proofs could be \

@@ -102,20 +102,24 @@ fn a_node_stays_while_an_earlier_seal_needs_it() {
 
 #[test]
 fn the_default_fuel_suffices_after_two_hundred_replacements() {
-    let mut genesis = genesis(8);
+    let genesis = genesis(8);
+    let mut it = Council::new(MockLedger::new(Built("governance")), &genesis);
     for id in 100..300_u64 {
         let [identity_key, network_key, attestation_key] =
             [1, 2, 3].map(|n| sha256(&[&id.to_be_bytes(), &[n]]).0);
-        genesis.nodes.push(Node {
+        let node = Node {
             id,
             identity_key,
             network_key,
             attestation_key,
             retired_ms: Some(1),
             ..genesis.nodes[0].clone()
-        });
+        };
+        it.ledger
+            .host()
+            .state_set(RegistryKey::node(id).suffix(), &cbor::encode(&node))
+            .expect("small");
     }
-    let mut it = Council::new(MockLedger::new(Built("governance")), &genesis);
     let proposal = it.propose(&[Action::AddMember(applicant(&it.channel, 9))]);
     assert_eq!(it.approve(proposal, &[2, 3, 4, 5, 6]), Open);
     let input = ContractInput {
