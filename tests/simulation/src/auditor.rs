@@ -63,7 +63,7 @@ fn sample(first: u64, stage: &Stage) -> Vec<TransactionId> {
     let executions = stage.watch.model.executions();
     let all: Vec<_> =
         executions.filter(|it| it.1.rejected.is_none() && it.1.height >= first).collect();
-    let at = |step| all.get(all.len().saturating_sub(1) * step / INTERVALS).map(|it| it.0);
+    let at = |step: usize| all.get(all.len().saturating_sub(1) * step / INTERVALS).map(|it| it.0);
     let mut sample: Vec<_> = (0..=INTERVALS).filter_map(at).collect();
     sample.dedup();
     sample
