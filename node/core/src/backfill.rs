@@ -340,6 +340,10 @@ impl Backfill {
                 return Err(BackfillError::OtherHistory(work.suppliers.clone()));
             }
             work.failed.clear();
+            if work.contradictions == 0 && self.setbacks >= DOUBT_AFTER {
+                // A replaced ledger that was in doubt may be the only source after all.
+                (self.work, self.setbacks) = (None, 0);
+            }
             return Ok(Step::Waiting("no reachable node or archive supplies the next block"));
         };
         work.source = source;

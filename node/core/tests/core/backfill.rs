@@ -200,6 +200,20 @@ fn a_replaced_ledger_of_another_history_is_given_up() {
 }
 
 #[test]
+fn a_liar_cannot_make_the_node_give_up_its_own_blocks() {
+    let (tools, blocks) = world();
+    let whole = founder(&blocks[..3], &tools);
+    let liar = founder(&continued(&blocks[..2], 3), &tools);
+    let mut node = Node::new(&tools).execute(&blocks[..2]).install(&whole);
+    assert!(!node.run(&[&liar], 12));
+    assert_eq!(node.errors.len(), 3);
+    // The node turns to a replay from the genesis, for which only the liar has the blocks.
+    node.run(&[&liar], 1);
+    let late = Node::new(&tools).install(&founder(&blocks[..2], &tools)).execute(&blocks[2..3]);
+    node.becomes(&whole, &[&late.ledger]);
+}
+
+#[test]
 fn a_power_failure_at_any_write_loses_no_block() {
     let (tools, blocks) = world();
     let blocks = continued(&blocks[..1], 4);
