@@ -194,6 +194,7 @@ def story(world: World) -> None:
     images = {it.read_bytes() for it in uruguay.path(f"{HOME}/sample/images").iterdir()}
     listed = run("sh", "-c", 'age -d -i "$0" "$1" | tar -t', peru.path(f"{HOME}/backup.key"), backup)
     assert "node/users.json" in listed.split() and "identity.key" not in listed
+    assert "node/data/archive/ledger.current" in listed.split()
 
     # After the backup, a person logs in for the first time, and a record is withdrawn for erasure.
     world.browse("uy")
