@@ -161,13 +161,18 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
         &network,
         &words(&format!("node archive {backup} --identity {identity} --to {}", archive.display())),
     );
-    // The additional channel was idle during the backup, so members have signed its last block.
-    let trio = archive.join("channels").join(CHANNEL);
-    let trio = trio.display();
-    precinto(
-        &network,
-        &words(&format!("audit --from {trio} --genesis {trio}/genesis.cbor --to {trio}/audit")),
-    );
+    for place in [archive.join("channels").join(CHANNEL), archive] {
+        let place = place.display();
+        let text = format!(
+            "--json audit --from {place} --genesis {place}/genesis.cbor --to {place}/audit"
+        );
+        let summary = report(&network.program().command(words(&text)).output().unwrap());
+        // Members may not have signed the newest blocks before the backup.
+        assert!(
+            summary["verdict"] != "differs" && summary["confirmed"].as_u64() > Some(0),
+            "{summary}"
+        );
+    }
     register(&network, "uy-dna", CHANNEL);
     replace(&mut network, "uy-dna", &erased).await;
     // Programs keep their tokens.
