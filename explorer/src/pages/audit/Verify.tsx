@@ -82,7 +82,11 @@ export function Verify(): ReactElement {
           ...fingerprints,
         ]}
       />
-      {trust && !trustFile && <DownloadTrust />}
+      {trust && !trustFile && (
+        <div>
+          <DownloadTrust />
+        </div>
+      )}
       {trustFile && (
         <Button kind="link" onClick={() => setTrustFile(undefined)}>
           {t("usePinned")}
