@@ -89,7 +89,10 @@ class Operators:
         """Counts a change, and checks that a new write is provable from the genesis with the expected signers."""
         self.changes += 1
         self.signer_set += signers
-        self.until("block list --limit 1", lambda it: it["blocks"][0]["signer_set_version"] == self.signer_set)
+        self.until(
+            "block list --limit 1",
+            lambda it: any(block["signer_set_version"] == self.signer_set for block in it["blocks"]),
+        )
         self.settle()
         operator = f"CHANGE{self.changes}"
         self.certify(operator)
