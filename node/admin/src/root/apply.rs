@@ -103,6 +103,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
             ))
         })?;
         Audited::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
+        // Commands find a node that is not in the genesis by this list.
+        replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(&file)?.nodes))?;
     }
     at_survivor(&file, &storage, dir, applied)
 }
