@@ -251,6 +251,10 @@ impl Attestation {
         let origin = self.parts.origin;
         let ours = signed.checkpoint.genesis == origin.channel
             && signed.checkpoint.epoch == u64::from(origin.epoch);
+        if ours && key.is_none() && signed.node == from {
+            // The peer was just retired, or this ledger has not reached its registration yet.
+            return Ok(());
+        }
         let by_other = signed.node != self.parts.node && key.is_some_and(|key| signed.verify(key));
         if !ours || !by_other {
             self.dropped("bad-checkpoint", from);
