@@ -123,8 +123,8 @@ impl World {
     /// A lost node is seen at once, a damaged one that still runs after a while.
     fn look_for_loss(&mut self) {
         let lost = self.in_state(State::Lost).find(|node| !self.is_replaced(*node));
-        let damaged = self.machines.values().find(|it| it.damaged && it.state != State::Retired);
-        let damaged = damaged.map(|machine| machine.node).filter(|node| !self.is_replaced(*node));
+        let damaged = self.machines.values().filter(|it| it.damaged && it.state != State::Retired);
+        let damaged = damaged.map(|machine| machine.node).find(|node| !self.is_replaced(*node));
         let seen = self.stage.random.chance(150);
         if let Some(node) = lost.or(damaged.filter(|_| seen)) {
             self.replace(node);
