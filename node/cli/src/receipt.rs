@@ -7,7 +7,6 @@ use precinto_client::{Client, ClientError, types::Node};
 use precinto_protocol::{
     checkpoint::Checkpoint,
     keys::PublicKey,
-    proof::{Trust, Verifier},
     receipt::{ReceiptError, SealedStatement, TransparentStatement},
     registry::Signer,
     transaction::TransactionId,
@@ -19,6 +18,7 @@ use super::{
     exit::Failure,
     output::{self, Table},
     target::Target,
+    verify::current,
 };
 
 /// How long a node may take to execute and sign what another one has committed already.
@@ -84,8 +84,10 @@ pub async fn collect(
             node.id, node.member
         ));
     }
-    let genesis = client.genesis().await?;
-    if let Err(error) = Verifier::new(Trust::in_genesis(&genesis)).receipts(&whole) {
+    // This warning is optional: a node of an earlier release has no current trust file.
+    if let Ok(verifier) = current::verifier(&client).await
+        && let Err(error) = verifier.receipts(&whole)
+    {
         output::notice(format_args!(
             "`precinto verify` will refuse this file: {error}. Collect the receipts again when `precinto status` \
              shows enough signers and no pending change of signers"

@@ -107,6 +107,11 @@ pub(crate) async fn fetch(client: &Client) -> anyhow::Result<TrustFile> {
     Ok(TrustFile { members: None, pin: None, linked: Vec::new(), ..served })
 }
 
+/// Returns a verifier with the node's current trust file.
+pub(crate) async fn verifier(client: &Client) -> anyhow::Result<Verifier> {
+    trust::parse(&fetch(client).await?)
+}
+
 /// Adds the node's seals and contracts to an existing trust file, none of whose content may change.
 pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile> {
     let (known, served) = (trust::parse(&old)?, trust::parse(&new)?);
