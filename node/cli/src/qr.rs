@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use precinto_protocol::proof::ProofBundle;
-use qrcode::{EcLevel, QrCode, render::svg};
+use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
 
 use super::{exit::Failure, output};
 
@@ -14,7 +14,7 @@ const PREFIX: &str = "PRECINTO:";
 /// Pixels of the image along a side, at least.
 const SIDE: u32 = 600;
 
-/// Largest proof that always fits in a QR code, in bytes.
+/// Largest proof that fits in a QR code, in bytes.
 const MAX_BYTES: usize = 2_858;
 
 /// Writes the whole proof as a QR code if it fits, and otherwise the short proof.
@@ -43,12 +43,20 @@ pub fn write_proof(bundle: ProofBundle, file: &Path) -> anyhow::Result<()> {
 /// If it is too large for one.
 fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     let text = format!("{PREFIX}{}", base45::encode(proof));
-    let code = QrCode::with_error_correction_level(text, EcLevel::L).map_err(|_| {
+    let code = (1..=40).find_map(|version| encode(&text, version).ok()).ok_or_else(|| {
         let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
         Failure::failed("too-large-for-qr", message, "send the proof file instead")
     })?;
     let image = code.render::<svg::Color<'_>>().min_dimensions(SIDE, SIDE).build();
     std::fs::write(file, image).with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Encodes one alphanumeric segment. The library's own segmentation can need more space.
+fn encode(text: &str, version: i16) -> QrResult<QrCode> {
+    let mut bits = Bits::new(Version::Normal(version));
+    bits.push_alphanumeric_data(text.as_bytes())?;
+    bits.push_terminator(EcLevel::L)?;
+    QrCode::with_bits(bits, EcLevel::L)
 }
 
 /// The proof in a scanned text, if `bytes` are one.
@@ -75,8 +83,10 @@ mod tests {
     fn what_fits_is_an_image_and_what_does_not_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("proof.svg");
-        write(&[7; MAX_BYTES], &file).unwrap();
+        // Zeros become runs of digits, which must not be split off as numeric segments.
+        let mixed = [0, 0, 0, 0, 0, 0, 255, 255].into_iter().cycle().take(MAX_BYTES);
+        write(&mixed.collect::<Vec<u8>>(), &file).unwrap();
         assert!(std::fs::read_to_string(&file).unwrap().contains("<svg"));
-        assert!(write(&[7; 3_000], &file).is_err());
+        assert!(write(&[7; MAX_BYTES + 1], &file).is_err());
     }
 }
