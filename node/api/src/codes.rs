@@ -423,7 +423,7 @@ const GOVERNANCE: &[CodeInfo] = &[
     info("too-many-proposals", 409, "Too many proposals", "Withdraw one of your administration's open proposals, or wait until one is decided."),
     info("not-due", 409, "Nothing is due", "No action is needed. Nodes advance proposals automatically, and another node did so first."),
     info("bad-root-signature", 422, "Bad root signature", "Have each required member sign with its current root key. An expired request must be created again."),
-    info("bad-root-statement", 422, "Bad root statement", "Check the statement with `precinto root show`. If it does not fit this ledger, draft and sign a new one."),
+    info("bad-root-statement", 422, "Bad root statement", "Check the statement with `precinto root show`. A statement takes effect only once. If it does not fit this ledger, draft and sign a new one."),
     info("recovery-pending", 503, "Recovery pending", "Try again in a few seconds. If the error persists, start a node at which `precinto root apply` was run."),
 ];
 

@@ -49,6 +49,8 @@ pub struct GovernanceState {
     pub checkpoint: Checkpoint,
     /// Members, nodes, contracts and parameters.
     pub configuration: Configuration,
+    /// The open and accepted proposals.
+    pub pending: Vec<ProposalId>,
     /// Whether the ledger awaits the signatures of a recovery.
     pub recovery_pending: bool,
 }

@@ -240,7 +240,7 @@ fn print(made: &Successor, new: &NewNode, json: bool) {
         format_args!(
             "Created node {node} (the replacement for node {replaces}) in {dir}. Next, the member's admin runs, through \
              any running node (--at, or --url and --token-file):\n\n{replace}\nThen start the node and, where the old \
-             node was a voter, run:\n\n{promote}"
+             node was a voter, run:\n\n{promote}\nIf most voters are lost, pass the request to `precinto root recover` instead."
         ),
     );
     warn(&made.warnings, json);

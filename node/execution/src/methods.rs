@@ -6,8 +6,10 @@ use precinto_protocol::{
     hash::Hash,
     identity::{KeyId, Role},
     limits::CALL_FUEL,
+    log::Frontier,
     outcome::code,
     registry::ContractEntry,
+    state::StateKey,
     transaction::TransactionId,
 };
 use precinto_vm::Failure;
@@ -15,21 +17,17 @@ use precinto_vm::Failure;
 use crate::{
     Fatal,
     runtime::{ContractCall, Runtime},
-    view::StateView,
+    view::{StateView, ViewError},
 };
 
 impl Runtime {
-    /// Returns the methods of an installation that its module does not answer. Each is called once without arguments on top
-    /// of `state`, and its effects are dropped. A method is missing if the module rejects it with `unknown-method`. A trap
+    /// Returns the methods of an installation that its module does not answer. Each is called once without arguments, on
+    /// an empty state. A method is missing if the module rejects it with `unknown-method`. A trap
     /// counts only if every call ends so, because a single method may trap on bad arguments.
     ///
     /// # Errors
-    /// The module is not stored, or the state cannot be read.
-    pub fn missing_methods(
-        &self,
-        installation: &Installation,
-        state: &dyn StateView,
-    ) -> Result<Vec<String>, Fatal> {
+    /// The module is not stored, or fails admission.
+    pub fn missing_methods(&self, installation: &Installation) -> Result<Vec<String>, Fatal> {
         let Installation { name, id, code_hash, policies } = installation.clone();
         let contract = ContractEntry { id, name, version: 1, code_hash, policies };
         let author = Signer {
@@ -57,12 +55,38 @@ impl Runtime {
                 input,
                 fuel: CALL_FUEL,
             };
-            match self.call(call, state)?.output {
+            match self.call(call, &Empty)?.output {
                 Err(failure) if failure.code() == code::UNKNOWN_METHOD => unknown.push(method),
                 Ok(_) | Err(Failure::Rejected { .. }) => answered = true,
                 Err(_) => {}
             }
         }
         Ok(if answered { unknown } else { methods.collect() })
+    }
+}
+
+/// A state without keys, so that all nodes and tools get the same result.
+struct Empty;
+
+impl StateView for Empty {
+    fn get(&self, _: &StateKey) -> Result<Option<Vec<u8>>, ViewError> {
+        Ok(None)
+    }
+
+    fn scan(
+        &self,
+        _: &StateKey,
+        _: Option<&StateKey>,
+        _: usize,
+    ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
+        Ok(Vec::new())
+    }
+
+    fn record_log(&self, _: &StateKey) -> Result<Option<Frontier>, ViewError> {
+        Ok(None)
+    }
+
+    fn record_log_entry(&self, _: &StateKey, _: u64) -> Result<Option<Vec<u8>>, ViewError> {
+        Ok(None)
     }
 }

@@ -114,9 +114,14 @@ impl<'a> Registry<'a> {
 
     /// Returns the open and accepted proposals, oldest first.
     pub fn pending_proposals(&self) -> Result<Vec<Proposal>, ViewError> {
+        self.pending_ids()?.into_iter().filter_map(|id| self.proposal(id).transpose()).collect()
+    }
+
+    /// Returns the numbers of the open and accepted proposals, ascending.
+    pub fn pending_ids(&self) -> Result<Vec<ProposalId>, ViewError> {
         let pending: Option<Vec<(ProposalId, MemberId)>> =
             self.entry(&RegistryKey::pending_proposals())?;
-        pending.into_iter().flatten().filter_map(|(id, _)| self.proposal(id).transpose()).collect()
+        Ok(pending.into_iter().flatten().map(|(id, _)| id).collect())
     }
 
     /// At most `limit` identities whose key ids are greater than `after`, by key id.

@@ -247,11 +247,19 @@ impl Auditor {
         }
         let range = self.source.blocks(own.height)?;
         let Some(ExecutedBlock { block, .. }) = range.blocks.first() else { return Ok(true) };
-        if Block::decode(block).is_ok_and(|block| block.header.content == own.content) {
+        let header = Block::decode(block).ok().map(|block| block.header);
+        if header.is_some_and(|it| it.content == own.content) {
             return Ok(true);
         }
-        let detail = "this block differs from the one audited earlier in this directory: one of the two \
-                      histories is false. Audit a third member's node into a new directory";
+        let detail = if header
+            .is_some_and(|it| it.origin.epoch > self.steps.replay().origin().epoch)
+        {
+            "the source claims a recovery that cut off blocks which were audited earlier in this directory. Audit into a \
+             new directory, which verifies the members' signatures of that recovery"
+        } else {
+            "this block differs from the one audited earlier in this directory: one of the two histories is false. Audit \
+             a third member's node into a new directory"
+        };
         self.find(own.height, "another-history", detail.into(), &Evidence::Block(block))?;
         Ok(false)
     }

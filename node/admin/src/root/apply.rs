@@ -105,6 +105,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
         Audited::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
         // Commands find a node that is not in the genesis by this list.
         replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(&file)?.nodes))?;
+        let record = |_: &[TransactionId]| replace(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
+        return storage.execute(|node| node.apply(&file.signed, record)).map(|()| applied);
     }
     at_survivor(&file, &storage, dir, applied)
 }

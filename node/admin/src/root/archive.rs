@@ -15,6 +15,7 @@ use precinto_server::{
     node::boot::CodeDirectory,
     node_config::{NODE_FILE, NodeConfig},
 };
+use precinto_storage::ChannelDirectory;
 use tempfile::TempDir;
 
 use super::{
@@ -22,6 +23,18 @@ use super::{
     storage::Storage,
 };
 use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
+
+/// Returns a warning if `dir` holds a node that was restored from a backup whose ledger continues beyond `cut`.
+pub fn newer_backup(dir: &Path, cut: &Checkpoint) -> Option<String> {
+    let config = NodeConfig::read(&dir.join(NODE_FILE)).ok()?;
+    let end =
+        ChannelDirectory::new(&config.data).open_archive(&cut.genesis).ok()?.head().ok()??.block;
+    (end.log_size > cut.size).then(|| format!(
+        "the backup of node {} continues beyond the cut, up to block {}. To keep those transactions, start no node, and \
+         draft the recovery from the archive of that backup",
+        config.node, end.height
+    ))
+}
 
 /// An archive whose blocks passed an audit.
 pub(super) struct Audited {

@@ -12,6 +12,7 @@ mod seal;
 mod storage;
 
 pub use apply::{Applied, Outcome, apply};
+pub use archive::newer_backup;
 pub use decision::{Decision, NodeLine};
 pub(crate) use document::replace;
 pub use document::{Document, check_absent, write_new};

@@ -1,15 +1,21 @@
 //! Reads a built contract for a proposal or a root statement.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
 use anyhow::{Context, anyhow};
+use precinto_api::codes::MODULE_REFUSED;
+use precinto_execution::Runtime;
 use precinto_protocol::{
-    governance::Installation,
+    governance::{Installation, Objection},
     hash::sha256,
     limits::MAX_MODULE_BYTES,
     registry::{ContractEntry, MethodPolicy},
 };
-use precinto_server::{files, manifest::Manifest};
+use precinto_server::{
+    files,
+    manifest::Manifest,
+    node::boot::{self, CodeDirectory},
+};
 
 /// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the module. A method that
 /// the contract has in `current` keeps its policy; a new method gets the policy of the manifest.
@@ -39,10 +45,25 @@ pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Install
     Ok((installation, bytes))
 }
 
+/// Runs the nodes' check of a module's methods, so that members sign no statement that the nodes would refuse.
+///
+/// # Errors
+/// If the module lacks a method of its manifest, or fails admission.
+pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Result<()> {
+    let scratch = tempfile::tempdir()?;
+    let code = CodeDirectory(scratch.path().into());
+    fs::write(code.file(&installation.code_hash), module)?;
+    let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), scratch.path())?;
+    let missing = tools.runtime.missing_methods(installation)?;
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let message = format!("the module lacks methods of its manifest: {}", missing.join(", "));
+    Err(Objection { code: MODULE_REFUSED, message }.into())
+}
+
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     #[test]

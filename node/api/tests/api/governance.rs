@@ -67,6 +67,7 @@ impl FakeGovernance {
             time_ms: TIME_MS,
             checkpoint: Checkpoint { genesis: CHANNEL, epoch: 0, size: 400, root: Hash([6; 32]) },
             configuration: Configuration::of_genesis(&genesis),
+            pending: Vec::new(),
             recovery_pending: false,
         };
         FakeGovernance(Mutex::new(ProposalPage { state, proposals: Vec::new(), next: None }))
@@ -202,6 +203,9 @@ async fn an_overtaken_proposal_has_a_warning() {
     let listed = api.get("/v1/proposals").await.json();
     assert_eq!(listed["proposals"][0]["warnings"][0]["code"], "proposal-conflict");
     ballot(&api, json!({ "approve": true })).await.problem(409, "proposal-conflict");
+    api.governance.open(Action::CancelProposal { proposal: 7, quorums: Vec::new() });
+    let late = ballot(&api, json!({ "approve": true })).await.problem(409, "proposal-conflict");
+    assert!(late.contains("proposal 7 is closed"), "{late}");
     api.get("/v1/proposals/2").await.problem(404, "unknown-proposal");
     api.get("/v1/proposals?status=done").await.problem(400, "invalid-parameter");
 }

@@ -145,6 +145,8 @@ fn warnings(warnings: &[ProposalWarning]) {
 
 fn next_step(proposal: &Proposal) {
     let id = proposal.id;
+    let has_failed =
+        proposal.installs.iter().flat_map(|it| &it.nodes).any(|it| it.status == "failed");
     let step = match (proposal.status.as_str(), proposal.waiting.as_deref()) {
         ("open", _) if proposal.modules.is_empty() => {
             format!("To vote: precinto --account admin proposal vote {id} yes|no")
@@ -152,6 +154,9 @@ fn next_step(proposal: &Proposal) {
         ("open", _) => format!(
             "To compare the modules with your own build: precinto contract check {id} --contracts DIR\n\
              To vote: precinto --account admin proposal vote {id} yes|no"
+        ),
+        ("accepted", Some("installs")) if has_failed => format!(
+            "An installation failed. If the module is wrong, cancel the proposal: precinto proposal new --cancel {id}"
         ),
         ("accepted", Some("installs")) => "Waiting for more nodes to install the proposal".into(),
         ("accepted", Some("time")) => "Waiting for the proposal's earliest time".into(),

@@ -166,8 +166,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             let (installation, module) = installation::read(install, &configuration.contracts)?;
             let draft =
                 if let RootCommand::Enable { .. } = command { root::enable } else { root::repair };
-            let statement = draft(configuration, checkpoint, installation)?;
-            client.upload_module(module).await?;
+            let statement = draft(configuration, checkpoint, installation.clone())?;
+            client.upload_module(module.clone()).await?;
+            installation::check_methods(&installation, &module)?;
             write_statement(&statement, to, json)
         }
         RootCommand::ReplaceKey { new_key, to } => {
@@ -196,6 +197,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             };
             let (dir, scratch) = (channel_dir(node_dir, target), to.with_file_name("."));
             let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch)?;
+            for dir in successor.iter().filter_map(|request| request.parent()) {
+                warn_of_newer_backup(dir, &statement);
+            }
             if let Some(audit) = audit {
                 output::notice(format_args!(
                     "Audited the archive: it ends with block {} of {} UTC, and a majority of the members signed it up to block \
@@ -230,7 +234,11 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
         RootCommand::Submit { file } => submit(&file, target, json).await,
         RootCommand::Apply { file, node_dir, archive } => {
             let archive = archive.map(|dir| channel_dir(dir, target));
-            let applied = root::apply(&file, &channel_dir(node_dir, target), archive.as_deref())?;
+            let dir = channel_dir(node_dir, target);
+            if let Document::Statement(statement) = Document::read(&file)? {
+                warn_of_newer_backup(&dir, &statement);
+            }
+            let applied = root::apply(&file, &dir, archive.as_deref())?;
             print::applied(&applied, json);
             if applied.outcome != Outcome::BeyondCut {
                 return Ok(());
@@ -258,6 +266,12 @@ fn channel_dir(node_dir: PathBuf, target: &TargetArgs) -> PathBuf {
         node_dir
     } else {
         node_dir.join(below)
+    }
+}
+
+fn warn_of_newer_backup(node_dir: &Path, file: &StatementFile) {
+    if let Some(warning) = root::newer_backup(node_dir, &file.signed.statement.checkpoint) {
+        output::notice(format_args!("warning: {warning}"));
     }
 }
 

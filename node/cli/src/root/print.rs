@@ -58,7 +58,11 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     for (member, id) in &decision.root_keys {
         line(&format!("New root key of {member} (confirm it with that member): {id}"));
     }
-    if is_recovery {
+    if is_recovery && decision.kept.is_empty() {
+        line(
+            "No node survives: all transactions after the cut are lost, and their number is unknown",
+        );
+    } else if is_recovery {
         transactions("Transactions cut off at the drafting node", &decision.cut_off);
     }
     if let Some(version) = decision.activates {

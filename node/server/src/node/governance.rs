@@ -119,8 +119,7 @@ impl Governance {
                 return Err(NodeError { hint: Some(hint), ..missing });
             };
             self.store(module).await?;
-            let checked =
-                self.modules.check_methods(installation.clone(), StatePort(self.ledger.view()));
+            let checked = self.modules.check_methods(installation.clone());
             checked.await.map_err(|it| NodeError::new(codes::MODULE_REFUSED, it.to_string()))?;
         }
         if now.protocol >= action.protocol() {
@@ -195,6 +194,7 @@ fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<Governan
         time_ms: head.time_ms,
         checkpoint: Checkpoint { genesis, epoch, size: head.log_size, root: head.log_root },
         configuration: registry.configuration()?,
+        pending: registry.pending_ids()?,
         recovery_pending: registry.recovery()?.is_some(),
     })
 }

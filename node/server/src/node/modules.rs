@@ -7,7 +7,6 @@ use std::{
 };
 
 use minicbor::bytes::ByteVec;
-use precinto_core::StatePort;
 use precinto_execution::{CodeSource, Runtime};
 use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{
@@ -33,7 +32,7 @@ pub(super) enum ModuleError {
     #[error("the module fails admission: {0}")]
     Inadmissible(String),
     /// The module does not answer these methods of its manifest.
-    #[error("the module lacks methods of its manifest: {}", .0.join(", "))]
+    #[error("the module lacks {} of the methods of its manifest, such as {}", .0.len(), .0[0])]
     Incomplete(Vec<String>),
     /// No connected peer has it.
     #[error("no connected node has the module")]
@@ -89,10 +88,9 @@ impl Modules {
     pub(super) async fn check_methods(
         &self,
         installation: Installation,
-        state: StatePort,
     ) -> Result<(), ModuleError> {
         let runtime = self.runtime.clone();
-        match owner::blocking(move || runtime.missing_methods(&installation, &state)).await {
+        match owner::blocking(move || runtime.missing_methods(&installation)).await {
             Ok(missing) if missing.is_empty() => Ok(()),
             Ok(missing) => Err(ModuleError::Incomplete(missing)),
             Err(error) => Err(ModuleError::Inadmissible(error.to_string())),

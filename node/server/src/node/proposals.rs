@@ -134,8 +134,7 @@ impl Installer {
         for action in &proposal.terms.actions {
             if let Action::InstallContract(it) = action {
                 self.modules.install(it.code_hash).await.map_err(problem)?;
-                let state = StatePort(self.ledger.view());
-                self.modules.check_methods(it.clone(), state).await.map_err(problem)?;
+                self.modules.check_methods(it.clone()).await.map_err(problem)?;
             }
         }
         Ok(())

@@ -45,17 +45,14 @@ async fn a_wrong_module_is_not_installed_and_its_proposal_is_cancelled(network: 
         shell.until(UY, &show, |it| it["installs"]["nodes"][0]["status"] != "pending").await;
     let problem = shown["installs"]["nodes"][0]["problem"].to_string();
     assert!(
-        shown["status"] == "accepted" && problem.contains("lacks methods of its manifest: advance"),
+        shown["status"] == "accepted" && problem.contains("its manifest, such as advance"),
         "{shown}"
     );
     enact(network, propose(network, &format!("--cancel {proposal}")), &[UY, PE]).await;
     assert_eq!(shell.json(UY, &show)["status"], "withdrawn");
 
-    shell.ok(UY, "--account admin root repair --install wrong/governance.wasm --to wrong.root");
-    for member in [UY, BR] {
-        sign(network, "wrong.root", member, "");
-    }
-    shell.refused(UY, "--account admin root submit wrong.root", "module-refused");
+    let repair = "--account admin root repair --install wrong/governance.wasm --to wrong.root";
+    shell.refused(UY, repair, "module-refused");
 }
 
 /// Node 1 orders alone, while two of the three signers lose their disks.
@@ -103,6 +100,8 @@ async fn a_stuck_seal_is_completed_with_a_root_key(network: &mut Network) {
 async fn all_nodes_are_lost(network: &mut Network) {
     shell(network).ok(UY, &format!("node backup {UY}/nodes/1 --ledger --to last.backup"));
     shell(network).ok(UY, &certify("LOST"));
+    shell(network).ok(UY, &format!("node backup {UY}/nodes/1 --ledger --to later.backup"));
+    shell(network).ok(UY, "node restore later.backup --to later --node 8");
     let [uy, pe] = [(UY, 1, 6), (PE, 4, 7)].map(|(member, old, new)| {
         network.kill(old);
         let request = prepare(network, member, old, new);
@@ -118,6 +117,11 @@ async fn all_nodes_are_lost(network: &mut Network) {
     sign(network, "all.root", UY, "--against archive");
     shell(network).refused(UY, &format!("{apply} --archive archive"), "too few members signed");
     sign(network, "all.root", PE, "--against archive");
+    shell(network).refused(
+        UY,
+        "root apply all.root later",
+        "backup of node 8 continues beyond the cut",
+    );
     shell(network).refused(UY, &apply, "pass --archive");
     shell(network).refused(
         UY,

@@ -57,6 +57,10 @@ pub(super) fn warnings(
     if !proposal.is_pending() {
         return Vec::new();
     }
+    if let Some(id) = proposal.terms.cancels().iter().find(|id| !state.pending.contains(id)) {
+        let message = format!("proposal {id} is closed, so it can no longer be cancelled");
+        return vec![Objection { code: code::PROPOSAL_CONFLICT, message }];
+    }
     let before = &state.configuration;
     match proposal.effect(before, state.time_ms) {
         Ok(after) => {
