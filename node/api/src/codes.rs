@@ -227,7 +227,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(CHANNEL_CLOSED, 503, "Channel closed", "Run `precinto channel list` to see the cause, fix the cause, then restart the node."),
     info(METHOD_NOT_ALLOWED, 405, "Method not allowed", "See the Allow header and /v1/openapi.json."),
     info(UNKNOWN_BLOCK, 404, "Unknown block", "Heights start at 1 and end at the height in /v1/status; a node that joined by snapshot lacks older blocks until it has fetched them."),
-    info(NOT_ATTESTED, 503, "Not attested yet", "Try again, or use `wait=attested`. Members sign within moments while more than half of them are connected. If the error persists, `precinto status` shows who does not sign."),
+    info(NOT_ATTESTED, 503, "Not attested yet", "Try again. A proof needs the signatures of more than half of the members, which can be more than `wait=attested` waits for. `precinto status` shows who does not sign, and whether a seal is stuck."),
     info(HISTORY_NOT_HELD, 404, "History not held", "This node started from a snapshot and has not fetched the earlier history yet. Retry later, or query another node that has it: see `precinto status`."),
     info(PROOF_TOO_LARGE, 422, "Proof too large", "Request a smaller proof: one authorization instead of an operator, or fewer fields."),
     info(UNKNOWN_MODULE, 404, "Unknown module", "/v1/contracts lists the code hashes of the active contracts; older modules may be at another member's node."),

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use precinto_api::codes::NOT_ATTESTED;
 use precinto_client::{Client, ClientError, types::Node};
 use precinto_protocol::{
     checkpoint::Checkpoint,
@@ -66,8 +67,18 @@ pub async fn collect(
             "the node that collected the receipts is faulty: try another node",
         )
     };
-    let whole =
-        SealedStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
+    // A node of an earlier release has no current trust file.
+    let verifier = current::verifier(&client).await.ok();
+    let deadline = Instant::now() + SIGNED_WITHIN;
+    let (whole, refusal) = loop {
+        let whole =
+            SealedStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
+        let refusal = verifier.as_ref().and_then(|it| it.receipts(&whole).err());
+        if refusal.is_none() || Instant::now() >= deadline {
+            break (whole, refusal);
+        }
+        sleep(PAUSE).await;
+    };
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
     let (signed, unknown) =
         check(&whole.transparent, &signers).map_err(|it| bad(it.to_string()))?;
@@ -84,14 +95,15 @@ pub async fn collect(
             node.id, node.member
         ));
     }
-    // This warning is optional: a node of an earlier release has no current trust file.
-    if let Ok(verifier) = current::verifier(&client).await
-        && let Err(error) = verifier.receipts(&whole)
-    {
-        output::notice(format_args!(
-            "`precinto verify` will refuse this file: {error}. Collect the receipts again when `precinto status` \
-             shows enough signers and no pending change of signers"
-        ));
+    if let Some(error) = refusal {
+        let hint =
+            "try again; `precinto status` shows who does not sign, and whether a seal is stuck";
+        return Err(Failure::retry(
+            NOT_ATTESTED,
+            format!("no receipts were written: {error}"),
+            hint,
+        )
+        .into());
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
     let cannot = || format!("cannot write {}", file.display());

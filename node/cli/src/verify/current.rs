@@ -1,6 +1,9 @@
 //! `precinto trust`: the current trust file.
 
-use std::path::{Path, PathBuf};
+use std::{
+    mem,
+    path::{Path, PathBuf},
+};
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
@@ -9,7 +12,7 @@ use precinto_client::Client;
 use precinto_protocol::{
     checkpoint::Checkpoint,
     log::verify_consistency,
-    proof::{Pin, ProofBundle, ProofError, Verifier, trace::Trace},
+    proof::{DatedSeal, Pin, ProofBundle, ProofError, Verifier, trace::Trace},
     receipt::SealedStatement,
 };
 use serde_json::json;
@@ -65,6 +68,9 @@ impl TrustArgs {
         let since = since_ms.map_or("the genesis".into(), |it| output::time(it) + " UTC");
         let required =
             trusted.members.map(|it| format!(" (includes the requirement of {it} members)"));
+        let pin = verifier.trust.pin.map_or("none".into(), |it| {
+            format!("{} leaves; older checkpoints linked to it: {}", it.size, trusted.linked.len())
+        });
         output::result(
             json,
             &json!({
@@ -75,6 +81,7 @@ impl TrustArgs {
                 "trust file   {name}\n\
                  channel      {channel}\n\
                  signer set   {version}, with {} members, since {since}\n\
+                 pin          {pin}\n\
                  fingerprint  {fingerprint}{}\n\
                  Compare the fingerprint with another member's before you rely on this file.",
                 newest.members(),
@@ -123,6 +130,8 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
         "is for another channel, or has other first signers"
     } else if !served.seals.starts_with(&known.seals) || !known.trust.pin.is_none_or(has_set) {
         "has a signer set that the node does not know"
+    } else if known.trust.pin.is_some_and(|pin| is_cut_off(&pin, &served)) {
+        "pins a part of the log that the members abandoned in a recovery"
     } else if old.contracts.iter().any(|(name, id)| new.contracts.get(name) != Some(id)) {
         "has a contract that the node does not list with the same id"
     } else {
@@ -131,6 +140,15 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
     let hint = "check --channel, or try another member's node; after a recovery, write a new file and compare its fingerprint";
     Err(Failure::failed("trust-conflict", format!("the existing trust file {problem}"), hint)
         .into())
+}
+
+/// Whether a recovery cut the log below the pin. The head of its seal is the first block after the cut.
+fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
+    let mut epoch = 0;
+    served.seals.iter().any(|DatedSeal { seal, .. }| {
+        let is_recovery = mem::replace(&mut epoch, seal.head.block.epoch) < epoch;
+        is_recovery && seal.next.version > pin.version && seal.head.size <= pin.size
+    })
 }
 
 /// Adds the checkpoints of an older file to `linked`, each after verifying a consistency proof to the pin.

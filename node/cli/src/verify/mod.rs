@@ -201,6 +201,7 @@ impl Verify {
         let proven = verifier.bundle(bundle).map_err(refused_by_chain)?;
         let replaced = Replaced::of(&verifier, &proven.signers);
         let removals = Removals::proven(bundle, &proven.signers);
+        signers::warn_of_departures(&verifier, bundle, &proven.signers);
         let subject = self.subject(target, proven.checkpoint.genesis)?;
         let subject = subject.as_ref();
         let as_of = self.as_of(bundle.head.block.time_ms)?;

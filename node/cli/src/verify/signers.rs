@@ -1,7 +1,7 @@
 //! Reports and refusals that concern the chain of signer sets.
 
 use precinto_protocol::{
-    proof::{Attested, ChainError, ProofError, Verifier},
+    proof::{Attested, ChainError, ProofBundle, ProofError, Verifier},
     registry::SignerSet,
 };
 use serde::Serialize;
@@ -98,4 +98,22 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
         "if the signers have changed, {CURRENT_HINT}; otherwise request the file again when more members are connected"
     );
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
+}
+
+/// Warns of each issuer or party of an older proof that is no longer among the trust file's newest signers.
+pub(super) fn warn_of_departures(verifier: &Verifier, bundle: &ProofBundle, then: &SignerSet) {
+    for member in bundle.named_members() {
+        let signs = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
+        let later = verifier
+            .seals
+            .iter()
+            .rev()
+            .take_while(|it| it.seal.next.version > then.version && !signs(&it.seal.next));
+        if let Some(first) = later.last().filter(|_| signs(then)) {
+            output::notice(format_args!(
+                "warning: {member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
+                output::time(first.time_ms)
+            ));
+        }
+    }
 }

@@ -131,6 +131,9 @@ async fn remove_peru(network: &mut Network) {
     let shell = shell(network);
     let certified = shell
         .json(PE, "aeo certify aeo ANDES PE-1 --types AEOS --roles importer --from 2026-01-01");
+    let terms =
+        format!("--party {UY} --party {PE} --types AEOS --roles importer --from 2026-01-01");
+    shell.ok(PE, &format!("--account supervisor aeo mra propose late {terms}"));
     let proposal = propose(network, &format!("--remove-member {PE}"));
     let admin = format!("--admin-key {PE}/members/{PE}/admin.key");
     shell.refused(UY, &format!("proposal vote {proposal} no {admin}"), "not-entitled");
@@ -142,6 +145,7 @@ async fn remove_peru(network: &mut Network) {
     shell.refused(UY, &again, "identity-revoked");
     let agreement = shell.json(UY, "agreement show pool");
     assert_eq!(agreement["parties"][0]["left_ms"], removed["closed_ms"].as_u64().unwrap());
+    shell.refused(UY, "--account supervisor aeo mra accept late", "have left the network");
     prove_perus_authorization(network, &certified, &removed["closed_ms"]).await;
     network.kill(3);
 }

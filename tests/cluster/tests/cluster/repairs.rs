@@ -81,7 +81,8 @@ async fn a_stuck_seal_is_completed_with_a_root_key(network: &mut Network) {
         ),
         (1.0, 1.0)
     );
-    shell.ok(UY, &certify("FROZEN"));
+    let frozen = shell.json(UY, &certify("FROZEN"));
+    shell.refused(UY, &format!("tx receipt {}", frozen["id"].as_str().unwrap()), "not-attested");
     shell.refused(UY, "aeo show aeo FROZEN --proof FROZEN.precinto", "not-attested");
     shell.refused(UY, &format!("{second} --force"), "not sealed yet");
 
@@ -99,7 +100,8 @@ async fn a_stuck_seal_is_completed_with_a_root_key(network: &mut Network) {
 
 async fn all_nodes_are_lost(network: &mut Network) {
     shell(network).ok(UY, &format!("node backup {UY}/nodes/1 --ledger --to last.backup"));
-    shell(network).ok(UY, &certify("LOST"));
+    shell(network).certify_and_prove("LOST").await;
+    shell(network).ok(UY, "verify LOST.precinto --remember pinned.json");
     shell(network).ok(UY, &format!("node backup {UY}/nodes/1 --ledger --to later.backup"));
     shell(network).ok(UY, "node restore later.backup --to later --node 8");
     let [uy, pe] = [(UY, 1, 6), (PE, 4, 7)].map(|(member, old, new)| {
@@ -137,6 +139,7 @@ async fn all_nodes_are_lost(network: &mut Network) {
     let shell = shell(network);
     shell.until(UY, "aeo show aeo THAWED --proof THAWED.precinto", |_| true).await;
     assert_eq!(shell.json(UY, &verify("THAWED"))["epoch"], 1);
+    shell.refused(UY, "trust --to pinned.json", "abandoned in a recovery");
     assert_eq!(shell.run(UY, "aeo show aeo LOST --check").status.code(), Some(5));
     shell.until(UY, "status", |it| it["history_from"] == json!({ "6": 0, "7": 0 })).await;
 }

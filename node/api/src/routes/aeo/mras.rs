@@ -9,10 +9,11 @@ use axum::{
 };
 use precinto_protocol::{
     aeo::{
-        AcceptMra, LeaveMra, Mra, MraTerms, PairActivation, ProposeMra,
+        self, AcceptMra, LeaveMra, Mra, MraTerms, PairActivation, ProposeMra,
         mra::{Departure, MAX_MRA_ID_BYTES},
         query::{MraPage, MraQuery, MrasQuery},
     },
+    cbor,
     governance::FormerMember,
     identity::Role,
 };
@@ -170,6 +171,17 @@ pub(crate) async fn accept(
 ) -> Answer {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let id = id(&mra).map_err(Wrong::parameter)?;
+    let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
+    if let Some(found) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
+        // The acceptance could have no other effect than to change the results for past days.
+        let members = node.members().await?;
+        if members.iter().filter(|it| found.terms.parties.contains(&it.id)).count() < 2 {
+            return Err(ApiError::parameter(
+                "id",
+                "the other parties of this arrangement have left the network",
+            ));
+        }
+    }
     run(&*node, supervisor, &wait, call("accept-mra", &AcceptMra { id })).await
 }
 
