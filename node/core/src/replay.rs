@@ -166,6 +166,16 @@ impl Replay {
             return Ok(first);
         }
         let wanted = Membership::wanted(&Registry::new(&view).nodes()?);
+        // The leader's usual order comes first: from seven changes on, the search below cannot try every combination.
+        let mut usual = self.executor.clone();
+        while let Some(change) = { usual.membership().steps_to(&wanted).next() }
+            && usual.change_members(change, &view)?
+        {
+            let done = run(usual.clone())?;
+            if expected == Some(done.1.state_root) {
+                return Ok(done);
+            }
+        }
         let mut tried = vec![self.executor.membership().clone()];
         let mut open = VecDeque::from([self.executor.clone()]);
         while let Some(before) = open.pop_front() {

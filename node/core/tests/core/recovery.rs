@@ -5,7 +5,7 @@ use std::sync::Arc;
 use precinto_core::{
     StatePort,
     audit::Audit,
-    open::Tools,
+    open::{Tools, open},
     recovery::{RecoveryError, StatementFile, Survivor},
     replay::Replay,
 };
@@ -14,13 +14,13 @@ use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace},
     cbor,
     genesis::Genesis,
-    governance::{CONTRACT, ROOT_STATEMENT, code},
+    governance::{CONTRACT, NewNode, ROOT_STATEMENT, ReplaceNode, Successor, code},
     hash::Hash,
     identity::{KeyId, Role},
     limits::GOVERNED_VERSION,
-    membership::Membership,
+    membership::{Membership, MembershipChange},
     outcome::Outcome,
-    registry::{Member, Node},
+    registry::{Member, NO_END_MS, Node, NodeRole},
     statement::{Call, Statement},
     transaction::{Transaction, TransactionId},
 };
@@ -256,4 +256,51 @@ fn a_root_key_does_not_sign_an_altered_seal() {
         assert_eq!(altered.sign(&key(ROOTS[0])).unwrap_err().code, code::BAD_ROOT_STATEMENT);
         assert!(altered.signed.signatures.is_empty());
     }
+}
+
+fn successor(id: u8) -> NewNode {
+    let keys = [100, 120, 140].map(|first| key(first + id));
+    let [identity_key, network_key, attestation_key] =
+        keys.each_ref().map(|it| it.public().to_bytes());
+    let (addresses, storage_id) = (vec![format!("node{id}:7700")], [id; 16]);
+    let successor = Successor {
+        id: id.into(),
+        replaces: 0,
+        identity_key,
+        network_key,
+        attestation_key,
+        addresses,
+        storage_id,
+    };
+    let message = successor.possession(&genesis().hash());
+    let [identity_possession, network_possession, attestation_possession] =
+        keys.map(|it| it.sign(message.as_bytes()));
+    let request = ReplaceNode {
+        successor,
+        identity_possession,
+        network_possession,
+        attestation_possession,
+        valid_until_ms: NO_END_MS,
+    };
+    NewNode { member: "pe".into(), role: NodeRole::Voter, request }
+}
+
+#[test]
+fn a_replay_finds_eight_promotions_between_two_blocks() {
+    let tools = tools();
+    let node = Storage::new(&tools, 1, &[1]);
+    let survivors = Membership { voters: [1].into(), learners: [].into() };
+    let mut file = node.survivor().draft(survivors, (4..12).map(successor).collect()).unwrap();
+    for seed in ROOTS {
+        file.sign(&key(seed)).unwrap();
+    }
+    node.apply(&file).unwrap();
+    let (mut live, state) =
+        (open(&node.ledger, &node.genesis, &tools).unwrap(), StatePort(node.ledger.view()));
+    for id in 4..12 {
+        assert!(live.change_members(MembershipChange::Promote(id), &state).unwrap());
+    }
+    let block = PreparedBlock::new(node.append(&write(2)), &tools.keys);
+    let root = live.execute(&block, &state).unwrap().state_root;
+    assert_eq!(node.replay().execute(&block, Some(root)).unwrap().effects.state_root, root);
 }
