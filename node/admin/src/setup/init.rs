@@ -192,7 +192,7 @@ pub(super) mod tests {
             .replace("127.0.0.1:7703\"", "c.example:443\"\nlisten = \"127.0.0.3:7703\"");
         let genesis = init_text(root.path(), &text).unwrap();
         assert_eq!(genesis.nodes[0].addresses, ["localhost:7701"]);
-        assert_eq!(genesis.version, 2);
+        assert_eq!(genesis.version, 3);
         for (node, listen) in [(1, "127.0.0.1:7701"), (2, "0.0.0.0:7702"), (3, "127.0.0.3:7703")] {
             let file = node_dir(&root.path().join("network"), node).join(NODE_FILE);
             let config = precinto_server::node_config::NodeConfig::read(&file).unwrap();
@@ -201,10 +201,12 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn a_network_file_can_ask_for_version_1() {
-        let root = tempfile::tempdir().unwrap();
-        let text = small_network() + "protocol-version = 1\n";
-        assert_eq!(init_text(root.path(), &text).unwrap().version, 1);
+    fn a_network_file_can_ask_for_an_earlier_version() {
+        for version in [1, 2] {
+            let root = tempfile::tempdir().unwrap();
+            let text = format!("{}protocol-version = {version}\n", small_network());
+            assert_eq!(init_text(root.path(), &text).unwrap().version, version);
+        }
     }
 
     /// The manifests of all contracts, with stand-ins for their modules.

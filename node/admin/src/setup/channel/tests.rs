@@ -45,7 +45,7 @@ fn a_draft_goes_round_until_every_member_has_the_same_channel() {
     assert_eq!(Draft::read(&file).unwrap().join(&uruguay, &again(), &file).unwrap(), open);
     for dir in [&uruguay, &brazil] {
         let files = ChannelFiles::read(&dir.join("channels/drugs")).unwrap();
-        assert_eq!((files.genesis.hash(), files.genesis.version), (channel, 2));
+        assert_eq!((files.genesis.hash(), files.genesis.version), (channel, 3));
         let key = keyfile::read(&files.config.keys.join("lookup.key")).unwrap();
         assert_eq!(fingerprint(&key), expected);
         assert!(!fs::read(&file).unwrap().windows(32).any(|it| it == key.as_slice()));
