@@ -16,6 +16,7 @@ from operators import GENESIS, Operators
 FOUNDERS = ["uy", "br", "pe", "cl", "py"]
 QR_BYTES = 2858
 ROWS_PER_FILE = 10_000
+HEADINGS = "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n"
 
 
 def record(it: Operators, name: str) -> str:
@@ -56,8 +57,8 @@ def age(it: Operators) -> None:
 def load(it: Operators, transactions: int) -> None:
     for first in range(0, transactions, ROWS_PER_FILE):
         numbers = range(first, min(first + ROWS_PER_FILE, transactions))
-        rows = "".join(f"aeo,BULK{n},B-{n},AEOS,importer,2026-01-01\n" for n in numbers)
-        (it.directory / "bulk.csv").write_text("scheme,identifier,number,types,roles,valid_from\n" + rows)
+        rows = "".join(f"aeo,BULK{n},B-{n},AEOS,importer,2026-01-01,,yes,no\n" for n in numbers)
+        (it.directory / "bulk.csv").write_text(HEADINGS + rows)
         it.do("aeo import bulk.csv")
 
 
