@@ -6,7 +6,6 @@ import csv
 import os
 import subprocess
 import sys
-from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -14,8 +13,8 @@ import pytest
 from network import ROOT, Network, eventually
 from precinto.records.__main__ import main
 from precinto.records.progress import shown
+from precinto.records.provenance import _is_signed
 from precinto.records.types import Outcome
-from precinto.verify.bundle import claimed_time
 from test_records import RICE, cells_of
 
 ROWS = 2_000
@@ -104,13 +103,14 @@ def test_proofs_are_never_older_than_their_table(
     assert "[not-attested]" in capsys.readouterr().err
     assert not table.exists()
 
-    def time_of(bundle: bytes) -> datetime:
-        """The members come back only once the export has been given a proof that is too old."""
+    def is_signed(*args):
+        """The members come back only once the export has been refused a proof."""
+        signed = _is_signed(*args)
         if 3 not in network.processes:
             network.start(3, 4)
-        return claimed_time(bundle)
+        return signed
 
-    monkeypatch.setattr("precinto.records.provenance.claimed_time", time_of)
+    monkeypatch.setattr("precinto.records.provenance._is_signed", is_signed)
     assert main(export) == 0
     assert main(["verify", str(table), "--genesis", str(network.directory / "genesis.cbor")]) == 0
 

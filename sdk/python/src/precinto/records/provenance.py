@@ -52,12 +52,22 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
 
     """
     until = time.monotonic() + SIGNED_WITHIN
-    while claimed_time(next(records.prove_all([named]))) < recorded:
+    while not _is_signed(records, named, recorded):
         if time.monotonic() >= until:
             detail = "too few members have signed a state that includes the newest of these records"
             hint = "Export again when the nodes of more than half of the members are up to date."
             raise PrecintoError("not-attested", detail, hint, retry=Retry.LATER)
         time.sleep(PAUSE)
+
+
+def _is_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> bool:
+    """A node refuses an outdated proof; a node of an earlier release returns it."""
+    try:
+        return claimed_time(next(records.prove_all([named]))) >= recorded
+    except PrecintoError as error:
+        if error.code != "not-attested":
+            raise
+        return False
 
 
 def fetch_manifest(
