@@ -87,6 +87,23 @@ def enable(network: Network, contracts: Path) -> None:
     await_signers(network, 2)
 
 
+def enable_channel(network: Network) -> None:
+    """The channel of two needs its own statement. Until then, none of its nodes can be replaced."""
+    for node in ("1", "2"):
+        network.wait(node, "/channels/two/readyz")
+    network.do("node prepare network/nodes/9 --from network/nodes/2 --node 9")
+    request = "--request network/nodes/9/replace-node.cbor --admin-key network/members/br-rfb/admin.key"
+    refused(network, f"{UY} node replace {request}", "--channel two root enable")
+    refused(network, f"--at pe-sunat node replace {request}", "through a node of that channel")
+    (difference,) = network.do(f"{UY} status")["channel_differences"]
+    drafting, signing, submitting = (it.removeprefix("precinto ").split("#")[0] for it in difference["commands"])
+    network.do(f"{ADMIN} {drafting.replace('GOVERNANCE', 'contracts/governance')}")
+    for member in MEMBERS[:2]:
+        network.do(signing.replace("ROOT_KEY", f"network/members/{member}/root.key"))
+    if left := network.do(f"{ADMIN} {submitting}")["channel_differences"]:
+        raise RuntimeError(f"channel two still differs: {left}")
+
+
 def replace_keys(network: Network) -> None:
     """Replaces the root key, the admin key and the node of Chile, all of which the founder may still hold."""
     old, member = "network/members/cl-sna", f"{GENESIS} --member cl-sna"
@@ -143,6 +160,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
     with unpacked(given.kit, given.binary) as network, network.running():
         enable(network, given.contracts)
+        enable_channel(network)
         replace_keys(network)
         install_models(network)
         audit(network, "out/audit")

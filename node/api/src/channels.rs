@@ -3,7 +3,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, PoisonError, RwLock},
+    sync::{Arc, PoisonError, RwLock, Weak},
 };
 
 use axum::{Router, extract::Request};
@@ -11,10 +11,39 @@ use precinto_protocol::hash::Hash;
 use tokio::sync::watch;
 use tower::ServiceExt;
 
-use crate::{codes, error::ApiError};
+use crate::{codes, error::ApiError, state::Shared};
 
 /// The channels of a node besides `main` by name: the genesis hash of each, or why it cannot be served.
 pub type FurtherChannels = BTreeMap<String, Result<Hash, String>>;
+
+/// Lets the APIs of a node's channels read each other, without keeping a closed channel alive. `main` is the first.
+#[derive(Clone, Default)]
+pub struct Siblings(Arc<RwLock<Vec<Weak<Shared>>>>);
+
+impl Siblings {
+    pub(crate) fn add(&self, channel: &Arc<Shared>) {
+        let mut all = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|it| it.strong_count() > 0);
+        all.push(Arc::downgrade(channel));
+    }
+
+    pub(crate) fn main(&self) -> Option<Arc<Shared>> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).first()?.upgrade()
+    }
+
+    fn find(&self, genesis: &Hash) -> Option<Arc<Shared>> {
+        let all = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        all.iter().rev().filter_map(Weak::upgrade).find(|it| it.node.channel() == *genesis)
+    }
+}
+
+impl Shared {
+    /// Returns the node's additional channels by name; `None` for one that does not run.
+    pub(crate) fn additional_channels(&self) -> Vec<(String, Option<Arc<Shared>>)> {
+        let channels = self.channels.borrow().clone().into_iter();
+        channels.map(|(name, it)| (name, it.ok().and_then(|it| self.siblings.find(&it)))).collect()
+    }
+}
 
 /// The interfaces of a node's channels.
 pub struct Channels {

@@ -73,7 +73,7 @@ pub use analytics::{
     AnalyticsPort, ResultsPage, ResultsQuery, ScoreReason, ScoreRequest, Scored, Scores,
     TrainingResult,
 };
-pub use channels::{Channels, FurtherChannels};
+pub use channels::{Channels, FurtherChannels, Siblings};
 pub use governance::{
     AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
 };
@@ -93,6 +93,7 @@ pub use records::{
     Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, TableObstacle,
     TableReceivers, Told, UnerasedRecord, Unfiled,
 };
+pub use routes::no_fault_tolerance;
 pub use routes::{openapi, read_time, router};
 pub use search::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, NameMatches,

@@ -10,7 +10,7 @@ use crate::{
     accounts::Accounts,
     analytics::AnalyticsPort,
     audit::Trail,
-    channels::FurtherChannels,
+    channels::{FurtherChannels, Siblings},
     governance::GovernancePort,
     library::LibraryPort,
     limits::{MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
@@ -51,6 +51,8 @@ pub struct ApiConfig {
     pub trail: Trail,
     /// The node's other channels.
     pub channels: watch::Receiver<FurtherChannels>,
+    /// The APIs of all channels of the node.
+    pub siblings: Siblings,
     /// The reverse proxy whose `X-Forwarded-For` is believed.
     pub trusted_proxy: Option<IpAddr>,
     /// What `/metrics` shows.
@@ -81,6 +83,7 @@ pub(crate) struct Shared {
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
     pub(crate) channels: watch::Receiver<FurtherChannels>,
+    pub(crate) siblings: Siblings,
     pub(crate) trusted_proxy: Option<IpAddr>,
     pub(crate) registry: Registry,
     pub(crate) metrics: HttpMetrics,
@@ -94,7 +97,7 @@ pub(crate) struct Shared {
 
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
-        AppState(Arc::new(Shared {
+        let shared = Arc::new(Shared {
             node: config.node,
             tlog: config.tlog,
             records: config.records,
@@ -108,6 +111,7 @@ impl AppState {
             trail: config.trail,
             files_read: FilesRead::default(),
             channels: config.channels,
+            siblings: config.siblings,
             trusted_proxy: config.trusted_proxy,
             registry: config.registry,
             metrics: config.metrics,
@@ -117,7 +121,9 @@ impl AppState {
             strangers: Arc::new(Semaphore::new(MAX_STRANGERS)),
             event_streams: Arc::new(Semaphore::new(MAX_EVENT_STREAMS)),
             previews: Arc::new(Semaphore::new(MAX_PREVIEWS)),
-        }))
+        });
+        shared.siblings.add(&shared);
+        AppState(shared)
     }
 }
 

@@ -1,5 +1,7 @@
 //! `precinto channel`: the channels of a node besides `main`.
 
+pub(crate) mod reach;
+
 use std::path::PathBuf;
 
 use clap::Subcommand;
@@ -110,6 +112,11 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
 }
 
 fn warn(draft: &Draft) {
+    if let Some(risk) = precinto_api::no_fault_tolerance(draft.voters()) {
+        output::notice(format_args!(
+            "warning: {risk}. `channel draft --nodes` sets each member's voters"
+        ));
+    }
     for warning in draft.warnings() {
         output::notice(format_args!("warning: inherited from channel main: {warning}"));
     }

@@ -1,6 +1,7 @@
 //! `precinto identity`: the keys of a member.
 
 mod revoke;
+mod rotate;
 
 use std::path::PathBuf;
 
@@ -12,7 +13,7 @@ use precinto_client::{
 use precinto_protocol::{
     aeo::DAY_MS,
     cbor,
-    governance::{self, Enrol, IdentitiesQuery, IdentityPage, Rotate},
+    governance::{self, Enrol, IdentitiesQuery, IdentityPage},
     identity::{KeyId, Role},
     keys::SigningKey,
     registry::{Identity, IdentityStatus, NO_END_MS},
@@ -21,6 +22,7 @@ use precinto_server::keyfile;
 use serde::Serialize;
 
 use super::{
+    channel::reach,
     exit::Failure,
     named::Named,
     network::print_as_of,
@@ -53,7 +55,7 @@ pub enum IdentityCommand {
         #[arg(long)]
         member: Option<String>,
     },
-    /// Enrol a new key that may sign for your member
+    /// Enrol a new key that may sign for your member in one channel
     Enrol {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -71,7 +73,8 @@ pub enum IdentityCommand {
         /// Key file
         key: PathBuf,
     },
-    /// Replace a key with a new key that has the same roles; both keys are valid during an overlap period
+    /// Replace a key with a new key that has the same roles, in all channels of the node that accept the old key; both
+    /// keys are valid during an overlap period
     Rotate {
         /// Id of the old key, or at least its first 8 characters
         old: String,
@@ -116,8 +119,11 @@ pub struct NewKey {
     /// Generate the new key and write it to this file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
     new_key: Option<PathBuf>,
+    /// Use this existing key file, such as a key that another channel already has
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["new_key", "public_key", "proof"])]
+    key: Option<PathBuf>,
     /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
-    #[arg(long, value_name = "HEX", required_unless_present = "new_key", requires = "proof")]
+    #[arg(long, value_name = "HEX", required_unless_present_any = ["new_key", "key"], requires = "proof")]
     public_key: Option<String>,
     /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128 hexadecimal
     /// characters
@@ -181,38 +187,33 @@ async fn change(
     let status = client.status().await?;
     let (now_ms, own) = (status.as_of.time_ms, status.member.clone());
     let until_ms = |days: u32| now_ms + u64::from(days) * DAY_MS;
-    let (method, args, admin) = match command {
+    match command {
         IdentityCommand::Enrol { key, mut roles, admin } => {
             roles.sort_unstable();
             roles.dedup();
             let (valid_from_ms, valid_until_ms) = (now_ms, until_ms(admin.valid_days));
-            let Proven { public_key, possession } = key.proven(&status)?;
+            let Proven { public_key, possession } = key.source()?.proven(&status);
+            let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
             let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
-            ("enrol", cbor::encode(&enrol), admin)
+            let (key, method) = (admin.key(target, &own)?, (governance::CONTRACT, "enrol"));
+            report(&statement::submit(client, key, method, cbor::encode(&enrol)).await?, json)?;
+            reach::name_others(target, &format!("identity enrol --key FILE{options}")).await
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
-            let old = find(client, &own, &old).await?;
-            let Proven { public_key, possession } = key.proven(&status)?;
-            let rotate = Rotate {
-                old: KeyId::of(&old.public_key),
-                public_key,
-                possession,
-                old_until_ms: until_ms(overlap_days).min(old.valid_until_ms),
-                valid_until_ms: until_ms(admin.valid_days),
-            };
-            ("rotate", cbor::encode(&rotate), admin)
+            let old = KeyId::of(&find(client, &own, &old).await?.public_key);
+            let (valid_days, admin) = (admin.valid_days, admin.key(target, &own)?);
+            let rotation =
+                rotate::Rotation { old, new: key.source()?, overlap_days, valid_days, admin };
+            rotation.run(target, &own, json).await
         }
         IdentityCommand::Revoke { key, reason, admin } => {
             let admin = admin.key(target, &own)?;
-            return revoke::revoke(target, &own, (&key, reason), &admin, json).await;
+            revoke::revoke(target, &own, (&key, reason), &admin, json).await
         }
         IdentityCommand::List { .. }
         | IdentityCommand::Show { .. }
-        | IdentityCommand::Prove { .. } => return Ok(()),
-    };
-    let key = admin.key(target, &own)?;
-    let answer = statement::submit(client, key, (governance::CONTRACT, method), args).await?;
-    report(&answer, json)
+        | IdentityCommand::Prove { .. } => Ok(()),
+    }
 }
 
 fn report(answer: &TransactionAnswer, json: bool) -> anyhow::Result<()> {
@@ -227,6 +228,7 @@ fn report(answer: &TransactionAnswer, json: bool) -> anyhow::Result<()> {
 }
 
 /// A public key, and the signature by which its holder shows that she holds it.
+#[derive(Clone, Copy)]
 struct Proven {
     public_key: [u8; 32],
     possession: [u8; 64],
@@ -241,18 +243,34 @@ impl Proven {
     }
 }
 
+/// A new key: one that can prove its possession in any channel, or one with a proof for the target channel.
+enum Source {
+    File(Box<SigningKey>),
+    Elsewhere(Proven),
+}
+
+impl Source {
+    fn proven(&self, status: &NodeStatus) -> Proven {
+        match self {
+            Source::File(key) => Proven::of(key, status),
+            Source::Elsewhere(proven) => *proven,
+        }
+    }
+}
+
 impl NewKey {
     /// The key; made now, into its file, if that was asked for.
-    fn proven(&self, status: &NodeStatus) -> anyhow::Result<Proven> {
+    fn source(&self) -> anyhow::Result<Source> {
         if let Some(file) = &self.new_key {
-            let key = SigningKey::from_seed(&keyfile::random());
-            keyfile::create(file, &key.seed())?;
-            return Ok(Proven::of(&key, status));
+            keyfile::create(file, &keyfile::random())?;
         }
-        Ok(Proven {
+        if let Some(file) = self.new_key.as_ref().or(self.key.as_ref()) {
+            return Ok(Source::File(Box::new(keyfile::read_signing_key(file)?)));
+        }
+        Ok(Source::Elsewhere(Proven {
             public_key: bytes(self.public_key.as_deref(), "public key")?,
             possession: bytes(self.proof.as_deref(), "proof")?,
-        })
+        }))
     }
 }
 
@@ -296,7 +314,7 @@ async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Resul
 }
 
 /// All keys of a member, by id.
-async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
+pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
         let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE };

@@ -6,12 +6,15 @@ use clap::{Subcommand, builder::PossibleValuesParser};
 use precinto_admin::setup::{founding::Joining, init, request::Asking};
 use precinto_client::{
     Client,
-    types::{AsOf, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal},
+    types::{
+        AsOf, ChannelDifference, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal,
+    },
 };
 use serde::Serialize;
 use serde_json::json;
 
 use super::{
+    channel::reach,
     devnet,
     embedded::{self, Sources},
     founding,
@@ -252,6 +255,7 @@ struct Overview {
     checkpoints: CheckpointsAnswer,
     /// The height from which each node holds blocks; 0 means the whole history.
     history_from: BTreeMap<u64, u64>,
+    channel_differences: Vec<ChannelDifference>,
 }
 
 /// Shows all nodes.
@@ -263,8 +267,15 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
     let mut history_from = client.history_holders().await?;
     history_from
         .retain(|id, _| nodes.nodes.iter().any(|it| it.id == *id && it.retired_ms.is_none()));
+    let channel_differences = reach::differences(&client, &state.status.member).await?;
     if json {
-        output::json(&Overview { node: state, nodes, checkpoints, history_from });
+        output::json(&Overview {
+            node: state,
+            nodes,
+            checkpoints,
+            history_from,
+            channel_differences,
+        });
         return Ok(());
     }
     let mut table = Table::new([
@@ -311,6 +322,7 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
             "HISTORY INCOMPLETE: no node is known to hold all blocks; start such a node, or supply an archive"
         ));
     }
+    reach::print(&channel_differences);
     print_as_of(&node.as_of);
     Ok(())
 }

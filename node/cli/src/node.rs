@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     backup::{self, ArchiveArgs, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
+    channel::reach,
     network, output, proposal, statement,
     target::{Target, TargetArgs},
 };
@@ -72,7 +73,8 @@ pub enum NodeCommand {
         /// Key file of the member's admin
         #[arg(long)]
         admin_key: PathBuf,
-        /// Replace the node although new proofs would stop until a seal is completed, or no other node holds the whole history
+        /// Replace the node although new proofs would stop until a seal is completed, no other node holds the whole history,
+        /// or an additional channel would stop permanently
         #[arg(long)]
         force: bool,
     },
@@ -122,7 +124,7 @@ pub async fn run(
                     "Rotated the vault key. Create a new backup: earlier backups still open with the old key"
                 ),
             );
-            Ok(())
+            reach::name_others(&Target::from_args(target)?, "node rotate-key").await
         }
         NodeCommand::Backup(args) => backup::backup(&args, json),
         NodeCommand::Archive(args) => backup::archive(&args, json),
@@ -147,7 +149,8 @@ pub async fn run(
                     address.join(", ")
                 ),
             );
-            Ok(())
+            let command = format!("node move {node} --address HOST:PORT --admin-key FILE");
+            reach::name_others(&Target::from_args(target)?, &command).await
         }
         NodeCommand::Promote { node, admin_key } => {
             let client = Target::from_args(target)?.client()?;
@@ -178,13 +181,13 @@ async fn replace(
     })?;
     // Repeated after an interruption, all that is left to do is the list.
     let (new, old) = (args.successor.id, args.successor.replaces);
+    let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let before = nodes(client).await?;
     if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
         check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
-        preflight(client, old, force).await?;
+        preflight(client, dir, old, force).await?;
         govern(client, "replace-node", bytes, admin_key).await?;
     }
-    let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let (after, epoch) = (nodes(client).await?, client.status().await?.epoch);
     write_contacts(dir, &after, epoch)?;
     let place = dir.display();
@@ -211,8 +214,8 @@ async fn replace(
 }
 
 /// Refuses the replacement of a node if the target node warns of it. With `force`, prints the warnings instead.
-async fn preflight(client: &Client, old: NodeId, force: bool) -> anyhow::Result<()> {
-    let warnings = match client.preview_replacement(old).await {
+async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
+    let mut warnings = match client.preview_replacement(old).await {
         // The contract refuses the call itself.
         Err(error) if error.code() == Some("unknown-node") => return Ok(()),
         Err(ClientError::Problem(problem)) if problem.status == 404 => {
@@ -223,9 +226,11 @@ async fn preflight(client: &Client, old: NodeId, force: bool) -> anyhow::Result<
         }
         other => other?,
     };
+    warnings.extend(reach::unchecked(client, dir, old).await?);
     if !force {
-        return proposal::refuse_warnings(&warnings);
+        proposal::refuse_warnings(&warnings)?;
     }
+    warnings.extend(client.replacement_cautions(old).await?);
     for warning in warnings {
         output::notice(format_args!("warning: {}", output::plain(&warning.message)));
     }

@@ -60,6 +60,8 @@ pub const RECOVERY_FILE: &str = "recovery.cbor";
 
 /// File in a node's data directory with the channel's configuration, which the running node keeps current.
 pub const CONFIGURATION_FILE: &str = "configuration.cbor";
+/// File beside it with the admin identities of the node's member, revoked ones included.
+pub const ADMINS_FILE: &str = "admins.cbor";
 
 /// The channel that every network has. It lies in the node's directory itself.
 pub const MAIN_CHANNEL: &str = "main";

@@ -18,8 +18,8 @@ use crate::{
     client::{Client, answer},
     error::ClientError,
     types::{
-        GovernanceAnswer, ProposalAnswer, ProposalPreview, ProposalWarning, ProposalsAnswer,
-        RootAnswer, text::as_text,
+        ChannelDifference, GovernanceAnswer, ProposalAnswer, ProposalPreview, ProposalWarning,
+        ProposalsAnswer, RootAnswer, text::as_text,
     },
 };
 
@@ -51,6 +51,23 @@ struct EncodedSeal {
 #[derive(Deserialize)]
 struct ReplacementAnswer {
     warnings: Vec<ProposalWarning>,
+}
+
+/// A node of an earlier release reports none.
+#[derive(Deserialize)]
+struct Cautions {
+    #[serde(default)]
+    cautions: Vec<ProposalWarning>,
+}
+
+#[derive(Deserialize)]
+struct ProposalCautions {
+    proposal: Cautions,
+}
+
+#[derive(Deserialize)]
+struct Differences {
+    differences: Vec<ChannelDifference>,
 }
 
 #[derive(Deserialize)]
@@ -213,6 +230,54 @@ impl Client {
         let read: ReplacementAnswer =
             self.get(&["v1", "nodes", &node.to_string(), "replacement"], &()).await?;
         Ok(read.warnings)
+    }
+
+    /// Returns the consequences of a pending proposal that do not block it, such as `no-fault-tolerance`.
+    ///
+    /// # Errors
+    /// `unknown-proposal`.
+    pub async fn proposal_cautions(&self, id: u64) -> Result<Vec<ProposalWarning>, ClientError> {
+        let read: ProposalCautions = self.get(&["v1", "proposals", &id.to_string()], &()).await?;
+        Ok(read.proposal.cautions)
+    }
+
+    /// Returns the cautions that a proposal with these terms would have.
+    ///
+    /// # Errors
+    /// As [`Client::preview_proposal`].
+    pub async fn preview_cautions(
+        &self,
+        terms: &Propose,
+    ) -> Result<Vec<ProposalWarning>, ClientError> {
+        let read: Cautions =
+            self.post(&["v1", "proposals", "preview"], None, &proposal_form(terms, false)).await?;
+        Ok(read.cautions)
+    }
+
+    /// Returns the cautions about the replacement of `node`.
+    ///
+    /// # Errors
+    /// `unknown-node`.
+    pub async fn replacement_cautions(
+        &self,
+        node: u64,
+    ) -> Result<Vec<ProposalWarning>, ClientError> {
+        let read: Cautions =
+            self.get(&["v1", "nodes", &node.to_string(), "replacement"], &()).await?;
+        Ok(read.cautions)
+    }
+
+    /// Returns the changes of a member's keys that `main` has and the node's additional channels lack.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn channel_differences(
+        &self,
+        member: &str,
+    ) -> Result<Vec<ChannelDifference>, ClientError> {
+        let read: Differences =
+            self.get(&["v1", "channels", "differences"], &[("member", member)]).await?;
+        Ok(read.differences)
     }
 
     /// Returns the height from which each node holds blocks, where that is known; 0 means the whole history.

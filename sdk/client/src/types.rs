@@ -38,7 +38,7 @@ pub use agreements::{
 pub use analytics::{
     ResultsAnswer, ResultsQuery, Score, ScoreOptions, ScoreReason, ScoresAnswer, TrainingResult,
 };
-pub use channels::{Channel, ChannelsAnswer};
+pub use channels::{Channel, ChannelDifference, ChannelsAnswer};
 pub use documents::{
     CarnetMovement, DetailedDocument, DocumentAnswer, DocumentFilter, DocumentsAnswer, Goods,
     IssueRequest, MovementRequest, NewHolder, PlacedGoods, Title, TransferRequest,

@@ -85,16 +85,18 @@ mod tests {
     use precinto_protocol::{governance::RootChange, hash::Hash, keys::SigningKey};
 
     use super::*;
-    use crate::root::call;
+    use crate::root::{NextKey, call};
 
     #[test]
     fn a_root_call_is_read_back_and_overwrites_nothing() {
         let dir = tempfile::tempdir().unwrap();
         let [key, file, other] = ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
         let root = SigningKey::from_seed(&[1; 32]);
-        let make =
-            |key: &Path, to: &Path| call(Hash::ZERO, "uy", RootChange::RotateRoot, &root, key, to);
-        let made = make(&key, &file).unwrap();
+        let make = |key: &Path, to: &Path| {
+            let next = NextKey { new_key: Some(key.into()), key: None };
+            call(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)
+        };
+        let made = make(&key, &file).unwrap().remove(0);
         assert!(matches!(Document::read(&file).unwrap(), Document::Call(it) if it == made));
         assert!(read_statement(&file).is_err());
 

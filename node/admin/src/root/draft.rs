@@ -1,7 +1,6 @@
 //! Drafting and signing.
 
 use std::{
-    fs,
     path::{Path, PathBuf},
     time::{SystemTime, UNIX_EPOCH},
 };
@@ -13,26 +12,25 @@ use precinto_protocol::{
     aeo::DAY_MS,
     cbor,
     checkpoint::Checkpoint,
-    genesis::is_member_id,
     governance::{
-        CONTRACT, Configuration, Installation, NewNode, ReplaceNode, RootAction, RootCall,
-        RootChange, RootRequest, RootStatement, SignedStatement,
+        CONTRACT, Configuration, Installation, NewNode, ReplaceNode, RootAction, RootStatement,
+        SignedStatement,
     },
-    hash::Hash,
     identity::MemberId,
     keys::{SigningKey, verify_signature},
     membership::Membership,
     registry::NodeRole,
 };
 use precinto_server::{
-    files, keyfile,
+    files,
     node_config::{NODE_FILE, NodeConfig},
 };
 
 use super::{
     archive::Audited,
+    calls::NextKey,
     decision::Decision,
-    document::{Document, check_absent, read_statement, replace, unfit, write_new},
+    document::{Document, read_statement, replace, unfit},
     seal,
     storage::Storage,
 };
@@ -40,8 +38,6 @@ use crate::audit::Summary;
 
 /// Time in which a repair must be signed and submitted.
 const REPAIR_VALID_MS: u64 = 30 * DAY_MS;
-/// Time in which a root call must be submitted.
-const CALL_VALID_MS: u64 = 7 * DAY_MS;
 
 pub(super) fn now_ms() -> anyhow::Result<u64> {
     Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64)
@@ -67,24 +63,23 @@ pub fn repair(
     unsigned(configuration, RootStatement { checkpoint, action })
 }
 
-/// Creates the key file `new_key`, and drafts the statement that makes it the root key of `member`, signed with that key.
+/// Drafts the statement that makes `next` the root key of `member`, signed with that key.
 pub fn replace_root(
     configuration: Configuration,
     checkpoint: Checkpoint,
     member: MemberId,
-    new_key: &Path,
+    next: &NextKey,
 ) -> anyhow::Result<StatementFile> {
-    check_absent(new_key)?;
+    let new = next.obtain()?;
     let lost = configuration
         .member(&member)
         .ok_or_else(|| unfit(format!("{member} is not a member")))?
         .root_key;
-    let new = SigningKey::from_seed(&keyfile::random());
     let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + REPAIR_VALID_MS);
     let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
     let mut file = unsigned(configuration, RootStatement { checkpoint, action })?;
     file.sign(&new)?;
-    keyfile::create(new_key, &new.seed())?;
+    next.store(&new)?;
     Ok(file)
 }
 
@@ -204,33 +199,4 @@ pub fn sign(
     let decision = Decision::of(&statement)?;
     replace(file, &cbor::encode(&statement))?;
     Ok((member, decision))
-}
-
-/// Creates the key file `new_key`, and writes the root call that registers the key to `to`.
-pub fn call(
-    channel: Hash,
-    member: &str,
-    change: RootChange,
-    root_key: &SigningKey,
-    new_key: &Path,
-    to: &Path,
-) -> anyhow::Result<RootCall> {
-    ensure!(is_member_id(member), "{member:?} is not a valid member id");
-    check_absent(new_key)?;
-    check_absent(to)?;
-    let new = SigningKey::from_seed(&keyfile::random());
-    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + CALL_VALID_MS);
-    let request = RootRequest { channel, member: member.to_owned(), change, key, expires_ms };
-    let digest = request.digest();
-    let (signature, possession) = (root_key.sign(digest.as_bytes()), new.sign(digest.as_bytes()));
-    let call = RootCall { request, signature, possession };
-    // The key is stored first: a call without its key would lock the member out.
-    keyfile::create(new_key, &new.seed())?;
-    if let Err(error) = write_new(to, &cbor::encode(&call)) {
-        if !to.exists() || to == new_key {
-            fs::remove_file(new_key)?;
-        }
-        return Err(error);
-    }
-    Ok(call)
 }

@@ -5,6 +5,7 @@
 
 mod apply;
 mod archive;
+mod calls;
 mod decision;
 mod document;
 mod draft;
@@ -13,8 +14,9 @@ mod storage;
 
 pub use apply::{Applied, Outcome, apply};
 pub use archive::newer_backup;
+pub use calls::{NextKey, call, call_files, calls_beside, channels_of};
 pub use decision::{Decision, NodeLine};
 pub(crate) use document::replace;
 pub use document::{Document, check_absent, write_new};
-pub use draft::{call, enable, recover, repair, replace_root, sign};
+pub use draft::{enable, recover, repair, replace_root, sign};
 pub use precinto_core::{recovery::StatementFile, root_seal::SealFile};

@@ -24,7 +24,7 @@ use precinto_protocol::{
     governance::Configuration,
     hash::{Hash, tagged},
     identity::{MemberId, NodeId, Role},
-    registry::{ContractEntry, Node, NodeRole, parameter},
+    registry::{ContractEntry, Identity, IdentityStatus, Node, NodeRole, parameter},
 };
 use precinto_server::{
     fields::Problems,
@@ -36,7 +36,7 @@ use precinto_server::{
         ChannelFiles,
         boot::{self, CodeDirectory},
     },
-    node_config::{NODE_FILE, NodeConfig, is_channel_name},
+    node_config::{ADMINS_FILE, NODE_FILE, NodeConfig, is_channel_name},
 };
 use precinto_storage::StorageIdentity;
 use zeroize::Zeroizing;
@@ -221,6 +221,11 @@ impl Draft {
         &self.genesis
     }
 
+    /// Returns the number of voters that the channel will have.
+    pub fn voters(&self) -> usize {
+        self.genesis.members.len() * self.nodes_each as usize
+    }
+
     /// Members with fewer nodes than they must have.
     fn lacking(&self) -> Vec<MemberId> {
         let nodes = |id: &MemberId| self.genesis.nodes.iter().filter(|it| it.member == *id).count();
@@ -239,6 +244,10 @@ impl Draft {
         let place = files.config.channels.join(name);
         ensure!(!place.exists(), "node {node} is already in channel {name}: {}", place.display());
         let unfinished = place.with_extension("joining");
+        for known in &self.genesis.identities {
+            let advice = "the draft names it, so start with a new draft";
+            check_admin(&files.config, &known.public_key, advice)?;
+        }
         if !self.genesis.nodes.iter().any(|it| it.id == node) {
             ensure!(
                 self.lacking().contains(&member),
@@ -322,6 +331,7 @@ impl Draft {
             .as_ref()
             .context("--admin-key is required: the member's admin key")?;
         let admin = keyfile::read_signing_key(admin)?;
+        check_admin(config, &admin.public().to_bytes(), "pass the current key with --admin-key")?;
         let addresses = match joining.address.is_empty() {
             true => vec![p2p.to_string()],
             false => joining.address.clone(),
@@ -399,6 +409,24 @@ impl Draft {
         boot::create_storage(&config.data, identity)?;
         Ok(fingerprint(&lookup_key))
     }
+}
+
+/// Refuses an admin key that has ended in `main`, because the new channel would accept it permanently.
+fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
+    let file = main.data.join(ADMINS_FILE);
+    if !file.exists() {
+        // The node has not run this release yet. Once it does, its status reports such a key.
+        return Ok(());
+    }
+    let admins: Vec<Identity> = cbor::decode(&files::read_small(&file)?)
+        .with_context(|| format!("{} is damaged; restart the node", file.display()))?;
+    if let Some(admin) = admins.iter().find(|it| it.public_key == *key) {
+        ensure!(
+            admin.status == IdentityStatus::Active && now_ms()? < admin.valid_until_ms,
+            "the admin key is revoked or expired in channel main: {advice}"
+        );
+    }
+    Ok(())
 }
 
 #[cfg(test)]

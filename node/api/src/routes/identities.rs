@@ -136,15 +136,24 @@ impl From<Identity> for IdentityAnswer {
 pub(crate) async fn identities(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<IdentitiesAnswer>, ApiError> {
-    let mut query = IdentitiesQuery { member: node.member(), after: None, limit: MAX_PAGE };
+    let identities = of_member(&*node, node.member()).await?;
+    Ok(Json(IdentitiesAnswer { identities: identities.into_iter().map(Into::into).collect() }))
+}
+
+/// Returns all identities of a member, sorted by id.
+pub(super) async fn of_member(
+    node: &dyn NodePort,
+    member: String,
+) -> Result<Vec<Identity>, ApiError> {
+    let mut query = IdentitiesQuery { member, after: None, limit: MAX_PAGE };
     let mut identities = Vec::new();
     for _ in 0..MAX_IDENTITIES / MAX_PAGE as usize {
         let (page, _): (IdentityPage, _) =
-            ask_contract(&*node, (CONTRACT, "identities"), &query, ConsistencyParam::Local).await?;
-        identities.extend(page.items.into_iter().map(IdentityAnswer::from));
+            ask_contract(node, (CONTRACT, "identities"), &query, ConsistencyParam::Local).await?;
+        identities.extend(page.items);
         query.after = page.next;
         if query.after.is_none() {
-            return Ok(Json(IdentitiesAnswer { identities }));
+            return Ok(identities);
         }
     }
     let detail = format!(

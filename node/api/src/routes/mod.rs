@@ -8,6 +8,7 @@ mod blocks;
 mod channels;
 mod checkpoints;
 mod copy;
+mod differences;
 mod documents;
 mod downloads;
 mod events;
@@ -53,6 +54,7 @@ use utoipa::{
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
 
+pub use self::governance::cautions::no_fault_tolerance;
 use crate::{
     auth::require_metrics_access,
     codes,
@@ -211,6 +213,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(blocks::list))
         .routes(routes!(blocks::show))
         .routes(routes!(channels::list))
+        .routes(routes!(differences::list))
         .routes(routes!(network::members))
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))

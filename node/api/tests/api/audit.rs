@@ -27,6 +27,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/blocks",
     "/v1/blocks/1",
     "/v1/channels",
+    "/v1/channels/differences",
     "/v1/checkpoint",
     "/v1/checkpoints",
     "/v1/consistency",

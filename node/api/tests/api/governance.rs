@@ -252,3 +252,24 @@ async fn a_replacement_warns_of_a_stuck_seal_and_of_the_last_history() {
         api.post_as(ADMIN, "/v1/proposals", remove).await.problem(409, "would-lose-quorum");
     assert!(detail.contains("whole history"), "{detail}");
 }
+
+#[tokio::test]
+async fn a_change_that_leaves_no_fault_tolerance_has_a_caution_that_does_not_block() {
+    let api = api();
+    let all_attest = Parameter { name: "attest-members".into(), value: 3 };
+    for (action, cause) in [
+        (Action::RemoveMember(MEMBERS[2].into()), "voters: 2"),
+        (Action::SetRole { node: 3, role: NodeRole::Learner }, "voters: 2"),
+        (Action::SetParameter(all_attest), "no signer is spare"),
+    ] {
+        api.governance.open(action);
+        let caution = &api.get("/v1/proposals/1").await.json()["proposal"]["cautions"][0];
+        assert_eq!(caution["code"], "no-fault-tolerance");
+        assert!(caution["message"].as_str().unwrap().contains(cause), "{caution}");
+    }
+    assert_eq!(ballot(&api, json!({ "approve": true })).await.status, StatusCode::OK);
+    let harmless = api.post("/v1/proposals/preview", set_quorum(100)).await.json();
+    assert_eq!(harmless["cautions"], json!([]));
+    let replacement = api.get("/v1/nodes/2/replacement").await.json();
+    assert_eq!(replacement["cautions"][0]["code"], "no-fault-tolerance");
+}

@@ -122,6 +122,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
         sso,
         trail,
         channels: channels.subscribe(),
+        siblings: Default::default(),
         trusted_proxy: None,
         metrics: HttpMetrics::register(&registry).unwrap(),
         registry,

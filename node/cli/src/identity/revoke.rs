@@ -10,10 +10,9 @@ use precinto_protocol::{
     identity::KeyId,
     keys::SigningKey,
 };
-use precinto_server::node_config::MAIN_CHANNEL;
 
 use super::find;
-use crate::{exit::Failure, output, statement, target::Target, tx};
+use crate::{channel::reach, exit::Failure, output, statement, target::Target, tx};
 
 /// Codes of channels where there is nothing to revoke.
 const NOTHING_TO_DO: [&str; 2] = ["unknown-identity", "already-revoked"];
@@ -29,18 +28,13 @@ pub(super) async fn revoke(
 ) -> anyhow::Result<()> {
     let client = target.client()?;
     let key_id = KeyId::of(&find(&client, own, key).await?.public_key);
-    let mut channels = vec![target.channel().to_owned()];
-    if target.channel() == MAIN_CHANNEL {
-        let further = client.channels().await?.channels;
-        channels.extend(further.into_iter().map(|channel| channel.name));
-    }
     let args = cbor::encode(&Revoke { key_id, reason });
     let (mut revoked, mut failed) = (BTreeMap::new(), Vec::new());
-    for channel in channels {
+    for channel in reach::channels(target).await? {
         match revoke_in(&target.in_channel(&channel), &args, admin).await {
             Ok(Some(answer)) => drop(revoked.insert(channel, answer)),
             Ok(None) => {}
-            Err(error) => failed.push(error.context(format!("channel {channel}"))),
+            Err(error) => failed.push((channel, error)),
         }
     }
     if revoked.is_empty() && failed.is_empty() {
@@ -54,17 +48,11 @@ pub(super) async fn revoke(
         let (id, height) = (answer.id, answer.height.unwrap_or_default());
         output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
     }
-    match failed.pop() {
-        None => Ok(()),
-        Some(last) => {
-            failed
-                .iter()
-                .for_each(|error| output::notice(format_args!("NOT revoked in {error:#}")));
-            Err(last.context(
-                "the key was NOT revoked in all channels; repeat the command until it succeeds",
-            ))
-        }
-    }
+    reach::name_other_nodes(&client, own).await?;
+    reach::all_succeeded(
+        failed,
+        "The key was NOT revoked in all channels; repeat the command until it succeeds",
+    )
 }
 
 /// `None` if there is nothing to revoke.

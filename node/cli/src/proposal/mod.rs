@@ -16,6 +16,7 @@ use precinto_protocol::{
     governance::{CONTRACT, ProposalStatus, Vote, code},
 };
 use precinto_server::keyfile;
+use serde::Serialize;
 
 use crate::{named::Named, output, statement, target::Target, tx};
 
@@ -78,13 +79,19 @@ pub struct Author {
 /// Runs a `proposal` command.
 pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
+    let mut cautions = Vec::new();
     let answer = match command {
         ProposalCommand::New(args) => return new::run(*args, &client, json).await,
         ProposalCommand::List { status } => return list(&client, status, json).await,
-        ProposalCommand::Show { proposal } => client.proposal(proposal).await?,
+        ProposalCommand::Show { proposal } => {
+            cautions = client.proposal_cautions(proposal).await?;
+            client.proposal(proposal).await?
+        }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
-            match &author.admin_key {
+            // Read first, because the deciding ballot closes the proposal. The ballot itself reports an unknown one.
+            let before = client.proposal_cautions(proposal).await;
+            let answer = match &author.admin_key {
                 None => client.vote(proposal, approve, force).await?,
                 Some(key) => {
                     require_enabled(&client).await?;
@@ -94,7 +101,9 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
                     submit(&client, key, "vote", cbor::encode(&Vote { proposal, approve })).await?;
                     client.proposal(proposal).await?
                 }
-            }
+            };
+            cautions = before.unwrap_or_default();
+            answer
         }
         ProposalCommand::Withdraw { proposal, author } => match &author.admin_key {
             None => client.withdraw_proposal(proposal).await?,
@@ -105,12 +114,25 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
             }
         },
     };
-    print(&answer, json);
+    print(&answer, &cautions, json);
     Ok(())
 }
 
-fn print(answer: &ProposalAnswer, json: bool) {
-    if json { output::json(&answer.proposal) } else { show::proposal(&answer.proposal) }
+/// A proposal or a preview with its cautions, as JSON.
+#[derive(Serialize)]
+struct Cautioned<'a, T> {
+    #[serde(flatten)]
+    subject: &'a T,
+    cautions: &'a [ProposalWarning],
+}
+
+fn print(answer: &ProposalAnswer, cautions: &[ProposalWarning], json: bool) {
+    let subject = &answer.proposal;
+    if json {
+        output::json(&Cautioned { subject, cautions })
+    } else {
+        show::proposal(subject, cautions)
+    }
 }
 
 async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {

@@ -16,7 +16,7 @@ use precinto_protocol::{
     registry::{MethodPolicy, NodeRole},
 };
 
-use super::{Author, print, refuse_warnings, show, submit};
+use super::{Author, Cautioned, print, refuse_warnings, show, submit};
 use crate::{exit::Failure, output};
 
 /// The changes, reason and times of a proposal.
@@ -146,11 +146,12 @@ pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::R
         not_before_height: args.not_before_height.unwrap_or(0),
     };
     let preview = client.preview_proposal(&terms).await?;
+    let cautions = client.preview_cautions(&terms).await?;
     if args.preview {
         if json {
-            output::json(&preview);
+            output::json(&Cautioned { subject: &preview, cautions: &cautions });
         } else {
-            show::preview(&preview);
+            show::preview(&preview, &cautions);
         }
         return Ok(());
     }
@@ -169,7 +170,7 @@ pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::R
             client.proposal(id.context("the node did not return the proposal's number")?).await?
         }
     };
-    print(&answer, json);
+    print(&answer, &cautions, json);
     Ok(())
 }
 

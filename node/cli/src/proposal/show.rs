@@ -45,7 +45,7 @@ pub(super) fn list(proposals: &[Proposal]) {
     output::table(&table);
 }
 
-pub(super) fn preview(preview: &ProposalPreview) {
+pub(super) fn preview(preview: &ProposalPreview, cautions: &[ProposalWarning]) {
     line(format_args!("Preview: nothing was submitted"));
     changes(&preview.changes);
     let (needed, electorate) = (preview.needed, plain(&preview.electorate.join(", ")));
@@ -54,9 +54,10 @@ pub(super) fn preview(preview: &ProposalPreview) {
         line(format_args!("Must vote yes: {}", plain(&preview.required.join(", "))));
     }
     warnings(&preview.warnings);
+    warnings(cautions);
 }
 
-pub(super) fn proposal(it: &Proposal) {
+pub(super) fn proposal(it: &Proposal, cautions: &[ProposalWarning]) {
     line(format_args!("Proposal {} by {}: {}", it.id, plain(&it.proposer), plain(&it.status)));
     // The prefix keeps a reason of several lines from imitating the rest of the output.
     for text in it.reason.lines() {
@@ -86,6 +87,7 @@ pub(super) fn proposal(it: &Proposal) {
         installs(reports);
     }
     warnings(&it.warnings);
+    warnings(cautions);
     next_step(it);
 }
 
@@ -149,11 +151,11 @@ fn next_step(proposal: &Proposal) {
         proposal.installs.iter().flat_map(|it| &it.nodes).any(|it| it.status == "failed");
     let step = match (proposal.status.as_str(), proposal.waiting.as_deref()) {
         ("open", _) if proposal.modules.is_empty() => {
-            format!("To vote: precinto --account admin proposal vote {id} yes|no")
+            format!("To vote, as an admin: precinto proposal vote {id} yes|no")
         }
         ("open", _) => format!(
             "To compare the modules with your own build: precinto contract check {id} --contracts DIR\n\
-             To vote: precinto --account admin proposal vote {id} yes|no"
+             To vote, as an admin: precinto proposal vote {id} yes|no"
         ),
         ("accepted", Some("installs")) if has_failed => format!(
             "An installation failed. If the module is wrong, cancel the proposal: precinto proposal new --cancel {id}"

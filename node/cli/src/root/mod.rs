@@ -1,27 +1,26 @@
 //! `precinto root`: decisions that members sign offline with their root keys.
 
 mod print;
+mod submit;
 
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use precinto_admin::{
-    root::{self, Decision, Document, Outcome, SealFile, StatementFile},
+    root::{self, Decision, Document, NextKey, Outcome, SealFile, StatementFile},
     setup::installation,
 };
 use precinto_protocol::{
     cbor,
-    governance::{Objection, RootAction, RootChange, code},
+    governance::{Objection, RootChange},
     identity::NodeId,
     membership::Membership,
 };
 use precinto_server::{
-    genesis::read_genesis,
     keyfile,
     node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
 };
 use precinto_storage::StorageError;
-use serde_json::json;
 
 use crate::{
     exit::Failure,
@@ -54,9 +53,9 @@ pub enum RootCommand {
     },
     /// Create a new root key for the target node's member, and draft the statement that puts it in place of the lost one
     ReplaceKey {
-        /// Key file to create
-        #[arg(long, value_name = "KEY")]
-        new_key: PathBuf,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        next: NextKey,
         /// Statement file to create
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
@@ -105,7 +104,7 @@ pub enum RootCommand {
     },
     /// Submit a signed statement, a seal or a root call through the target node; needs the role admin
     Submit {
-        /// The statement or root call
+        /// The statement or root call; the calls for additional channels beside it (FILE.NAME) are submitted too
         file: PathBuf,
     },
     /// Apply a signed recovery to a stopped survivor or to a successor
@@ -134,19 +133,19 @@ pub enum RootCommand {
 /// The arguments of a root call.
 #[derive(Debug, Args)]
 pub struct CallArgs {
-    /// The channel's genesis.cbor
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
+    /// The network's genesis.cbor; repeat with that of each additional channel. The channels of the member's nodes in the
+    /// directory of the first file are included automatically
+    #[arg(long, value_name = "FILE", required = true)]
+    genesis: Vec<PathBuf>,
     /// Your member's id
     #[arg(long, value_name = "ID")]
     member: String,
     /// Your member's current root key file
     #[arg(long, value_name = "KEY")]
     root_key: PathBuf,
-    /// Key file to create
-    #[arg(long, value_name = "KEY")]
-    new_key: PathBuf,
-    /// Root call file to create
+    #[command(flatten)]
+    next: NextKey,
+    /// Root call file to create; the call for an additional channel is written to FILE.NAME
     #[arg(long, value_name = "FILE")]
     to: PathBuf,
 }
@@ -171,13 +170,13 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             installation::check_methods(&installation, &module)?;
             write_statement(&statement, to, json)
         }
-        RootCommand::ReplaceKey { new_key, to } => {
+        RootCommand::ReplaceKey { next, to } => {
             root::check_absent(&to)?;
             let client = Target::from_args(target)?.client()?;
             let (configuration, checkpoint) = client.configuration().await?;
             let member = client.status().await?.member;
             write_statement(
-                &root::replace_root(configuration, checkpoint, member, &new_key)?,
+                &root::replace_root(configuration, checkpoint, member, &next)?,
                 &to,
                 json,
             )
@@ -215,7 +214,9 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             match Document::read(&file)? {
                 Document::Statement(statement) => print::decision(&Decision::of(&statement)?, json),
                 Document::Seal(seal) => print::decision(&Decision::of_seal(&seal)?, json),
-                Document::Call(call) => print::call(&call.request, json),
+                Document::Call(call) => {
+                    print::call(&call.request, &[file.display().to_string()], json)
+                }
             }
             Ok(())
         }
@@ -231,7 +232,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             }
             Ok(())
         }
-        RootCommand::Submit { file } => submit(&file, target, json).await,
+        RootCommand::Submit { file } => submit::submit(&file, target, json).await,
         RootCommand::Apply { file, node_dir, archive } => {
             let archive = archive.map(|dir| channel_dir(dir, target));
             let dir = channel_dir(node_dir, target);
@@ -292,44 +293,20 @@ fn write_draft(decision: &Decision, bytes: &[u8], to: &Path, json: bool) -> anyh
 }
 
 fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result<()> {
-    let channel = read_genesis(&args.genesis)?.hash();
+    let files = root::call_files(&args.genesis, &args.member, &args.to)?;
     let key = keyfile::read_signing_key(&args.root_key)?;
-    let call = root::call(channel, &args.member, change, &key, &args.new_key, &args.to)?;
-    print::call(&call.request, json);
+    let calls = root::call(&files, &args.member, change, &key, &args.next)?;
+    let files: Vec<String> = files.iter().map(|it| it.1.display().to_string()).collect();
+    print::call(&calls[0].request, &files, json);
     if !json {
-        let (key, to) = (args.new_key.display(), args.to.display());
+        let key = args.next.new_key.iter().map(|it| it.display().to_string());
         output::line(format_args!(
-            "\nCreated {key}. The key takes effect when an admin runs `precinto root submit {to}`"
+            "\nCreated {}. The key takes effect when an admin runs `precinto root submit {}`\n\
+             Each channel needs its own call. Keep the old key until `precinto status` names no channel at any of your nodes",
+            key.chain(files).collect::<Vec<_>>().join(", "),
+            args.to.display()
         ));
     }
-    Ok(())
-}
-
-async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
-    let document = Document::read(file)?;
-    if let Document::Statement(statement) = &document
-        && matches!(statement.signed.statement.action, RootAction::Recover(_))
-    {
-        let hint = "run `precinto root apply` at each stopped survivor and at each successor";
-        return Err(Failure::failed(
-            code::BAD_ROOT_STATEMENT,
-            "a recovery cannot be submitted",
-            hint,
-        )
-        .into());
-    }
-    let client = Target::from_args(target)?.client()?;
-    let answer = match &document {
-        Document::Statement(statement) => client.submit_root_statement(&statement.signed).await?,
-        Document::Seal(file) => client.submit_seal(&file.seal).await?,
-        Document::Call(call) => client.submit_root_call(call).await?,
-    };
-    let (transaction, height) = (answer.transaction.0.to_hex(), answer.height);
-    output::result(
-        json,
-        &json!({ "transaction": transaction, "height": height }),
-        format_args!("Committed transaction {transaction} in block {height}"),
-    );
     Ok(())
 }
 

@@ -65,6 +65,10 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     } else if is_recovery {
         transactions("Transactions cut off at the drafting node", &decision.cut_off);
     }
+    let voters = decision.kept.iter().chain(&decision.added).filter(|it| it.role == "voter");
+    if is_recovery && let Some(risk) = precinto_api::no_fault_tolerance(voters.count()) {
+        line(&format!("Warning: after the recovery, {risk}"));
+    }
     if let Some(version) = decision.activates {
         line(&format!("Activates protocol version {version}"));
     }
@@ -87,7 +91,7 @@ pub(super) fn decision(decision: &Decision, json: bool) {
     }
 }
 
-pub(super) fn call(request: &RootRequest, json: bool) {
+pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
     let (action, revoke_others, text) = match request.change {
         RootChange::RotateRoot => ("rotate-root", false, "Replace the root key"),
         RootChange::EnrolAdmin { revoke_others: false } => {
@@ -107,6 +111,7 @@ pub(super) fn call(request: &RootRequest, json: bool) {
             "member": member,
             "key_id": key_id,
             "revoke_others": revoke_others,
+            "files": files,
             "expires_ms": request.expires_ms,
         }));
     }

@@ -20,7 +20,7 @@ use std::{
 use anyhow::{Context, ensure};
 use futures::future::join_all;
 use precinto_api::{
-    Accounts, Channels, FurtherChannels, Outbound, Pages, Router, Sso, Tls, audit::Trail,
+    Accounts, Channels, FurtherChannels, Outbound, Pages, Router, Siblings, Sso, Tls, audit::Trail,
     with_pages,
 };
 use precinto_core::open::Tools;
@@ -127,6 +127,8 @@ pub(super) struct Host {
     pub(super) fingerprint: Hash,
     /// The further channels, for clients.
     pub(super) channels: watch::Receiver<FurtherChannels>,
+    /// The APIs of all channels.
+    pub(super) siblings: Siblings,
     /// Whether clients are served no more.
     pub(super) stopping: watch::Receiver<bool>,
 }
@@ -167,7 +169,18 @@ impl Host {
         let accounts = Accounts::open(&config.users, config.sessions)?;
         let (trail, writer) = Trail::open(&config.audit)?;
         owner::spawn("audit", move || writer.run());
-        Ok(Host { accounts, sso, outbound, trail, tools, fingerprint, channels, stopping })
+        let siblings = Siblings::default();
+        Ok(Host {
+            accounts,
+            sso,
+            outbound,
+            trail,
+            tools,
+            fingerprint,
+            channels,
+            siblings,
+            stopping,
+        })
     }
 }
 

@@ -4,15 +4,16 @@
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};
 
 use precinto_core::{LedgerCell, StatePort, prove::ProveError, recovery::StatementFile};
-use precinto_execution::{Registry, ViewError};
+use precinto_execution::{Registry, StateView, ViewError};
 use precinto_protocol::{
     cbor,
     governance::{
-        Action, CONTRACT, Configuration, Installed, MAX_PROBLEM_BYTES, Proposal, ProposalId,
-        ROOT_STATEMENT,
+        Action, CONTRACT, Installed, MAX_PROBLEM_BYTES, Proposal, ProposalId, ROOT_STATEMENT,
     },
-    identity::NodeId,
+    hash::Hash,
+    identity::{KeyId, MemberId, NodeId, Role},
     limits::NEWEST_VERSION,
+    registry::{Identity, RegistryKey},
 };
 use precinto_storage::LedgerView;
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -23,7 +24,10 @@ use super::{
     owner,
     steward::{Due, Duty, GovernanceCall},
 };
-use crate::files;
+use crate::{
+    files,
+    node_config::{ADMINS_FILE, CONFIGURATION_FILE},
+};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Pause before a failed installation is tried again, or a report that is not on the ledger is sent again.
@@ -141,25 +145,52 @@ impl Installer {
     }
 }
 
-/// Keeps the channel's configuration in `file`, for tools that work on the directory of a running node.
-pub(super) async fn export_configuration(ledger: LedgerCell, file: PathBuf) {
+/// Keeps the channel's configuration and the admin keys of `member` in `dir`, for tools that work on the directory of a
+/// running node.
+pub(super) async fn export_configuration(ledger: LedgerCell, member: MemberId, dir: PathBuf) {
     let mut timer = interval(LOOK_EVERY);
     timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut exported: Option<Configuration> = None;
+    let mut exported = Vec::new();
     loop {
         timer.tick().await;
-        let (view, file) = (ledger.view(), file.clone());
-        let export = move || -> Result<Configuration, ViewError> {
-            let configuration = Registry::new(&StatePort(view)).configuration()?;
-            let draft = file.with_extension("draft");
-            if exported.as_ref() != Some(&configuration)
-                && let Err(error) = fs::write(&draft, cbor::encode(&configuration))
-                    .and_then(|()| files::publish(&draft, &file))
-            {
-                tracing::error!(%error, file = %file.display(), "failed to export the channel's configuration");
+        let (state, member, dir) = (StatePort(ledger.view()), member.clone(), dir.clone());
+        let export = move || -> Result<_, ViewError> {
+            let current = vec![
+                (CONFIGURATION_FILE, cbor::encode(&Registry::new(&state).configuration()?)),
+                (ADMINS_FILE, cbor::encode(&admins(&state, &member)?)),
+            ];
+            for (name, bytes) in current.iter().filter(|it| !exported.contains(*it)) {
+                let file = dir.join(name);
+                let draft = file.with_extension("draft");
+                if let Err(error) =
+                    fs::write(&draft, bytes).and_then(|()| files::publish(&draft, &file))
+                {
+                    tracing::error!(%error, file = %file.display(), "failed to export the channel's configuration");
+                }
             }
-            Ok(configuration)
+            Ok(current)
         };
-        exported = owner::blocking(export).await.ok();
+        exported = owner::blocking(export).await.unwrap_or_default();
+    }
+}
+
+/// Reads a member's admin identities through its index, which maps key ids to roles.
+fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewError> {
+    const PAGE: usize = 256;
+    let (mut found, mut after) = (Vec::new(), None);
+    let Ok(index) = RegistryKey::member_identities(member) else { return Ok(found) };
+    loop {
+        let mut page = state.scan(&index, after.as_ref(), PAGE)?;
+        for (key, roles) in &page {
+            if cbor::decode::<Vec<Role>>(roles).is_ok_and(|it| it.contains(&Role::Admin))
+                && let Some(Ok(id)) = key.components().last().map(TryInto::try_into)
+            {
+                found.extend(Registry::new(state).identity(&KeyId(Hash(id)))?);
+            }
+        }
+        if page.len() < PAGE {
+            return Ok(found);
+        }
+        after = page.pop().map(|(key, _)| key);
     }
 }

@@ -59,7 +59,7 @@ use super::{
 };
 use crate::{
     keyfile,
-    node_config::{CONFIGURATION_FILE, NodeConfig, RECOVERY_FILE},
+    node_config::{NodeConfig, RECOVERY_FILE},
 };
 
 /// How often a leader that stops asks another voter to take over, each time the next one: the first may be unfit to
@@ -361,7 +361,7 @@ impl Shared {
         owner::spawn_task("signing", start_signing(member, calls.clone()));
         owner::spawn_task(
             "configuration",
-            export_configuration(ledger, config.data.join(CONFIGURATION_FILE)),
+            export_configuration(ledger, self.node.member.clone(), config.data.clone()),
         );
         let steward = Arc::new(Steward {
             node: self.node.id,

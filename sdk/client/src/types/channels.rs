@@ -21,3 +21,19 @@ pub struct Channel {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }
+
+/// A change of `main` that an additional channel lacks.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChannelDifference {
+    /// Name of the channel.
+    pub channel: String,
+    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key` or `not-compared`.
+    pub code: String,
+    /// Id of the key that the channel lacks, or must no longer accept.
+    pub key_id: Option<String>,
+    /// The difference and its consequence.
+    pub message: String,
+    /// The commands that resolve the difference.
+    pub commands: Vec<String>,
+}

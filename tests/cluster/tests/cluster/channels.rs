@@ -210,6 +210,81 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     }
 }
 
+/// Brazil replaces its admin key and its root key, with and without the channel's genesis at hand.
+async fn key_changes_reach_the_channel(network: &Network) {
+    let [root, dir] = [
+        network.root().to_str().unwrap().to_owned(),
+        network.directory().to_str().unwrap().to_owned(),
+    ];
+    let attempt = |text: &str| {
+        let text = text.replace('@', &format!("{root}/")).replace('~', &dir);
+        let at = if text.starts_with("--at") { "" } else { "--at 2" };
+        let text = format!("--account admin {at} {text}");
+        let output = run(network, &text.split_whitespace().collect::<Vec<_>>());
+        (
+            output.status.success(),
+            String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+        )
+    };
+    let expect = |success: bool, text: &str, part: &str| {
+        let (succeeded, said) = attempt(text);
+        assert!(succeeded == success && said.contains(part), "{text}: {said}");
+    };
+    let differences = async || network.client(2).channel_differences("br-rfb").await.unwrap();
+    let call = "--member br-rfb --root-key ~/members/br-rfb/root.key";
+    let enrol = format!("--channel {NAME} identity enrol --role officer --new-key");
+
+    // Peru's node lacks the channel, so the change is unfinished; the repetition at Brazil's finishes it.
+    let first = "--genesis ~/genesis.cbor --new-key @admin.1 --revoke-others --to @1.call";
+    expect(true, &format!("root enrol-admin {call} {first}"), &format!("1.call.{NAME}"));
+    expect(false, "--at 3 root submit @1.call", &format!("--channel {NAME} root submit"));
+    let reported = async || Some(differences().await).filter(|it| !it.is_empty());
+    let found = eventually("the report", PATIENCE, reported).await;
+    assert_eq!(found.iter().map(|it| &it.code).collect::<Vec<_>>(), ["admin-key", "ended-key"]);
+    expect(true, "root submit @1.call", "already in effect");
+    expect(false, &format!("{enrol} @a.key"), "identity-revoked");
+    expect(true, &format!("{enrol} @b.key --admin-key @admin.1"), "committed");
+
+    let id = found[0].key_id.as_ref().unwrap();
+    let rotate = format!("identity rotate {id} --new-key @admin.2 --admin-key @admin.1");
+    expect(true, &rotate, NAME);
+    expect(true, &format!("{enrol} @c.key --admin-key @admin.2"), "committed");
+
+    // The offline machine has only the genesis of `main`. The commands in the report finish the change.
+    fs::create_dir(format!("{root}/offline")).unwrap();
+    fs::copy(format!("{dir}/genesis.cbor"), format!("{root}/offline/genesis.cbor")).unwrap();
+    let offline = "--genesis @offline/genesis.cbor --new-key @root.1 --to @2.call";
+    expect(true, &format!("root rotate {call} {offline}"), "Keep the old key");
+    expect(false, "root submit @2.call", "[channels-unfinished]");
+    expect(true, "status", &format!("CHANNEL {NAME}: br-rfb has another root key"));
+    for command in &differences().await[0].commands {
+        let command = command["precinto ".len()..]
+            .replace("NODE_DIR", "~/nodes/2")
+            .replace("OLD_ROOT_KEY", "~/members/br-rfb/root.key")
+            .replace("ROOT_KEY", "@root.1")
+            .replace(&format!("{NAME}-root.call"), "@3.call");
+        expect(true, &command, "");
+    }
+    eventually("the seal", PATIENCE, async || differences().await.is_empty().then_some(())).await;
+
+    // A later channel does not revive the revoked key. The node exports its keys once a second.
+    let refused = async || {
+        let draft = "channel draft later ~/nodes/2 --member br-rfb --member uy-dna --to @later";
+        expect(true, draft, "no fault tolerance");
+        let own =
+            format!("--p2p {}:7812 --admin-key ~/members/br-rfb/admin.key", network.address());
+        let (_, said) = attempt(&format!("channel join @later ~/nodes/2 {own}"));
+        fs::remove_file(format!("{root}/later")).unwrap();
+        said.contains("revoked or expired in channel main").then_some(())
+    };
+    eventually("the refusal of the revoked key", PATIENCE, refused).await;
+
+    let removal = "proposal new --reason test --remove-member uy-dna";
+    expect(true, &format!("{removal} --preview"), "[stops-channel]");
+    expect(true, removal, "[no-fault-tolerance]");
+    expect(true, "proposal vote 1 yes", "[no-fault-tolerance]");
+}
+
 #[tokio::test]
 async fn a_lost_key_is_revoked_in_every_channel_and_mistakes_are_told() {
     let network = Network::start().await;
@@ -235,6 +310,7 @@ async fn a_lost_key_is_revoked_in_every_channel_and_mistakes_are_told() {
     let there = json(&network, &in_channel(&["identity", "show", id]));
     assert_eq!(there["status"], "revoked");
     assert_fails(&network, &revoke, 1, &["[already-revoked]"]);
+    key_changes_reach_the_channel(&network).await;
 
     assert_fails(&network, &["--channel", "cuarso", "status"], 1, &["[unknown-channel]"]);
     assert_fails(&network, &["--channel", "a/b", "status"], 2, &["lower-case letters"]);

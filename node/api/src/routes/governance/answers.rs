@@ -8,8 +8,8 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::preflight;
-use crate::{governance::GovernanceState, model::AsOf, port::NodeView};
+use super::{cautions::Surroundings, preflight};
+use crate::{governance::GovernanceState, model::AsOf};
 
 /// A proposal, with its ballots and its progress.
 #[derive(Serialize, ToSchema)]
@@ -66,6 +66,8 @@ pub(crate) struct ProposalDetail {
     waiting: Option<&'static str>,
     /// What would go wrong if the pending proposal took effect now, as this node sees it.
     warnings: Vec<ProposalWarning>,
+    /// Consequences that do not block the change.
+    cautions: Vec<ProposalWarning>,
 }
 
 /// One value before and after a proposal.
@@ -161,7 +163,8 @@ struct ProposalNodeInstall {
 /// A finding of the pre-flight check.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ProposalWarning {
-    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`.
+    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`; for a caution, `no-fault-tolerance` or
+    /// `stops-channel`.
     code: &'static str,
     /// The cause.
     message: String,
@@ -186,21 +189,23 @@ pub(crate) struct ProposalPreview {
     required: Vec<String>,
     /// What would go wrong if the proposal took effect now, as this node sees it.
     warnings: Vec<ProposalWarning>,
+    /// Consequences that do not block the change.
+    cautions: Vec<ProposalWarning>,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
 impl ProposalPreview {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, nodes: &[NodeView]) -> Self {
-        let ProposalDetail { changes, electorate, needed, required, warnings, .. } =
-            ProposalDetail::new(proposal, state, nodes);
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, around: &Surroundings) -> Self {
+        let ProposalDetail { changes, electorate, needed, required, warnings, cautions, .. } =
+            ProposalDetail::new(proposal, state, around);
         let as_of = AsOf::new(state.height, state.time_ms);
-        ProposalPreview { changes, electorate, needed, required, warnings, as_of }
+        ProposalPreview { changes, electorate, needed, required, warnings, cautions, as_of }
     }
 }
 
 impl ProposalDetail {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, nodes: &[NodeView]) -> Self {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, around: &Surroundings) -> Self {
         let terms = &proposal.terms;
         let change = |it: &Change| ProposalChange {
             subject: it.subject.name(),
@@ -235,6 +240,9 @@ impl ProposalDetail {
             before: Some("pending".into()),
             after: Some("cancelled".into()),
         });
+        let before = &state.configuration;
+        let after = proposal.is_pending().then(|| proposal.effect(before, state.time_ms));
+        let cautions = after.iter().flatten().flat_map(|after| around.cautions(before, after));
         ProposalDetail {
             id: proposal.id,
             proposer: proposal.proposer.clone(),
@@ -258,7 +266,8 @@ impl ProposalDetail {
             ballots: ballots.collect(),
             installs: proposal.needs_installs().then(|| installs(proposal, &state.configuration)),
             waiting: waiting.map(|it| it.name()),
-            warnings: preflight::warnings(proposal, state, nodes)
+            cautions: cautions.map(Into::into).collect(),
+            warnings: preflight::warnings(proposal, state, around)
                 .into_iter()
                 .map(Into::into)
                 .collect(),

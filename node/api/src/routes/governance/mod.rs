@@ -1,6 +1,7 @@
 //! Governance: proposals, ballots, module uploads, and documents signed with root keys.
 
 mod answers;
+pub(super) mod cautions;
 mod forms;
 pub(super) mod overview;
 pub(super) mod preflight;

@@ -9,13 +9,16 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::answers::ProposalWarning;
+use super::{
+    answers::ProposalWarning,
+    cautions::{NO_FAULT_TOLERANCE, Surroundings},
+};
 use crate::{
     codes,
     error::{ApiError, Problem},
     extract::ApiPath,
     governance::{GovernanceState, PendingSeal},
-    port::{NodePort, NodeView},
+    port::NodeView,
     state::AppState,
 };
 
@@ -24,6 +27,8 @@ use crate::{
 pub(crate) struct ReplacementAnswer {
     /// What would go wrong if the node were replaced now, as the responding node sees it.
     warnings: Vec<ProposalWarning>,
+    /// Consequences that do not block the change.
+    cautions: Vec<ProposalWarning>,
 }
 
 /// Checks whether the replacement of a node would stop new proofs, or lose the ledger's history.
@@ -44,15 +49,21 @@ pub(crate) async fn replacement(
     let node = after.nodes.iter_mut().find(|it| it.id == id && it.is_active());
     let unknown = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
     node.ok_or_else(unknown)?.retired_ms = Some(state.time_ms);
-    let warnings = of_retirement(&state.configuration, &after, &app.node.nodes().await?);
-    Ok(Json(ReplacementAnswer { warnings: warnings.into_iter().map(Into::into).collect() }))
+    let (before, around) = (&state.configuration, Surroundings::read(&app).await?);
+    let mut cautions = around.cautions(before, &after);
+    for it in cautions.iter_mut().filter(|it| it.code == NO_FAULT_TOLERANCE) {
+        it.message += ". This lasts until the successor has taken the node's place";
+    }
+    let [warnings, cautions] = [of_retirement(before, &after, &around), cautions]
+        .map(|all| all.into_iter().map(Into::into).collect());
+    Ok(Json(ReplacementAnswer { warnings, cautions }))
 }
 
 /// Returns the warnings about a pending proposal.
 pub(super) fn warnings(
     proposal: &Proposal,
     state: &GovernanceState,
-    nodes: &[NodeView],
+    around: &Surroundings,
 ) -> Vec<Objection> {
     if !proposal.is_pending() {
         return Vec::new();
@@ -64,8 +75,8 @@ pub(super) fn warnings(
     let before = &state.configuration;
     match proposal.effect(before, state.time_ms) {
         Ok(after) => {
-            let stopped = lost_quorum(before, &after, &connected(nodes));
-            stopped.into_iter().chain(of_retirement(before, &after, nodes)).collect()
+            let stopped = lost_quorum(before, &after, &connected(&around.nodes));
+            stopped.into_iter().chain(of_retirement(before, &after, around)).collect()
         }
         Err(conflict) => vec![conflict],
     }
@@ -73,7 +84,7 @@ pub(super) fn warnings(
 
 /// Refuses a proposal that has a warning. The error names all warnings, because `force` overrides all of them.
 pub(super) async fn check(
-    node: &dyn NodePort,
+    app: &AppState,
     proposal: &Proposal,
     state: &GovernanceState,
 ) -> Result<(), ApiError> {
@@ -81,7 +92,7 @@ pub(super) async fn check(
         message: format!("{first}. Also, {next}"),
         ..first
     };
-    let all = warnings(proposal, state, &node.nodes().await?).into_iter().reduce(join);
+    let all = warnings(proposal, state, &Surroundings::read(app).await?).into_iter().reduce(join);
     all.map_or(Ok(()), |it| Err(it.into()))
 }
 
@@ -92,11 +103,12 @@ fn connected(nodes: &[NodeView]) -> Vec<NodeId> {
 fn of_retirement(
     before: &Configuration,
     after: &Configuration,
-    nodes: &[NodeView],
+    around: &Surroundings,
 ) -> Vec<Objection> {
-    lost_seal(before, after, &connected(nodes))
+    lost_seal(before, after, &connected(&around.nodes))
         .into_iter()
-        .chain(lost_history(after, nodes))
+        .chain(lost_history(after, &around.nodes))
+        .chain(around.lost_channels(before, after))
         .collect()
 }
 

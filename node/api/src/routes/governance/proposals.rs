@@ -13,6 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{ProposalDetail, ProposalPreview},
+    cautions::Surroundings,
     commit,
     forms::GovernanceProposalForm,
     preflight, require_enabled,
@@ -96,9 +97,9 @@ pub(crate) async fn list(
     }
     let query = ProposalQuery { status, before: params.before, limit: limit as usize };
     let page = app.governance.proposals(query).await?;
-    let nodes = app.node.nodes().await?;
+    let around = Surroundings::read(&app).await?;
     let proposals =
-        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &nodes)).collect();
+        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &around)).collect();
     let as_of = AsOf::new(page.state.height, page.state.time_ms);
     Ok(Json(ProposalsAnswer { proposals, next: page.next, as_of }))
 }
@@ -133,8 +134,8 @@ pub(crate) async fn preview(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft(&app, form).await?;
-    let nodes = app.node.nodes().await?;
-    Ok(Json(ProposalPreview::new(&proposal, &state, &nodes)))
+    let around = Surroundings::read(&app).await?;
+    Ok(Json(ProposalPreview::new(&proposal, &state, &around)))
 }
 
 /// Opens a proposal, and waits for the commit.
@@ -166,7 +167,7 @@ pub(crate) async fn propose(
                 return Err(ApiError::new(codes::UNKNOWN_MODULE, detail).with_hint(hint));
             }
         }
-        preflight::check(&*app.node, &proposal, &state).await?;
+        preflight::check(&app, &proposal, &state).await?;
     }
     let (_, outcome) = commit(&*app.node, admin, "propose", cbor::encode(&proposal.terms)).await?;
     let id: ProposalId = cbor::decode(&outcome.result)
@@ -197,7 +198,7 @@ pub(crate) async fn vote(
     require_enabled(&app.governance.state().await?.configuration)?;
     let (proposal, state) = find(&app, id).await?;
     if form.approve && !form.force && proposal.ballot(&app.node.member()).is_none() {
-        preflight::check(&*app.node, &proposal, &state).await?;
+        preflight::check(&app, &proposal, &state).await?;
     }
     let args = cbor::encode(&Vote { proposal: id, approve: form.approve });
     commit(&*app.node, admin, "vote", args).await?;
@@ -268,9 +269,9 @@ async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceSta
 
 async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
     let (proposal, state) = find(app, id).await?;
-    let nodes = app.node.nodes().await?;
+    let around = Surroundings::read(app).await?;
     Ok(Json(ProposalAnswer {
-        proposal: ProposalDetail::new(&proposal, &state, &nodes),
+        proposal: ProposalDetail::new(&proposal, &state, &around),
         as_of: AsOf::new(state.height, state.time_ms),
     }))
 }

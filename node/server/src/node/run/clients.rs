@@ -113,6 +113,7 @@ impl Shared {
             sso: self.host.sso.clone(),
             trail: self.host.trail.clone(),
             channels: self.host.channels.clone(),
+            siblings: self.host.siblings.clone(),
             trusted_proxy: config.trusted_proxy,
             registry,
             metrics,

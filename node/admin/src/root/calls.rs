@@ -1,0 +1,158 @@
+//! Root calls. A call is valid in one channel, so a change has one file for each: `FILE`, and `FILE.NAME` beside it. Separate
+//! files let a member hand the call of `main` to a partner that must not learn of the other channels.
+
+use std::{
+    collections::BTreeMap,
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use precinto_protocol::{
+    aeo::DAY_MS,
+    cbor,
+    genesis::{Genesis, is_member_id},
+    governance::{RootCall, RootChange, RootRequest},
+    hash::Hash,
+    keys::SigningKey,
+};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    keyfile,
+    node::ChannelFiles,
+    node_config::{CHANNELS_DIRECTORY, is_channel_name},
+};
+
+use super::{
+    document::{Document, check_absent, write_new},
+    draft::now_ms,
+};
+
+/// Time in which a root call must be submitted.
+const CALL_VALID_MS: u64 = 7 * DAY_MS;
+
+/// The key that a root call or a statement registers.
+#[derive(Debug, clap::Args)]
+#[group(required = true, multiple = false)]
+pub struct NextKey {
+    /// Key file to create
+    #[arg(long, value_name = "KEY")]
+    pub new_key: Option<PathBuf>,
+    /// Existing key file to register instead, in a channel that missed the change
+    #[arg(long, value_name = "KEY")]
+    pub key: Option<PathBuf>,
+}
+
+impl NextKey {
+    /// Reads the existing key, or generates one for [`NextKey::store`].
+    pub(super) fn obtain(&self) -> anyhow::Result<SigningKey> {
+        self.new_key.as_deref().map(check_absent).transpose()?;
+        let generate = || Ok(SigningKey::from_seed(&keyfile::random()));
+        self.key.as_deref().map_or_else(generate, keyfile::read_signing_key)
+    }
+
+    pub(super) fn store(&self, key: &SigningKey) -> anyhow::Result<()> {
+        self.new_key.iter().try_for_each(|file| keyfile::create(file, &key.seed()))
+    }
+}
+
+/// Returns the sorted names in a directory, which need not exist.
+fn names(dir: &Path) -> anyhow::Result<Vec<String>> {
+    let entries = match fs::read_dir(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        other => other.with_context(|| format!("cannot list {}", dir.display()))?,
+    };
+    let names = entries.map(|it| Ok(it?.file_name().to_string_lossy().into_owned()));
+    let mut names = names.collect::<io::Result<Vec<_>>>()?;
+    names.sort_unstable();
+    Ok(names)
+}
+
+/// Returns the geneses of the additional channels in a node's directory.
+pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
+    let dir = node_dir.join(CHANNELS_DIRECTORY);
+    let names = names(&dir)?.into_iter().filter(|it| is_channel_name(it));
+    let files = names.map(|name| dir.join(name).join(GENESIS_FILE)).filter(|it| it.exists());
+    files.map(|file| read_genesis(&file).map(|it| (it.hash(), it))).collect()
+}
+
+/// Returns the channel and the file of each call: `to` for the first of `geneses`, then the others, with the channels of the
+/// member's nodes that are in the directory of the first.
+pub fn call_files(
+    geneses: &[PathBuf],
+    member: &str,
+    to: &Path,
+) -> anyhow::Result<Vec<(Hash, PathBuf)>> {
+    let (first, named) = geneses.split_first().context("a genesis is required")?;
+    let mut files = vec![(read_genesis(first)?.hash(), to.to_owned())];
+    let (mut others, nodes) = (BTreeMap::new(), first.with_file_name("nodes"));
+    // Discovery is a convenience: `root submit` reports every channel that gets no call.
+    let dirs = names(&nodes).unwrap_or_default().into_iter().map(|it| nodes.join(it));
+    for dir in dirs.chain([first.with_file_name(".")]) {
+        if ChannelFiles::read(&dir).is_ok_and(|it| it.member().is_some_and(|it| it == member)) {
+            others.extend(channels_of(&dir).unwrap_or_default());
+        }
+    }
+    for file in named {
+        let genesis = read_genesis(file)?;
+        others.insert(genesis.hash(), genesis);
+    }
+    others.remove(&files[0].0);
+    for (hash, Genesis { name, .. }) in others {
+        ensure!(
+            is_channel_name(&name),
+            "{name:?} is no additional channel: name its genesis first"
+        );
+        let mut file = to.as_os_str().to_owned();
+        file.push(format!(".{name}"));
+        files.push((hash, file.into()));
+    }
+    Ok(files)
+}
+
+/// Writes the root calls that register one key in several channels. A failure leaves no file behind.
+pub fn call(
+    files: &[(Hash, PathBuf)],
+    member: &str,
+    change: RootChange,
+    root_key: &SigningKey,
+    next: &NextKey,
+) -> anyhow::Result<Vec<RootCall>> {
+    ensure!(is_member_id(member), "{member:?} is not a valid member id");
+    let new = next.obtain()?;
+    files.iter().try_for_each(|(_, file)| check_absent(file))?;
+    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + CALL_VALID_MS);
+    // The key is stored first and removed last: a call without its key would lock the member out.
+    next.store(&new)?;
+    let mut calls = Vec::new();
+    for (channel, file) in files {
+        let request =
+            RootRequest { channel: *channel, member: member.to_owned(), change, key, expires_ms };
+        let [signature, possession] =
+            [root_key, &new].map(|it| it.sign(request.digest().as_bytes()));
+        let call = RootCall { request, signature, possession };
+        if let Err(error) = write_new(file, &cbor::encode(&call)) {
+            let written = files[..=calls.len()].iter().map(|it| &it.1).chain(&next.new_key);
+            written.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
+            return Err(error);
+        }
+        calls.push(call);
+    }
+    Ok(calls)
+}
+
+/// Returns the calls beside `file` that make the change of `first` in other channels, each with its channel's name.
+pub fn calls_beside(file: &Path, first: &RootRequest) -> anyhow::Result<Vec<(String, RootCall)>> {
+    let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
+    let mut found = Vec::new();
+    for entry in names(&file.with_file_name("."))? {
+        if let Some(name) = entry.strip_prefix(&prefix).filter(|it| is_channel_name(it))
+            && let Ok(Document::Call(call)) = Document::read(&file.with_file_name(&entry))
+            && call.request.channel != first.channel
+            && (RootRequest { channel: first.channel, ..call.request.clone() }) == *first
+        {
+            found.push((name.to_owned(), call));
+        }
+    }
+    Ok(found)
+}

@@ -1,0 +1,203 @@
+//! Changes of a member's keys that channel `main` has and an additional channel lacks.
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    cbor,
+    genesis::Genesis,
+    governance::Configuration,
+    identity::{KeyId, Role},
+    limits::GOVERNED_VERSION,
+    registry::{FIRST_ROOT_SIGNER, Identity, IdentityStatus, NO_END_MS},
+};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::identities::of_member;
+use crate::{
+    codes,
+    error::{ApiError, Problem},
+    extract::ApiQuery,
+    state::{AppState, Shared},
+};
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct DifferencesParams {
+    /// The member whose keys are compared; default: this node's member.
+    member: Option<String>,
+}
+
+/// The changes of `main` that this node's additional channels lack.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct DifferencesAnswer {
+    /// Sorted by channel, and then in the order in which to resolve them.
+    differences: Vec<ChannelDifference>,
+}
+
+/// A change of `main` that an additional channel lacks.
+#[derive(Serialize, ToSchema)]
+struct ChannelDifference {
+    /// Name of the channel.
+    channel: String,
+    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key`, or `not-compared` if the channel
+    /// cannot be read.
+    code: &'static str,
+    /// Id of the key that the channel lacks, or must no longer accept.
+    #[schema(required = true)]
+    key_id: Option<String>,
+    /// The difference and its consequence.
+    message: String,
+    /// The commands that resolve the difference. Words in capitals stand for files and directories.
+    commands: Vec<String>,
+}
+
+/// Compares a member's keys in this node's additional channels with those in `main`.
+///
+/// A node knows only the channels that it serves, so a member asks each of its nodes.
+#[utoipa::path(
+    get, path = "/v1/channels/differences", operation_id = "list_channel_differences", tag = "network",
+    params(DifferencesParams),
+    responses(
+        (status = 200, description = "The differences", body = DifferencesAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(app): State<AppState>,
+    ApiQuery(params): ApiQuery<DifferencesParams>,
+) -> Result<Json<DifferencesAnswer>, ApiError> {
+    let member = params.member.unwrap_or_else(|| app.node.member());
+    let stopping = || ApiError::new(codes::CHANNEL_CLOSED, "channel main has stopped");
+    let main = app.siblings.main().ok_or_else(stopping)?;
+    let configuration = main.governance.state().await?.configuration;
+    if configuration.member(&member).is_none() && member != app.node.member() {
+        return Err(ApiError::parameter("member", "is not a member of the network"));
+    }
+    let channels = app.additional_channels();
+    let mut differences = Vec::new();
+    let main = if channels.is_empty() { None } else { Keys::read(&main, &member).await.ok() };
+    for (name, channel) in channels {
+        let keys = match channel {
+            Some(channel) => Keys::read(&channel, &member).await.ok(),
+            None => None,
+        };
+        match main.as_ref().zip(keys) {
+            Some((main, keys)) => differences.extend(compare(main, &keys, &name, &member)),
+            None => differences.push(ChannelDifference {
+                code: "not-compared",
+                key_id: None,
+                message: "its keys cannot be compared with those of main now".into(),
+                commands: vec![format!("precinto --channel {name} identity list")],
+                channel: name,
+            }),
+        }
+    }
+    Ok(Json(DifferencesAnswer { differences }))
+}
+
+/// One member's keys in one channel.
+struct Keys {
+    configuration: Configuration,
+    identities: Vec<Identity>,
+    founded_ms: u64,
+    time_ms: u64,
+}
+
+impl Keys {
+    async fn read(channel: &Shared, member: &str) -> Result<Keys, ApiError> {
+        let state = channel.governance.state().await?;
+        let genesis: Genesis = cbor::decode(&channel.node.genesis())
+            .map_err(|error| ApiError::undecodable("the genesis", error))?;
+        Ok(Keys {
+            identities: of_member(&*channel.node, member.to_owned()).await?,
+            configuration: state.configuration,
+            founded_ms: genesis.created_ms,
+            time_ms: state.time_ms,
+        })
+    }
+
+    fn find(&self, other: &Identity) -> Option<&Identity> {
+        self.identities.iter().find(|it| it.public_key == other.public_key)
+    }
+}
+
+fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDifference> {
+    let root_key = |keys: &Keys| keys.configuration.member(member).map(|it| it.root_key);
+    let Some((main_root, root)) = root_key(main).zip(root_key(here)) else { return Vec::new() };
+    let mut found = Vec::new();
+    let mut add = |code, key: Option<KeyId>, message: String, commands: Vec<String>| {
+        let (channel, key_id) = (name.to_owned(), key.map(|it| it.to_string()));
+        found.push(ChannelDifference { channel, code, key_id, message, commands });
+    };
+    let precinto = format!("precinto --channel {name}");
+    let root_call = |command: &str, keys: &str, file: &str| {
+        vec![
+            format!(
+                "precinto root {command} --genesis NODE_DIR/channels/{name}/genesis.cbor --member {member} {keys} \
+                 --to {name}-{file}.call"
+            ),
+            format!("{precinto} root submit {name}-{file}.call"),
+        ]
+    };
+
+    let is_governed = |keys: &Keys| keys.configuration.protocol >= GOVERNED_VERSION;
+    if is_governed(main) && !is_governed(here) {
+        let message = "governance is not enabled, so the channel cannot be recovered. Enable it before you replace a key \
+                       or a node";
+        let commands = vec![
+            format!("{precinto} root enable --install GOVERNANCE.wasm --to {name}-enable.root"),
+            format!("precinto root sign {name}-enable.root --root-key ROOT_KEY  # every member"),
+            format!("{precinto} root submit {name}-enable.root"),
+        ];
+        add(codes::GOVERNANCE_NOT_ENABLED, None, message.into(), commands);
+    }
+
+    let mut signers = here.configuration.signers.signers.iter();
+    if root != main_root {
+        let message = format!(
+            "{member} has another root key than in main. Keep key {}: a recovery of the channel needs it. If it is lost, \
+             start with `{precinto} root replace-key --key ROOT_KEY --to {name}-key.root` instead",
+            KeyId::of(&root)
+        );
+        let commands = root_call("rotate", "--root-key OLD_ROOT_KEY --key ROOT_KEY", "root");
+        add("root-key", Some(KeyId::of(&main_root)), message, commands);
+    } else if signers
+        .any(|it| it.node >= FIRST_ROOT_SIGNER && it.member == member && it.key != root)
+    {
+        let message = format!("the new root key of {member} is not sealed yet. Keep the old key");
+        add("root-key-unsealed", None, message, vec![format!("{precinto} status")]);
+    }
+
+    let now_ms = main.time_ms.max(here.time_ms);
+    let lasts = |it: &Identity| it.status == IdentityStatus::Active && now_ms < it.valid_until_ms;
+    let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
+    let valid = || here.identities.iter().filter(|it| lasts(it));
+    let ended: Vec<_> = valid().filter(|it| main.find(it).is_some_and(|it| !lasts(it))).collect();
+    // An ended admin key may have enrolled others, so all of them go, unless `main` vouches for one.
+    let mut replace_admins = ended.iter().any(is_admin)
+        && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(lasts));
+    let mut admins_replaced = false;
+    let admins = main.identities.iter().filter(is_admin);
+    for admin in admins.filter(|it| lasts(it) && it.valid_until_ms == NO_END_MS) {
+        // The member chose among its older keys when it joined the channel.
+        if here.find(admin).is_none() && (replace_admins || admin.valid_from_ms > here.founded_ms) {
+            let id = KeyId::of(&admin.public_key);
+            let option = if replace_admins { " --revoke-others" } else { "" };
+            let keys = format!("--root-key ROOT_KEY --key ADMIN_KEY{option}");
+            let message = format!("admin key {id} of {member} is not enrolled");
+            add("admin-key", Some(id), message, root_call("enrol-admin", &keys, "admin"));
+            admins_replaced |= std::mem::take(&mut replace_admins);
+        }
+    }
+    for key in ended {
+        let id = KeyId::of(&key.public_key);
+        let message =
+            format!("key {id} of {member} is still valid, but revoked or expired in main");
+        let revoke =
+            format!("{precinto} identity revoke {id} --reason replaced --admin-key ADMIN_KEY");
+        let commands = if admins_replaced && is_admin(&key) { Vec::new() } else { vec![revoke] };
+        add("ended-key", Some(id), message, commands);
+    }
+    found
+}

@@ -1,0 +1,114 @@
+//! Consequences of a change that members should know, but that do not block the change.
+
+use precinto_protocol::{
+    governance::{Configuration, Objection, code},
+    limits::GOVERNED_VERSION,
+    registry::{NodeRole, SignerSet, parameter},
+};
+
+use crate::{error::ApiError, port::NodeView, state::AppState};
+
+pub(super) const NO_FAULT_TOLERANCE: &str = "no-fault-tolerance";
+const STOPS_CHANNEL: &str = "stops-channel";
+
+/// What this node knows beyond the channel's ledger.
+pub(super) struct Surroundings {
+    pub(super) nodes: Vec<NodeView>,
+    /// In `main`, the node's additional channels: a node that `main` retires stops serving them too.
+    channels: Vec<(String, Configuration)>,
+}
+
+impl Surroundings {
+    pub(super) async fn read(app: &AppState) -> Result<Surroundings, ApiError> {
+        let mut channels = Vec::new();
+        if app.siblings.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
+            for (name, channel) in app.additional_channels() {
+                // A broken channel must not stop the governance of `main`; the list of differences reports it.
+                if let Some(channel) = channel
+                    && let Ok(state) = channel.governance.state().await
+                {
+                    channels.push((name, state.configuration));
+                }
+            }
+        }
+        Ok(Surroundings { nodes: app.node.nodes().await?, channels })
+    }
+
+    /// Returns the cautions about a change.
+    pub(super) fn cautions(&self, before: &Configuration, after: &Configuration) -> Vec<Objection> {
+        let writes = no_fault_tolerance(voters(after)).filter(|_| voters(after) != voters(before));
+        let proofs = (!spares_a_signer(after) && spares_a_signer(before)).then(|| {
+            "no signer is spare: while one node is down, transactions may be neither attested nor provable".to_owned()
+        });
+        let fragile = writes.or(proofs).map(|it| Objection {
+            code: NO_FAULT_TOLERANCE,
+            message: format!("after this change, {it}"),
+        });
+        let stopped = self.stopped(before, after, true).map(|name| Objection {
+            code: STOPS_CHANNEL,
+            message: format!(
+                "channel {name} loses its quorum with a node that this change retires, and stops until its members run \
+                 `precinto --channel {name} root recover`"
+            ),
+        });
+        fragile.into_iter().chain(stopped).collect()
+    }
+
+    /// Returns a blocking warning for each additional channel that the change would stop permanently.
+    pub(super) fn lost_channels(
+        &self,
+        before: &Configuration,
+        after: &Configuration,
+    ) -> Vec<Objection> {
+        let warning = |name| Objection {
+            code: code::WOULD_LOSE_QUORUM,
+            message: format!(
+                "channel {name} would lose its quorum permanently, because it cannot be recovered: first run \
+                 `precinto --channel {name} root enable`, with all its nodes running"
+            ),
+        };
+        self.stopped(before, after, false).map(warning).collect()
+    }
+
+    /// Returns the channels, `recoverable` or not, whose quorum needs a node that the change retires.
+    fn stopped(
+        &self,
+        before: &Configuration,
+        after: &Configuration,
+        recoverable: bool,
+    ) -> impl Iterator<Item = &String> {
+        let has_quorum = |channel: &Configuration, main: &Configuration| {
+            let voters = &channel.membership.voters;
+            let runs = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
+            2 * voters.iter().filter(runs).count() > voters.len()
+        };
+        self.channels
+            .iter()
+            .filter(move |(_, it)| (it.protocol >= GOVERNED_VERSION) == recoverable)
+            .filter(move |(_, it)| has_quorum(it, before) && !has_quorum(it, after))
+            .map(|(name, _)| name)
+    }
+}
+
+/// Describes the risk of a channel with this many voters, if the loss of one would stop it.
+pub fn no_fault_tolerance(voters: usize) -> Option<String> {
+    (voters < 3).then(|| {
+        format!(
+            "the channel has no fault tolerance (voters: {voters}): it stops while a voter is down, and needs a recovery \
+             if one is lost"
+        )
+    })
+}
+
+fn voters(configuration: &Configuration) -> usize {
+    configuration.active_nodes().filter(|it| it.role == NodeRole::Voter).count()
+}
+
+/// Returns whether enough members sign checkpoints without any one node.
+fn spares_a_signer(configuration: &Configuration) -> bool {
+    let attest_members = configuration.parameter(parameter::ATTEST_MEMBERS);
+    let set = SignerSet::of(0, attest_members, &configuration.nodes);
+    let nodes_of = |member: &str| set.nodes().filter(|it| it.member == member).count();
+    set.attesting().max(set.majority()) < set.members()
+        || set.nodes().all(|it| nodes_of(&it.member) > 1)
+}

@@ -1,0 +1,116 @@
+//! How far a change has reached: each channel has its own ledger, and a node knows only the channels that it serves.
+
+use std::path::Path;
+
+use precinto_admin::root::channels_of;
+use precinto_api::no_fault_tolerance;
+use precinto_client::{
+    Client, ClientError,
+    types::{ChannelDifference, ProposalWarning},
+};
+use precinto_protocol::{governance::code, identity::NodeId, limits::GOVERNED_VERSION};
+use precinto_server::node_config::MAIN_CHANNEL;
+
+use crate::{output, target::Target};
+
+/// Returns the channels in which a member-wide change acts: the target channel and, if that is `main`, the node's others.
+pub(crate) async fn channels(target: &Target) -> anyhow::Result<Vec<String>> {
+    let mut names = vec![target.channel().to_owned()];
+    if target.channel() == MAIN_CHANNEL {
+        names.extend(target.client()?.channels().await?.channels.into_iter().map(|it| it.name));
+    }
+    Ok(names)
+}
+
+/// Names the command for each additional channel, after a change that acted in `main` alone.
+pub(crate) async fn name_others(target: &Target, command: &str) -> anyhow::Result<()> {
+    for name in &channels(target).await?[1..] {
+        output::notice(format_args!(
+            "note: channel {name} is unchanged. For that channel, run: precinto --channel {name} {command}"
+        ));
+    }
+    Ok(())
+}
+
+/// Names the nodes of `member` other than the target, whose channels a change may not have reached.
+pub(crate) async fn name_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
+    let (own, nodes) = (client.status().await?.node, client.nodes().await?.nodes);
+    for it in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
+        if it.id != own {
+            output::notice(format_args!(
+                "note: node {} of {member} may serve other channels. `precinto status` at that node lists those that \
+                 still need this change",
+                it.id
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the changes of `main` that the node's additional channels lack.
+pub(crate) async fn differences(
+    client: &Client,
+    member: &str,
+) -> anyhow::Result<Vec<ChannelDifference>> {
+    match client.channel_differences(member).await {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => {
+            for it in client.channels().await?.channels {
+                output::notice(format_args!(
+                    "note: the target node runs an earlier release, which cannot compare the keys of channel {} with main",
+                    it.name
+                ));
+            }
+            Ok(Vec::new())
+        }
+        other => Ok(other?),
+    }
+}
+
+pub(crate) fn print(differences: &[ChannelDifference]) {
+    for it in differences {
+        output::line(format_args!("CHANNEL {}: {}", it.channel, output::plain(&it.message)));
+        for command in &it.commands {
+            output::line(format_args!("  {}", output::plain(command)));
+        }
+    }
+}
+
+/// Prints the failure of each channel, and returns the last one, which decides the exit code.
+pub(crate) fn all_succeeded(
+    mut failed: Vec<(String, anyhow::Error)>,
+    advice: &str,
+) -> anyhow::Result<()> {
+    for (channel, error) in &failed {
+        output::notice(format_args!("NOT done in channel {channel}: {error:#}"));
+    }
+    let Some((channel, last)) = failed.pop() else { return Ok(()) };
+    output::notice(format_args!("{advice}"));
+    Err(last.context(format!("channel {channel}")))
+}
+
+/// Warns of channels that the replacement of node `old` may stop permanently, and that the target node cannot check. They are
+/// found in the directory of the successor, and in that of the old node beside it.
+pub(crate) async fn unchecked(
+    client: &Client,
+    successor: &Path,
+    old: NodeId,
+) -> anyhow::Result<Vec<ProposalWarning>> {
+    let served = client.channels().await?.channels;
+    let mut channels = channels_of(successor)?;
+    channels.extend(channels_of(&successor.join("..").join(old.to_string()))?);
+    channels.retain(|hash, it| {
+        it.version < GOVERNED_VERSION
+            && it.nodes.iter().any(|node| node.id == old)
+            && no_fault_tolerance(it.nodes.len()).is_some()
+            && !served.iter().any(|it| it.channel == Some(hash.to_hex()))
+    });
+    let warnings = channels.values().map(|it| ProposalWarning {
+        code: code::WOULD_LOSE_QUORUM.into(),
+        message: format!(
+            "channel {} stops permanently without node {old} unless its governance is enabled, which the target node cannot \
+             check: run this command through a node of that channel",
+            it.name
+        ),
+    });
+    Ok(warnings.collect())
+}
