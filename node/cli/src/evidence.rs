@@ -55,11 +55,17 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
             it.number.to_string(),
             it.member.clone(),
             it.node.to_string(),
-            misconduct.unwrap_or("not proven: contradicts only this node").into(),
+            misconduct.unwrap_or("none proven: has a different history").into(),
             output::time(it.noticed_ms),
             height.unwrap_or_else(|| "-".into()),
         ]);
     }
     output::table(&table);
+    if answer.evidence.iter().any(|it| it.misconduct.as_deref() == Some("outvoted")) {
+        output::notice(format_args!(
+            "note: `outvoted` proves that a majority signed a different history. Earlier releases also recorded it for a \
+             node that holds blocks which the majority lost: see docs/OPERATIONS.md, \"Lost blocks\""
+        ));
+    }
     Ok(())
 }

@@ -14,6 +14,11 @@
 //! follows is decided by members: contradicted by fewer than half at
 //! any one size, this node goes on; by half, it signs nothing until a majority backs it again, or fewer than
 //! half contradict it because a node was replaced; by more, it halts.
+//! A majority is no evidence against a node that executed other blocks: see [`Dispute`].
+
+mod dispute;
+
+pub use dispute::Dispute;
 
 use std::{collections::BTreeMap, mem, sync::Arc};
 
@@ -68,6 +73,13 @@ pub struct Attester {
     pub provable: Provable,
 }
 
+impl Attester {
+    /// Excludes another node's signatures from proofs. A node always counts its own, which agree with its ledger.
+    fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
+        if node == self.node { Ok(()) } else { self.provable.distrust(node) }
+    }
+}
+
 /// What the owner has to tell or do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
@@ -94,6 +106,8 @@ pub enum Notice {
     Upheld,
     /// This node must halt, for this reason.
     Halt(String),
+    /// The majority that halted this node lacks blocks that this node executed.
+    LostBlocks,
 }
 
 /// A checkpoint that is signed and not yet safe.
@@ -127,6 +141,7 @@ pub struct Attestation {
     /// Parsed attestation keys of the active nodes.
     keys: BTreeMap<NodeId, PublicKey>,
     compare: Compare,
+    inquiries: dispute::Inquiries,
     /// What this node signed last, perhaps before a restart.
     newest: Option<SignedCheckpoint>,
     /// The block of `newest`, unless that was signed before a restart.
@@ -150,6 +165,7 @@ impl Attestation {
             keys: attestation_keys(&nodes),
             nodes,
             compare,
+            inquiries: dispute::Inquiries::default(),
             newest,
             newest_block: None,
             suspended: false,
@@ -248,9 +264,7 @@ impl Attestation {
     /// Those of storage, after which the node must end.
     pub fn hear(&mut self, signed: SignedCheckpoint, from: NodeId) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
-        let origin = self.parts.origin;
-        let ours = signed.checkpoint.genesis == origin.channel
-            && signed.checkpoint.epoch == u64::from(origin.epoch);
+        let ours = self.is_ours(&signed.checkpoint);
         if ours && key.is_none() && signed.node == from {
             // The peer was just retired, or this ledger has not reached its registration yet.
             return Ok(());
@@ -261,15 +275,6 @@ impl Attestation {
             return Ok(());
         }
         self.check(signed)
-    }
-
-    /// Hears the header of a block that a peer has: one whose history contradicts this node's sends its
-    /// block at the size of the checkpoint that does.
-    ///
-    /// # Errors
-    /// Those of storage, after which the node must end.
-    pub fn hear_block(&self, theirs: &SignedHeader) -> Result<(), StorageError> {
-        written(evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes)).map(drop)
     }
 
     /// What to send to others when a checkpoint of `size` contradicts this node: its own block there.
@@ -301,6 +306,12 @@ impl Attestation {
             size: summary.log_size,
             root: summary.log_root,
         }
+    }
+
+    /// Whether the checkpoint is of this ledger and epoch.
+    fn is_ours(&self, checkpoint: &Checkpoint) -> bool {
+        let Origin { channel, epoch } = self.parts.origin;
+        checkpoint.genesis == channel && checkpoint.epoch == u64::from(epoch)
     }
 
     fn sign(&self, checkpoint: Checkpoint, time_s: u64) -> SignedCheckpoint {
@@ -356,7 +367,7 @@ impl Attestation {
         let first = self.compare.case(node).is_none();
         self.notices.push(Notice::Contradiction { signed: theirs, first });
         self.compare.contradicted(theirs);
-        self.parts.provable.distrust(node)?;
+        self.parts.distrust(node)?;
         self.prove(&theirs)?;
         self.judge();
         Ok(())
@@ -370,7 +381,9 @@ impl Attestation {
 
     /// Keeps what there is against the signer of `signed`, which contradicts this node.
     fn prove(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
-        let evidence = evidence::against(&self.parts.ledger.view(), signed, &self.nodes)?;
+        let view = self.parts.ledger.view();
+        let evidence =
+            evidence::against(&view, signed, &self.nodes, self.may_outvote(&view, signed)?)?;
         evidence.map_or(Ok(()), |evidence| self.keep(&evidence))
     }
 
@@ -397,6 +410,7 @@ impl Attestation {
             && written(self.parts.ledger.get().save_evidence(&evidence.encode()))?.is_some()
         {
             self.compare.set_case(evidence.node, case);
+            self.inquiries.due = true;
         }
         Ok(())
     }
@@ -485,7 +499,7 @@ fn recall(
         if compare.case(evidence.node) < Some(case) {
             compare.set_case(evidence.node, case);
         }
-        parts.provable.distrust(evidence.node)?;
+        parts.distrust(evidence.node)?;
     }
     let mut own = None;
     for node in nodes {

@@ -58,6 +58,8 @@ pub(crate) struct Compare {
     agreed: BTreeMap<NodeId, u64>,
     /// What a node signed by size, where that is another root than this node's.
     contradicted: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
+    /// The size from which a node proved its own log to differ from this node's.
+    denied: BTreeMap<NodeId, u64>,
     /// Nodes that ever contradicted this one: what they sign counts no more.
     cases: BTreeMap<NodeId, Case>,
 }
@@ -71,6 +73,7 @@ impl Compare {
             waiting: BTreeMap::new(),
             agreed: BTreeMap::new(),
             contradicted: BTreeMap::new(),
+            denied: BTreeMap::new(),
             cases: BTreeMap::new(),
         }
     }
@@ -100,6 +103,7 @@ impl Compare {
         let news = self.agreed.get(&node).is_none_or(|agreed| *agreed < size);
         if news {
             self.agreed.insert(node, size);
+            self.denied.retain(|other, from| *other != node || *from > size);
         }
         news
     }
@@ -116,6 +120,29 @@ impl Compare {
         if sizes.len() > MAX_SIZES {
             sizes.pop_first();
         }
+    }
+
+    /// Records that the log of `node` differs from this node's from `size` on; returns whether the node is new to do so.
+    pub(crate) fn denied(&mut self, node: NodeId, size: u64) -> bool {
+        let from = self.denied.get(&node).map_or(size, |from| size.min(*from));
+        self.denied.insert(node, from).is_none()
+    }
+
+    /// Returns the active nodes with another history, each with a size at which the logs differ.
+    pub(crate) fn opponents(&self) -> BTreeMap<NodeId, u64> {
+        let signed = self.contradicted.iter();
+        let signed = signed.filter_map(|(node, sizes)| Some((node, sizes.keys().next_back()?)));
+        let all = self.denied.iter().chain(signed).map(|(node, size)| (*node, *size));
+        all.filter(|(node, _)| self.members.contains_key(node)).collect()
+    }
+
+    /// Whether these nodes belong to more than half of the members.
+    pub(crate) fn is_majority(&self, nodes: &[NodeId]) -> bool {
+        2 * self.members_of(nodes.iter()) > self.members()
+    }
+
+    fn members_of<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
+        nodes.filter_map(|node| self.members.get(node)).collect::<BTreeSet<_>>().len()
     }
 
     /// Contradictions that the checkpoint of `size` by `node`, which agrees with this node, may help to prove:
@@ -144,7 +171,7 @@ impl Compare {
     pub(crate) fn verdict(&self) -> Verdict {
         let members = self.members();
         let mut verdict = Verdict::Upheld;
-        let sizes = self.contradicted.values().flat_map(BTreeMap::keys);
+        let sizes = self.contradicted.values().flat_map(BTreeMap::keys).chain(self.denied.values());
         for size in sizes.copied().collect::<BTreeSet<_>>() {
             let against = self.against(size);
             if 2 * against > members {
@@ -176,7 +203,8 @@ impl Compare {
     /// Members of which a node contradicts this one at `size`, with whatever root.
     fn against(&self, size: u64) -> usize {
         let nodes = self.contradicted.iter().filter(|(_, sizes)| sizes.contains_key(&size));
-        nodes.filter_map(|(node, _)| self.members.get(node)).collect::<BTreeSet<_>>().len()
+        let denied = self.denied.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
+        self.members_of(nodes.map(|(node, _)| node).chain(denied))
     }
 
     /// Members of which a node backs this one at `size`; its own is one.

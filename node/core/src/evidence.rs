@@ -25,12 +25,13 @@ use crate::{
 };
 
 /// The best that can be shown against the node that signed `signed`, which contradicts this ledger: another
-/// checkpoint of its own, or else those of other members, which may be too few to convict it. `None` if this
-/// ledger cannot tell what is true.
+/// checkpoint of its own, or else, if `may_outvote`, those of other members, which may be too few to convict it.
+/// `None` if this ledger cannot tell what is true.
 pub(crate) fn against(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     nodes: &[Node],
+    may_outvote: bool,
 ) -> Result<Option<Evidence>, StorageError> {
     let accused = nodes.iter().find(|node| node.id == signed.node);
     let (Some(accused), Some(root)) = (accused, root_at(view, signed.checkpoint.size)?) else {
@@ -39,7 +40,7 @@ pub(crate) fn against(
     let truth = Checkpoint { root, ..signed.checkpoint };
     let misconduct = match two_histories(view, signed, &truth)? {
         Some(misconduct) => misconduct,
-        None => outvoted(view, signed, &truth, nodes)?,
+        None => outvoted(view, signed, &truth, if may_outvote { nodes } else { &[] })?,
     };
     Ok(Some(Evidence { node: accused.id, key: accused.attestation_key, misconduct }))
 }
@@ -92,7 +93,7 @@ fn outvoted(
 
 /// The path that shows what the log of `size` leaves begins with: empty at the size of `truth`, `None` if
 /// there is none to show.
-fn path(
+pub(crate) fn path(
     view: &LedgerView,
     truth: &Checkpoint,
     size: u64,
@@ -143,6 +144,13 @@ pub(crate) fn compare_blocks(
 ) -> Result<(), StorageError> {
     let (view, index) = (ledger.view(), theirs.header.raft_index);
     let Some(own) = first_block(&view, |block| block.raft_index >= index)? else { return Ok(()) };
+    if own.content == theirs.header.content {
+        let before = view.summary(own.height.saturating_sub(1))?;
+        if before.is_some_and(|it| it.content == theirs.header.previous) {
+            // The usual case, for which the block need not be read.
+            return Ok(());
+        }
+    }
     let own = signed_header(&view, own.height)?;
     own.map_or(Ok(()), |own| keep_two_blocks(ledger, [own, *theirs], nodes))
 }

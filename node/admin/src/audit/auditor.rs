@@ -395,7 +395,8 @@ impl Auditor {
                 Compared::Differs { signed, block } => {
                     let root = block.as_ref().map(|block| block.log_root.to_hex());
                     let detail = format!(
-                        "{who} signed root {} for {} leaves, but the blocks have {}",
+                        "{who} signed root {} for {} leaves, but the blocks have {}: that node computed a wrong root, or \
+                         executed other blocks than the source has",
                         signed.root,
                         signed.size,
                         root.as_deref().unwrap_or("no root for that size"),

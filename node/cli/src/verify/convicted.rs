@@ -62,9 +62,12 @@ pub(super) fn show(
         shows: shows(&evidence.misconduct),
         does_not_show: match evidence.misconduct {
             Misconduct::Outvoted { .. } => {
-                "whether the node is malicious, has a defect, or received different blocks from its leader"
+                "that the node is at fault: it may be malicious or have a defect, but it may also have received different \
+                 blocks from its leader, or hold acknowledged blocks that the majority lost"
             }
-            _ => "whether the node is malicious, has a defect, or has a compromised key",
+            _ => {
+                "whether the node is malicious, has a defect, was restored from a disk copy, or has a compromised key"
+            }
         },
     };
     if json {
@@ -73,18 +76,20 @@ pub(super) fn show(
     }
     let Report { node, key, shows, does_not_show, .. } = report;
     let who = match owner {
-        Some(Owner::RootKey(member)) => format!("Misconduct proven: the root key of {member}"),
-        Some(Owner::Node(member)) => format!("Misconduct proven: node {node} of {member}"),
+        Some(Owner::RootKey(member)) => format!("the root key of {member}"),
+        Some(Owner::Node(member)) => format!("node {node} of {member}"),
         None if node >= FIRST_ROOT_SIGNER => format!(
-            "Misconduct proven: the key {key} (not in the genesis or trust file; check on the ledger whether it is a member's \
+            "the key {key} (not in the genesis or trust file; check on the ledger whether it is a member's \
              root key)"
         ),
         None => format!(
-            "Misconduct proven: the key {key} (not in the genesis or trust file; check on the ledger that node {node} has this \
+            "the key {key} (not in the genesis or trust file; check on the ledger that node {node} has this \
              key, and which member owns the node)"
         ),
     };
-    output::line(format_args!("{who} {shows}."));
+    let is_outvoted = matches!(evidence.misconduct, Misconduct::Outvoted { .. });
+    let finding = if is_outvoted { "Contradiction" } else { "Misconduct" };
+    output::line(format_args!("{finding} proven: {who} {shows}."));
     output::line(format_args!("Not proven: {does_not_show}."));
     Ok(())
 }

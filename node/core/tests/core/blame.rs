@@ -23,8 +23,8 @@ use crate::{
     world::{ATTESTER, NODE, START_MS, STEP_MS, STRANGER, UY, genesis, key, new_tools},
 };
 
-fn new_ledger(disk: &MemoryDisk) -> Ledger {
-    let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: genesis().hash() };
+pub(crate) fn new_ledger(disk: &MemoryDisk, node: u64) -> Ledger {
+    let identity = StorageIdentity { storage_id: [1; 16], node, genesis: genesis().hash() };
     Ledger::create_in_memory(disk, identity).unwrap()
 }
 
@@ -59,7 +59,7 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
         (by(UY, channel), false),
     ] {
         let tools = new_tools(&engine, compiled.path());
-        let mut applier = start(new_ledger(&MemoryDisk::new()), &tools);
+        let mut applier = start(new_ledger(&MemoryDisk::new(), 1), &tools);
         let mut previous = Hash::ZERO;
         for height in 1..=2 {
             let origin = Origin { channel, epoch: 0 };
@@ -84,7 +84,7 @@ fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
     let (channel, nodes) = (genesis().hash(), Arc::new(genesis().nodes));
     let compiled = tempfile::tempdir().unwrap();
     let tools = new_tools(&Arc::new(Engine::new().unwrap()), compiled.path());
-    let mut applier = start(new_ledger(disk), &tools);
+    let mut applier = start(new_ledger(disk, 1), &tools);
     let (mut previous, mut sizes) = (Hash::ZERO, Vec::new());
     let origin = Origin { channel, epoch: 0 };
     for height in 1..=3 {
@@ -109,11 +109,11 @@ fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
 #[test]
 fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_them() {
     let (channel, nodes) = (genesis().hash(), genesis().nodes);
-    let (node, ledger, _) = led(0, &MemoryDisk::new());
+    let (mut node, ledger, _) = led(0, &MemoryDisk::new());
     let (peer, _, sizes) = led(1, &MemoryDisk::new());
     for (size, convicted) in [(sizes[0], 0), (sizes[1], 1), (sizes[2], 1)] {
         let theirs = peer.block_around(size).unwrap().unwrap();
-        node.hear_block(&theirs).unwrap();
+        node.hear_block(&theirs, 2).unwrap();
         let kept = evidence::kept(&ledger.view()).unwrap();
         assert_eq!(kept.len(), convicted, "after the block that ends at {size}");
         assert!(kept.iter().all(|it| it.verify(&channel, &nodes) == Ok(Some(&nodes[0]))));
@@ -124,11 +124,11 @@ fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_the
 #[test]
 fn two_blocks_are_no_failure_while_a_snapshot_takes_the_ledgers_place() {
     let disk = MemoryDisk::new();
-    let (node, ledger, _) = led(0, &disk);
+    let (mut node, ledger, _) = led(0, &disk);
     let (peer, _, sizes) = led(1, &MemoryDisk::new());
     // The ledger takes no more writes, as one that is being replaced.
     disk.fail_writes();
     assert!(ledger.sync().is_err());
-    node.hear_block(&peer.block_around(sizes[1]).unwrap().unwrap()).unwrap();
+    node.hear_block(&peer.block_around(sizes[1]).unwrap().unwrap(), 2).unwrap();
     assert_eq!(evidence::kept(&ledger.view()).unwrap(), []);
 }

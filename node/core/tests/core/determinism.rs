@@ -63,7 +63,7 @@ pub(crate) fn execute(
     (tools, threads): (&Tools, usize),
 ) -> BlockEffects {
     let (index, bytes) = (block.header.raft_index, block.encode());
-    let entry = Committed { index, term: 1, block: bytes, change: None };
+    let entry = Committed { index, term: block.header.term, block: bytes, change: None };
     let job = prepare(entry, |items| check(items, &tools.keys, threads));
     applier.apply(job).unwrap().effects.unwrap()
 }

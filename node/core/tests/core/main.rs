@@ -5,6 +5,7 @@ mod audit;
 mod backfill;
 mod blame;
 mod determinism;
+mod forks;
 mod modules;
 mod provable;
 mod recovery;

@@ -120,11 +120,18 @@ impl Task {
                     self.steps.set_nodes(nodes.borrow_and_update().clone());
                 }
                 _ = again.tick() => {
+                    or_end(self.steps.review());
+                    self.tell_block();
                     if let Some(checkpoint) = self.steps.newest() {
                         self.tell(checkpoint);
                     }
                     self.tell_nodes();
                 }
+            }
+            for (to, message) in or_end(self.steps.take_disputes()) {
+                // A lost message is repeated after the next review.
+                let frame = cbor::encode(&Gossip::Dispute(message));
+                let _ = self.around.network.send(to, FrameLane::Gossip, frame);
             }
             for notice in self.steps.take_notices() {
                 self.act(notice);
@@ -161,6 +168,12 @@ impl Task {
         self.gossip(&Gossip::Checkpoint(*checkpoint));
     }
 
+    fn tell_block(&self) {
+        if let Some(block) = or_end(self.steps.signed_block()) {
+            self.gossip(&Gossip::Block(block));
+        }
+    }
+
     fn tell_nodes(&self) {
         let nodes: Vec<Node> =
             self.around.nodes.borrow().iter().filter(|node| node.is_active()).cloned().collect();
@@ -189,7 +202,8 @@ impl Task {
                 // Full: a peer repeats itself.
                 let _ = self.around.heard.try_send(nodes);
             }
-            Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs)),
+            Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs, frame.from)),
+            Ok(Gossip::Dispute(message)) => or_end(self.steps.hear_dispute(message, frame.from)),
             Err(_) => self.dropped("malformed-gossip", frame.from),
         }
     }
@@ -204,6 +218,7 @@ impl Task {
                     self.tell(&signed);
                     let SignedCheckpoint { node, checkpoint, .. } = signed;
                     let (size, root) = (checkpoint.size, checkpoint.root);
+                    self.tell_block();
                     if let Some(block) = or_end(self.steps.block_around(size)) {
                         self.gossip(&Gossip::Block(block));
                     }
@@ -223,6 +238,7 @@ impl Task {
                 self.around.halt.dispute(false);
                 tracing::info!("the dispute is over: attestation and writes go on");
             }
+            Notice::LostBlocks => self.around.halt.blame_lost_blocks(),
             Notice::Halt(reason) => {
                 if self.around.halt.reason().is_none() {
                     self.around.halt.set(reason);

@@ -25,11 +25,19 @@ const DISPUTED_FILE: &str = "DISPUTED";
 /// How long a refusal of the leader's log counts. A leader repeats what was refused several times a second.
 const DIVERGED_FOR: Duration = Duration::from_secs(15);
 
+/// The reason of a node that a majority with other blocks contradicts.
+const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
+    a voter was restored from a disk copy. Leave this node running, so that it hands over its evidence, and keep its data \
+    directory. Inform the other members, submit the lost transactions again at their nodes, then replace this node and the \
+    restored one (docs/OPERATIONS.md, \"Lost blocks\")";
+
 /// Set once, kept on disk: a restart must not make a node forget that it was wrong.
 #[derive(Clone)]
 pub(super) struct Halt {
     directory: PathBuf,
     reason: Arc<OnceLock<String>>,
+    /// Whether [`LOST_BLOCKS`] has replaced the reason.
+    lost_blocks: Arc<AtomicBool>,
     disputed: Arc<AtomicBool>,
     /// When this node last refused entries that contradict its own history.
     diverged: Arc<Mutex<Option<Instant>>>,
@@ -71,6 +79,7 @@ impl Halt {
         Ok(Halt {
             directory: data.to_owned(),
             reason: Arc::default(),
+            lost_blocks: Arc::default(),
             disputed: Arc::new(data.join(DISPUTED_FILE).exists().into()),
             diverged: Arc::default(),
             disk_full: Arc::default(),
@@ -80,7 +89,8 @@ impl Halt {
 
     /// Why the node halted, if it did.
     pub(super) fn reason(&self) -> Option<&str> {
-        self.reason.get().map(String::as_str)
+        let lost = self.lost_blocks.load(Ordering::SeqCst).then_some(LOST_BLOCKS);
+        lost.or(self.reason.get().map(String::as_str))
     }
 
     /// Notes whether half of the members contradict this node.
@@ -169,10 +179,20 @@ impl Halt {
     /// stays.
     pub(super) fn set(&self, reason: String) {
         tracing::error!(%reason, "halted");
-        if self.reason.set(reason.clone()).is_err() {
-            return;
+        if self.reason().is_none() && self.reason.set(reason.clone()).is_ok() {
+            self.record(&reason);
         }
-        if let Err(error) = self.note(&reason) {
+    }
+
+    /// Replaces the reason of a halt, whose cause may become known a few seconds later.
+    pub(super) fn blame_lost_blocks(&self) {
+        tracing::error!(reason = LOST_BLOCKS, "halted");
+        self.record(LOST_BLOCKS);
+        self.lost_blocks.store(true, Ordering::SeqCst);
+    }
+
+    fn record(&self, reason: &str) {
+        if let Err(error) = self.note(reason) {
             tracing::error!(%error, "failed to record the halt on disk");
         }
     }
@@ -279,6 +299,9 @@ mod tests {
         assert_eq!(halt.reason(), Some("roots differ"));
         let refused = refusal(dir.path());
         assert!(refused.contains("roots differ") && !refused.contains("later"), "{refused}");
+        halt.blame_lost_blocks();
+        assert_eq!(halt.reason(), Some(LOST_BLOCKS));
+        assert!(refusal(dir.path()).contains(LOST_BLOCKS));
     }
 
     #[test]

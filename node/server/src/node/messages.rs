@@ -2,6 +2,7 @@
 //! encodes its own.
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
+use precinto_core::attest::Dispute;
 use precinto_exchange::{Ask, WantedChunk};
 use precinto_protocol::{
     block::SignedHeader,
@@ -143,8 +144,10 @@ pub(super) enum Gossip {
     /// The active nodes: a peer that was offline may not know them, or their roles and addresses.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
-    /// A block of the sender's ledger, where somebody's checkpoint contradicts it: who has another one there can
-    /// convict its leader.
+    /// A block of the sender's ledger: the one that it signed last, or one at which a checkpoint contradicts it.
     #[n(2)]
     Block(#[n(0)] SignedHeader),
+    /// Sent only after histories have diverged. Earlier releases drop it as malformed.
+    #[n(3)]
+    Dispute(#[n(0)] Dispute),
 }

@@ -9,6 +9,7 @@ use precinto_network::{
     FrameLane, Hello, Inbox, Network as Peering, NetworkConfig, NetworkHandle, Peer,
 };
 use precinto_protocol::{
+    block::SignedHeader,
     cbor,
     checkpoint::{Checkpoint, SignedCheckpoint},
     governance::{self, MisconductEvent},
@@ -73,6 +74,25 @@ impl Liar {
                 && signed.checkpoint.size >= size
             {
                 return signed.checkpoint;
+            }
+        }
+    }
+
+    /// Shows the voters their own block of a log with at least `size` leaves, as a node with a defect would.
+    async fn show_block(&mut self, size: u64) {
+        let mut reached = Vec::new();
+        loop {
+            let frame = timeout(PATIENCE, self.inbox.gossip.recv()).await.unwrap().unwrap();
+            if cbor::decode::<Gossip>(&frame.bytes).is_ok_and(|it| it.1.0.checkpoint.size >= size) {
+                reached.push(frame.from);
+            }
+            if reached.contains(&frame.from)
+                && cbor::decode::<(u8, (SignedHeader,))>(&frame.bytes).is_ok()
+            {
+                for id in VOTERS {
+                    self.handle.send(id, FrameLane::Gossip, frame.bytes.clone()).unwrap();
+                }
+                return;
             }
         }
     }
@@ -164,6 +184,7 @@ impl Court {
         let truth = self.liar.hear(before + 9).await;
         let mut entries = Stranger::at(&self.network, 1).entries(0, truth.size).await;
         lie(&mut entries);
+        self.liar.show_block(truth.size).await;
         let mut log = Frontier::new();
         entries.iter().for_each(|entry| log.append(leaf_hash(entry)));
         for id in VOTERS {
@@ -208,7 +229,7 @@ async fn who_alters_a_record_is_convicted() {
 #[tokio::test]
 async fn who_forks_history_is_convicted() {
     let mut court = Court::open().await;
-    // It goes on from a history that it signed, with blocks of its own.
+    // It goes on from a history that it signed, with entries of its own.
     let truth = court.liar.hear(0).await;
     VOTERS.iter().for_each(|id| court.liar.tell(*id, truth));
     court

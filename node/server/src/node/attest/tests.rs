@@ -189,6 +189,7 @@ async fn who_keeps_to_its_lie_is_outvoted_by_a_majority_of_the_members() {
     world.hear(3, size.size).await;
     world.say(3, size);
     until(|| world.place.has(3, &size)).await;
+    world.show_block(2);
     world.say(2, false_root(size, 9));
     until(|| world.alarms("contradiction") == 1).await;
     assert_eq!(world.place.convictions(), [], "two of four members are no majority");

@@ -12,7 +12,7 @@ use precinto_network::{
     Frame, FrameLane, Hello, Inbox, Network, NetworkConfig, NetworkHandle, Peer, PeerEvent,
 };
 use precinto_protocol::{
-    block::Origin,
+    block::{BlockHeader, Origin, SignedHeader},
     cbor,
     checkpoint::{Checkpoint, SignedCheckpoint},
     evidence::Evidence,
@@ -282,7 +282,7 @@ impl Peering {
             assert_eq!(frame.from, SUBJECT);
             match cbor::decode(&frame.bytes).unwrap() {
                 Gossip::Checkpoint(heard) => return heard,
-                Gossip::Nodes(_) => {}
+                Gossip::Nodes(_) | Gossip::Dispute(_) => {}
                 other => panic!("these blocks are none: {other:?}"),
             }
         }
@@ -408,6 +408,16 @@ impl World {
     /// `node` signs `checkpoint` and tells it.
     pub(super) fn say(&self, node: NodeId, checkpoint: Checkpoint) {
         self.peers[&node].say(gossip(signed(node, checkpoint)));
+    }
+
+    /// `node` shows that it executed the newest block.
+    pub(super) fn show_block(&self, node: NodeId) {
+        let BlockSummary { raft_index, raft_term: term, content, .. } =
+            self.place.ledger.head().unwrap().block;
+        let (previous, leader) = (Hash::ZERO, network_key(node).key_id());
+        let header = BlockHeader { origin: ORIGIN, term, raft_index, previous, content, leader };
+        self.peers[&node]
+            .say(cbor::encode(&Gossip::Block(SignedHeader { header, signature: [0; 64] })));
     }
 
     pub(super) async fn hear(&mut self, node: NodeId, size: u64) -> SignedCheckpoint {
