@@ -42,6 +42,7 @@ mod event;
 pub mod evidence;
 mod found;
 pub mod intake;
+pub mod introduction;
 mod ledger_cell;
 pub mod log;
 mod log_path;

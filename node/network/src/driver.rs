@@ -26,6 +26,7 @@ use tokio::{
 
 use crate::{
     config::{KnownPeer, NetworkError},
+    guests::{Guests, Introductions},
     inbox::PeerEvent,
     lane::Lane,
     link::{Link, Task},
@@ -69,6 +70,8 @@ pub(crate) enum Signal {
 pub(crate) enum Command {
     /// These are the peers from now on.
     SetPeers { peers: Vec<KnownPeer>, done: oneshot::Sender<()> },
+    /// This is the node's part in introductions from now on.
+    SetIntroductions(Introductions),
     /// Flush and end.
     Shutdown { done: oneshot::Sender<()> },
 }
@@ -82,6 +85,7 @@ pub(crate) struct Driver {
     signal_sender: mpsc::Sender<Signal>,
     commands: mpsc::Receiver<Command>,
     strangers: Strangers,
+    guests: Guests,
 }
 
 impl Driver {
@@ -99,6 +103,7 @@ impl Driver {
             signal_sender,
             commands,
             strangers: Strangers::default(),
+            guests: Guests::default(),
         }
     }
 
@@ -145,16 +150,19 @@ impl Driver {
     pub(crate) async fn run(mut self) {
         loop {
             let dial_at = self.links.values().filter_map(Link::dial_at).min();
+            let (leave_at, guest) = self.guests.next_to_leave().unzip();
             tokio::select! {
                 event = self.swarm.select_next_some() => self.on_swarm_event(event),
                 Some(signal) = self.signals.recv() => self.on_signal(signal),
                 () = at(dial_at) => self.dial_due(),
+                () = at(leave_at) => guest.into_iter().for_each(|id| self.dismiss(id)),
                 command = self.commands.recv() => match command {
                     Some(Command::SetPeers { peers, done }) => {
                         self.set_peers(peers);
                         // A caller that no longer waits needs no word.
                         let _ = done.send(());
                     }
+                    Some(Command::SetIntroductions(new)) => self.guests.introductions = new,
                     Some(Command::Shutdown { done }) => {
                         self.flush().await;
                         self.set_peers(Vec::new());
@@ -192,10 +200,19 @@ impl Driver {
             }
         }
         for (id, peer) in wanted {
+            // The connections of a guest have no lanes.
+            self.dismiss(id);
             let state = Arc::new(PeerState::new(peer.node, id, peer.storage_id));
             self.shared.add(Arc::clone(&state));
             self.swarm.behaviour_mut().allowed.allow_peer(id);
             self.links.insert(id, Link::new(state, peer, &self.shared, &self.signal_sender));
+        }
+    }
+
+    /// Ends the visit of a guest, and closes its connections.
+    fn dismiss(&mut self, id: PeerId) {
+        if self.guests.remove(id) {
+            self.swarm.behaviour_mut().allowed.disallow_peer(id);
         }
     }
 
@@ -218,6 +235,10 @@ impl Driver {
                 match self.links.get_mut(&peer_id) {
                     Some(link) => {
                         link.established(connection_id, endpoint.is_dialer(), &self.signal_sender);
+                    }
+                    None if self.guests.awaits(peer_id) => {
+                        let streams = &mut self.swarm.behaviour_mut().streams;
+                        streams.open(peer_id, connection_id, Purpose::Introduction);
                     }
                     // Removed while the connection was made.
                     None => {
@@ -246,9 +267,21 @@ impl Driver {
 
     fn on_stream(&mut self, StreamEvent { peer, connection, negotiated }: StreamEvent) {
         let Some(link) = self.links.get_mut(&peer) else {
-            return;
+            return match negotiated {
+                Negotiated::Outbound(Purpose::Introduction, stream) => {
+                    self.guests.read(peer, stream)
+                }
+                Negotiated::Outbound(Purpose::Pulse, stream) => self.guests.hold(peer, stream),
+                _ => {}
+            };
         };
         match negotiated {
+            Negotiated::Inbound(Purpose::Introduction, stream) => {
+                link.introducing = Some(self.guests.introduce(stream))
+            }
+            // The guest has become a peer meanwhile.
+            Negotiated::Outbound(Purpose::Introduction, _)
+            | Negotiated::Failed(Purpose::Introduction) => {}
             Negotiated::Outbound(Purpose::Lane(lane), stream) => {
                 link.opened(lane, connection, Some(stream));
             }
@@ -278,7 +311,7 @@ impl Driver {
                 };
                 if let Some(connection) = link.newest() {
                     link.opening(lane, connection, reply);
-                    self.swarm.behaviour_mut().streams.open(peer, connection, lane);
+                    self.swarm.behaviour_mut().streams.open(peer, connection, Purpose::Lane(lane));
                 }
             }
             Signal::Accepted { peer, connection } => {
@@ -327,6 +360,9 @@ impl Driver {
             return;
         };
         self.shared.stats.strangers.add(1);
+        if !self.links.contains_key(&id) && self.guests.admit(id) {
+            self.swarm.behaviour_mut().allowed.allow_peer(id);
+        }
         if self.strangers.is_news(id) {
             tracing::warn!(peer = %id, %from, "refused a connection from an unknown peer");
         }

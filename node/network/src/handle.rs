@@ -12,6 +12,7 @@ use tokio::{
 use crate::{
     config::{KnownPeer, NetworkConfig, NetworkError, Peer, check_peers},
     driver::{Command, Driver},
+    guests::Introductions,
     inbox::{Inbox, inbox},
     lane::{FrameLane, Lane, RequestLane},
     peer::Shared,
@@ -141,6 +142,18 @@ impl NetworkHandle {
         let command = Command::SetPeers { peers, done };
         self.commands.send(command).await.map_err(|_| NetworkError::Stopped)?;
         wait.await.map_err(|_| NetworkError::Stopped)
+    }
+
+    /// Sets this node's introduction, and whether unknown peers may send theirs.
+    ///
+    /// # Errors
+    /// [`NetworkError::Stopped`].
+    pub async fn set_introductions(
+        &self,
+        introductions: Introductions,
+    ) -> Result<(), NetworkError> {
+        let command = Command::SetIntroductions(introductions);
+        self.commands.send(command).await.map_err(|_| NetworkError::Stopped)
     }
 
     /// The peers as they stand, by node id.

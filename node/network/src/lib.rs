@@ -2,7 +2,8 @@
 //! framed, bounded lanes on top of them.
 //!
 //! # Mental model
-//! Nodes know each other from committed membership ([`Peer`]); nobody else gets a connection.
+//! Nodes know each other from committed membership ([`Peer`]); nobody else gets a lane. An unknown
+//! peer gets a connection only for an introduction that the caller wants ([`Introductions`]).
 //! Between two nodes runs TCP, encrypted and authenticated with noise, multiplexed with yamux.
 //! Each [`Lane`] is one long-lived stream per direction: the sender opens it, introduces itself
 //! with a [`Hello`], then writes length-prefixed frames. [`FrameLane`]s carry one-way frames;
@@ -34,6 +35,7 @@ mod config;
 mod driver;
 #[doc(hidden)]
 pub mod fuzzing;
+mod guests;
 mod handle;
 mod hello;
 mod inbox;
@@ -53,6 +55,7 @@ mod wire;
 mod writer;
 
 pub use config::{NetworkConfig, NetworkError, Peer};
+pub use guests::Introductions;
 pub use handle::{Network, NetworkHandle};
 pub use hello::{Hello, Refusal, StorageId};
 pub use inbox::{Frame, Inbox, PeerEvent};

@@ -56,6 +56,8 @@ pub(crate) struct Link {
     openings: [Option<Opening>; Lane::COUNT],
     readers: [Option<Task>; Lane::COUNT],
     pub(crate) writers: Vec<Task>,
+    /// Sends this node's introduction, if the peer asked for it.
+    pub(crate) introducing: Option<Task>,
     accepted: Option<Instant>,
     backoff: Backoff,
     dial_at: Instant,
@@ -89,6 +91,7 @@ impl Link {
             openings: Default::default(),
             readers: Default::default(),
             writers: writers.into(),
+            introducing: None,
             accepted: None,
             backoff: Backoff::default(),
             dial_at: Instant::now(),

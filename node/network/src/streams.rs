@@ -31,7 +31,7 @@ use libp2p::{
 use crate::lane::Lane;
 
 /// Streams a connection may have negotiated before the driver took them: each purpose twice.
-const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 1);
+const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 2);
 
 /// What a stream is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,6 +40,8 @@ pub(crate) enum Purpose {
     Lane(Lane),
     /// To show that the connection carries anything; see [`crate::pulse`].
     Pulse,
+    /// To request the introduction of an unknown peer; see [`crate::guests`]. The opener reads.
+    Introduction,
 }
 
 impl Purpose {
@@ -51,6 +53,7 @@ impl Purpose {
             Purpose::Lane(Lane::Request) => "/precinto/request/1",
             Purpose::Lane(Lane::Snapshot) => "/precinto/snapshot/1",
             Purpose::Pulse => "/precinto/pulse/1",
+            Purpose::Introduction => "/precinto/introduction/1",
         }
     }
 }
@@ -87,13 +90,13 @@ pub(crate) struct Behaviour {
 }
 
 impl Behaviour {
-    /// Orders the stream of a lane; a [`StreamEvent`] follows unless the connection ends. The caller polls
+    /// Orders a stream; a [`StreamEvent`] follows unless the connection ends. The caller polls
     /// the swarm afterwards, so no waker is kept.
-    pub(crate) fn open(&mut self, peer: PeerId, connection: ConnectionId, lane: Lane) {
+    pub(crate) fn open(&mut self, peer: PeerId, connection: ConnectionId, purpose: Purpose) {
         self.actions.push_back(ToSwarm::NotifyHandler {
             peer_id: peer,
             handler: NotifyHandler::One(connection),
-            event: Purpose::Lane(lane),
+            event: purpose,
         });
     }
 }
@@ -162,7 +165,10 @@ impl ConnectionHandler for Handler {
 
     fn listen_protocol(&self) -> SubstreamProtocol<Upgrade> {
         let lanes = Lane::ALL.into_iter().map(Purpose::Lane);
-        SubstreamProtocol::new(Upgrade(lanes.chain([Purpose::Pulse]).collect()), ())
+        SubstreamProtocol::new(
+            Upgrade(lanes.chain([Purpose::Pulse, Purpose::Introduction]).collect()),
+            (),
+        )
     }
 
     fn connection_keep_alive(&self) -> bool {

@@ -6,6 +6,7 @@ mod backfill;
 mod blame;
 mod determinism;
 mod forks;
+mod introduction;
 mod modules;
 mod provable;
 mod recovery;

@@ -1,9 +1,11 @@
 //! Who is let in.
 
-use precinto_network::{FrameLane, Hello, NetworkError, Peer, PeerEvent, Refusal, SendError};
+use precinto_network::{
+    FrameLane, Hello, Introductions, NetworkError, Peer, PeerEvent, Refusal, SendError,
+};
 use precinto_protocol::hash::Hash;
 
-use crate::support::{Node, connect, hello, pair, until};
+use crate::support::{Node, connect, hello, pair, soon, until};
 
 #[tokio::test]
 async fn a_stranger_is_turned_away_and_counted() {
@@ -14,6 +16,26 @@ async fn a_stranger_is_turned_away_and_counted() {
     assert!(one.handle.peers().is_empty());
     assert!(!two.status(1).connected);
     assert_eq!(two.handle.send(1, FrameLane::Raft, "let me in"), Err(SendError::NotConnected));
+}
+
+#[tokio::test]
+async fn a_stranger_may_introduce_itself_on_request_and_gets_no_lane() {
+    let (mut one, two) = (Node::start(1).await, Node::start(2).await);
+    let (wanted, mut received) = tokio::sync::mpsc::channel(1);
+    let asking = Introductions { wanted: Some(wanted), ..Introductions::default() };
+    one.handle.set_introductions(asking).await.unwrap();
+    let own = vec![7; 500_000];
+    two.handle
+        .set_introductions(Introductions { own: own.clone().into(), wanted: None })
+        .await
+        .unwrap();
+    two.set_peers(&[one.as_peer()]).await;
+    assert!(soon(received.recv()).await.unwrap() == own);
+    assert!(one.handle.peers().is_empty() && !two.status(1).connected);
+    one.set_peers(&[two.as_peer()]).await;
+    until(|| two.handle.send(1, FrameLane::Raft, "known").is_ok() && !one.inbox.raft.is_empty())
+        .await;
+    assert_eq!(one.raft().await, (2, "known".into()));
 }
 
 /// Starts node 2 with another hello and expects node 1 to refuse it for `reason`.

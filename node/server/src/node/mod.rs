@@ -26,6 +26,7 @@ mod halt;
 mod history;
 mod host;
 mod housekeeping;
+mod introducer;
 mod ledger_state;
 mod library;
 mod log_writer;

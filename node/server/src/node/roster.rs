@@ -4,7 +4,7 @@
 //! nodes of which a peer says that they were registered by now. A node that joins, or was away
 //! while others were replaced, would not reach a leader it has never heard of. A contact may speak;
 //! the blocks it sends must be signed by nodes of this node's own registry, which executing them
-//! extends.
+//! extends. If no known peer is left, contacts come from a proof ([`super::introducer`]).
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 

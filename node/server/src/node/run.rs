@@ -36,6 +36,7 @@ use super::{
     history::{Fetcher, History},
     host::{ChannelFiles, Host},
     housekeeping::House,
+    introducer::Introducer,
     log_writer::{self, LogParts},
     metrics::Metrics,
     modules::Modules,
@@ -183,6 +184,7 @@ impl Running {
             registered: nodes,
         });
         owner::spawn_task("roster", roster.run());
+        owner::spawn_task("introductions", shared.introducer(heard.clone()).run());
         let parts = Served { inbox, snapshots, config, registry, heard };
         let served = shared.serve(parts);
         if served.is_err() {
@@ -263,6 +265,13 @@ impl Shared {
     fn roster(&self, contacts: Contacts) -> (Roster, Heard, watch::Receiver<bool>) {
         let handles = (self.network.clone(), self.raft.clone());
         Roster::new(self.node.id, handles, self.registered.clone(), contacts)
+    }
+
+    fn introducer(&self, heard: Heard) -> Introducer {
+        let (ledger, provable) = (self.ledger.clone(), self.provable.clone());
+        let (network, raft) = (self.network.clone(), self.raft.clone());
+        let (node, origin) = (self.node.id, self.origin);
+        Introducer { node, origin, ledger, provable, network, raft, heard }
     }
 
     /// Starts the owner threads, wired as the module's picture shows.

@@ -1,0 +1,75 @@
+//! A proof of the registry's nodes, by which a new node introduces itself to a node that missed its registration.
+
+use precinto_protocol::{
+    block::Origin,
+    cbor::{self, CborError},
+    proof::{Claim, Found, ProofBundle, ProofError, RecordValue, Trust},
+    registry::{Node, RegistryKey},
+};
+use precinto_storage::{LedgerView, StorageError};
+
+use crate::{
+    provable::{SignedVersion, signer_set},
+    prove::{ProveError, Question},
+};
+
+/// Why an introduction was refused.
+#[derive(Debug, thiserror::Error)]
+pub enum Refusal {
+    /// The proof is invalid, or does not follow from this node's signer set.
+    #[error(transparent)]
+    Proof(#[from] ProofError),
+    /// The proof could list nodes that this node knows to be retired.
+    #[error("the proof is not newer than this node's ledger")]
+    Outdated,
+    /// Nodes of different epochs refuse each other.
+    #[error(
+        "the proof is of epoch {0}, which differs from this node's: the channel has had a recovery"
+    )]
+    Epoch(u32),
+    /// The proof is about other records.
+    #[error("the proof does not list the channel's nodes")]
+    NoNodes,
+    /// A proven record is not a node.
+    #[error("failed to decode a node: {0}")]
+    Unreadable(#[from] CborError),
+    /// The ledger cannot be read.
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+}
+
+/// Builds the introduction.
+///
+/// # Errors
+/// See [`ProveError`].
+pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
+    Ok(signed.prove(&[Question::Records(RegistryKey::nodes())])?.encode())
+}
+
+/// Returns the nodes that an introduction proves. The chain of seals starts at the signer set of `view`, so keys that
+/// were retired before count for nothing.
+///
+/// # Errors
+/// See [`Refusal`].
+pub fn verify(bytes: &[u8], origin: Origin, view: &LedgerView) -> Result<Vec<Node>, Refusal> {
+    let (mut bundle, signers) = (ProofBundle::decode(bytes)?, signer_set(view)?);
+    bundle.seals.retain(|seal| seal.next.version > signers.version);
+    bundle.verify(&Trust { channel: origin.channel, signers, members: None, pin: None })?;
+    let block = &bundle.head.block;
+    if block.epoch != origin.epoch {
+        return Err(Refusal::Epoch(block.epoch));
+    }
+    if view.head()?.is_some_and(|head| head.block.height >= block.height) {
+        return Err(Refusal::Outdated);
+    }
+    let found = bundle.claims.iter().find_map(|claim| match claim {
+        Claim::Listing(listing) if listing.prefix == RegistryKey::nodes() => Some(&listing.found),
+        _ => None,
+    });
+    let Some(Found::All { records, .. }) = found else { return Err(Refusal::NoNodes) };
+    let nodes = records.iter().map(|record| match &record.value {
+        RecordValue::Plain(value) => Ok(cbor::decode(value)?),
+        RecordValue::Log(_) => Err(Refusal::NoNodes),
+    });
+    nodes.collect()
+}

@@ -1,0 +1,131 @@
+//! Introductions: the only data that a node accepts from an unknown peer, and only while the caller asks for them.
+//!
+//! An unknown peer that was refused may connect as a *guest* for a short time. A guest gets no lane and no hello. It is
+//! asked for one frame, which the caller verifies before it changes the allow-list.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use bytes::Bytes;
+use futures::AsyncWriteExt;
+use libp2p::{PeerId, Stream};
+use tokio::{sync::mpsc, time::Instant};
+
+use crate::{
+    link::Task,
+    queue::Outgoing,
+    wire::{self, FrameReader},
+};
+
+/// Guests at a time.
+const MAX_GUESTS: usize = 4;
+
+/// How long a guest holds its slot: it dials again within two seconds, and then sends its introduction.
+const VISIT: Duration = Duration::from_secs(10);
+
+/// Largest introduction, in bytes.
+const MAX_BYTES: usize = 1024 * 1024;
+
+/// A node's part in introductions.
+#[derive(Default)]
+pub struct Introductions {
+    /// What this node sends to an allow-listed peer that does not know it.
+    pub own: Bytes,
+    /// Where unknown peers' introductions go, unverified. With `None`, unknown peers get no connection.
+    pub wanted: Option<mpsc::Sender<Bytes>>,
+}
+
+struct Guest {
+    until: Instant,
+    reader: Option<Task>,
+    /// Held open without a beat: a guest gives up a connection whose pulse breaks.
+    pulse: Option<Stream>,
+}
+
+/// The current guests.
+#[derive(Default)]
+pub(crate) struct Guests {
+    pub(crate) introductions: Introductions,
+    guests: BTreeMap<PeerId, Guest>,
+}
+
+impl Guests {
+    /// Gives the peer a slot if introductions are wanted and a slot is free.
+    pub(crate) fn admit(&mut self, id: PeerId) -> bool {
+        let admitted = self.introductions.wanted.is_some() && self.guests.len() < MAX_GUESTS;
+        if admitted {
+            self.guests.entry(id).or_insert(Guest {
+                until: Instant::now() + VISIT,
+                reader: None,
+                pulse: None,
+            });
+        }
+        admitted
+    }
+
+    /// Whether the peer is a guest that has not been asked yet.
+    pub(crate) fn awaits(&self, id: PeerId) -> bool {
+        self.guests.get(&id).is_some_and(|guest| guest.reader.is_none())
+    }
+
+    /// Reads a guest's introduction, once per visit.
+    pub(crate) fn read(&mut self, id: PeerId, stream: Stream) {
+        let (Some(guest), Some(wanted)) =
+            (self.guests.get_mut(&id), self.introductions.wanted.clone())
+        else {
+            return;
+        };
+        let read = async move {
+            let mut frames = FrameReader::new(stream);
+            if let Ok(length) = frames.length(MAX_BYTES).await
+                && let Ok(body) = frames.body(length).await
+            {
+                // The caller may have stopped.
+                let _ = wanted.send(body).await;
+            }
+        };
+        guest.reader.get_or_insert_with(|| Task(tokio::spawn(read)));
+    }
+
+    /// Holds the stream on which a guest expects beats.
+    pub(crate) fn hold(&mut self, id: PeerId, stream: Stream) {
+        if let Some(guest) = self.guests.get_mut(&id) {
+            guest.pulse = Some(stream);
+        }
+    }
+
+    /// Sends this node's introduction.
+    pub(crate) fn introduce(&self, mut stream: Stream) -> Task {
+        let frame = Outgoing { envelope: None, body: self.introductions.own.clone() };
+        Task(tokio::spawn(async move {
+            // After a failure, the peer asks again.
+            if wire::write_frame(&mut stream, &frame).await.is_ok() {
+                let _ = stream.close().await;
+            }
+        }))
+    }
+
+    /// Returns the time at which the next visit ends, and its guest.
+    pub(crate) fn next_to_leave(&self) -> Option<(Instant, PeerId)> {
+        self.guests.iter().map(|(id, guest)| (guest.until, *id)).min()
+    }
+
+    /// Frees the peer's slot; returns whether it had one.
+    pub(crate) fn remove(&mut self, id: PeerId) -> bool {
+        self.guests.remove(&id).is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn guests_are_few_and_only_admitted_on_request() {
+        let mut guests = Guests::default();
+        assert!(!guests.admit(PeerId::random()));
+        guests.introductions.wanted = Some(mpsc::channel(1).0);
+        assert_eq!((0..100).filter(|_| guests.admit(PeerId::random())).count(), MAX_GUESTS);
+        assert!(guests.remove(guests.next_to_leave().unwrap().1));
+        assert!(guests.admit(PeerId::random()));
+    }
+}
