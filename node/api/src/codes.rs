@@ -147,6 +147,8 @@ pub const FILE_NOT_HERE: &str = "file-not-here";
 pub const NO_PREVIEW: &str = "no-preview";
 /// A file was stored completely, and its content is now gone or damaged.
 pub const FILE_MISSING: &str = "file-missing";
+/// Neither the owner nor a partner has the file of a record.
+pub const FILE_LOST: &str = "file-lost";
 /// Data in the vault is not what was written.
 pub const VAULT_DAMAGED: &str = "vault-damaged";
 /// No other member's node has told what it notarized of its reading in this transaction.
@@ -340,10 +342,12 @@ const CONTRACTS: &[CodeInfo] = &[
     info("record-exists", 409, "Record exists", "Your member has another record with this id. Correct that record, or choose another id."),
     info("not-newest", 409, "Not the newest version", "The record has a newer version. Read that version, and correct it if it is still wrong."),
     info("earlier-version", 409, "Earlier version", "The record was corrected after this content was filed. To undo the correction, name the newest version in `follows`, or pass --restore."),
+    info("duplicate-reference", 409, "Duplicate reference", "Compare the two records, and withdraw one of them. `precinto fsck` lists all such records."),
     info("record-withdrawn", 409, "Record withdrawn", "A withdrawal is final. File the correct record under another id."),
     info(UNKNOWN_FILE, 404, "Unknown file", "Check which files the record lists."),
     info(UNKNOWN_READING, 404, "Unknown access report", "`precinto record holders` lists the transactions of access reports. /v1/exchange lists the members whose reports are missing."),
     info(FILE_MISSING, 410, "File missing", "Attach the file again (`precinto record attach`), or have the node's operator restore the vault from a backup."),
+    info(FILE_LOST, 410, "File lost", "Only the record's owner can supply the file, with `precinto record attach`."),
     info(VAULT_DAMAGED, 500, "Vault damaged", "The node's operator must stop the node and run `precinto fsck`. Use another node of your member meanwhile."),
     info(FILE_NOT_HERE, 503, "File not here", "The file's owner has not stored the file, does not share it, or is unreachable. Try again later."),
     info(NO_PREVIEW, 422, "No preview", "Download the file, and open it with a viewer for its format."),

@@ -89,9 +89,9 @@ pub use port::{
 pub use proof::{ProofPort, StateValue};
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
-    Holder, KeptRecord, LabelTable, Opened, OutstandingErasures, Partner, Pending, PendingPage,
-    Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Sharing, TableObstacle,
-    TableReceivers, Told, UnerasedRecord, Unfiled,
+    Holder, KeptRecord, LabelTable, LostRecord, LostRecords, Opened, OutstandingErasures, Partner,
+    Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Recovery,
+    Sharing, TableObstacle, TableReceivers, Told, UnerasedRecord, Unfiled,
 };
 pub use routes::no_fault_tolerance;
 pub use routes::{openapi, read_time, router};

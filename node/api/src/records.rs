@@ -231,6 +231,43 @@ pub struct ExchangeStatus {
     pub partners: Vec<Partner>,
     /// One entry for each partner that has yet to erase a record.
     pub erasures: Vec<OutstandingErasures>,
+    /// One entry for each owner that has lost a record.
+    pub lost: Vec<LostRecords>,
+    /// The progress of an unfinished recovery.
+    pub recovery: Option<Recovery>,
+}
+
+/// The records of one owner whose newest version no node can deliver. They count neither as pending
+/// nor as missing. A loss ends when the owner files the record again or withdraws it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LostRecords {
+    /// Id of the member that owns the records.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<LostRecord>,
+}
+
+/// A lost record.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LostRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: &'static str,
+    /// Id of the record.
+    pub id: String,
+}
+
+/// The progress of a node that queries other nodes for copies of its member's records, as it does
+/// after each start. Until that has ended, the holders and outstanding erasures may be incomplete.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+#[schema(as = RecordRecovery)]
+pub struct Recovery {
+    /// Number of own records that were still missing after the last pass; 0 during the first pass.
+    pub missing: u64,
+    /// The nodes that may hold copies, and did not reply in the last pass.
+    pub awaited: Vec<u64>,
 }
 
 /// The records that this node delivered to a partner, that were then withdrawn for the reason `rights` or
@@ -445,6 +482,10 @@ pub struct Coverage {
     /// Number of partners' records at this node that no agreement in force covers, or none covers for
     /// the specified purpose.
     pub not_covered: u64,
+    /// Number of records that their owner has lost, by owner; absent if there is none. They are not in
+    /// `sources`, and waiting does not bring them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub lost: BTreeMap<String, u64>,
 }
 
 /// The usable records of one owner under one agreement.
@@ -497,6 +538,8 @@ pub struct KeptRecord {
     pub document: Option<String>,
     /// Whether only some of its fields were given to this node.
     pub partial: bool,
+    /// Whether the owner has lost the document.
+    pub lost: bool,
     /// The terms of use of a partner's document; `None` for own records and without a document.
     pub sharing: Option<Sharing>,
 }

@@ -2,7 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use precinto_client::{Client, types::Coverage};
+use precinto_client::{
+    Client,
+    types::{Coverage, CoverageReport},
+};
 use precinto_protocol::agreements::Purpose;
 use tokio::time::sleep;
 
@@ -27,37 +30,57 @@ pub struct Needed<'a> {
 impl Needed<'_> {
     /// Returns the node's counts of these records.
     pub async fn coverage(self, client: &Client) -> anyhow::Result<Coverage> {
-        let mut coverage =
-            client.coverage(self.record_type, self.purpose.map(Purpose::name)).await?;
-        coverage.sources.retain(|it| self.member.is_none_or(|member| it.member == member));
-        Ok(coverage)
+        Ok(self.report(client).await?.coverage)
     }
 
-    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them.
+    async fn report(self, client: &Client) -> anyhow::Result<CoverageReport> {
+        let mut report =
+            client.coverage_report(self.record_type, self.purpose.map(Purpose::name)).await?;
+        report.coverage.sources.retain(|it| self.member.is_none_or(|member| it.member == member));
+        report.lost.retain(|owner, _| self.member.is_none_or(|member| owner == member));
+        Ok(report)
+    }
+
+    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them, as it does for lost records.
     ///
     /// # Errors
     /// `incomplete` if records are missing and none has arrived for a while.
     pub async fn wait(self, client: &Client, incomplete: bool) -> anyhow::Result<Coverage> {
-        let count = |coverage: &Coverage| coverage.sources.iter().map(|it| it.missing).sum::<u64>();
-        let mut coverage = self.coverage(client).await?;
-        let Some(missing) = describe_missing(&coverage) else { return Ok(coverage) };
+        let report = self.await_missing(client, incomplete).await?;
+        for (owner, count) in &report.lost {
+            output::notice(format_args!(
+                "Records that {owner} has lost: {count}; continuing without them"
+            ));
+        }
+        Ok(report.coverage)
+    }
+
+    async fn await_missing(
+        self,
+        client: &Client,
+        incomplete: bool,
+    ) -> anyhow::Result<CoverageReport> {
+        let count =
+            |it: &CoverageReport| it.coverage.sources.iter().map(|it| it.missing).sum::<u64>();
+        let mut report = self.report(client).await?;
+        let Some(missing) = describe_missing(&report.coverage) else { return Ok(report) };
         let action = if incomplete { "continuing without them" } else { "waiting" };
         output::notice(format_args!("{missing}; {action}"));
-        let (mut least, mut since) = (count(&coverage), Instant::now());
+        let (mut least, mut since) = (count(&report), Instant::now());
         let mut progress = Progress::new("Receiving", Some(least as usize), true);
-        while let Some(missing) = describe_missing(&coverage).filter(|_| !incomplete) {
+        while let Some(missing) = describe_missing(&report.coverage).filter(|_| !incomplete) {
             if since.elapsed() > STALLED_AFTER {
                 let hint = "check `precinto exchange status` and try again, or pass --incomplete";
                 return Err(Failure::retry("incomplete", missing, hint).into());
             }
             sleep(POLL).await;
-            coverage = self.coverage(client).await?;
-            if count(&coverage) < least {
-                progress.add((least - count(&coverage)) as usize);
-                (least, since) = (count(&coverage), Instant::now());
+            report = self.report(client).await?;
+            if count(&report) < least {
+                progress.add((least - count(&report)) as usize);
+                (least, since) = (count(&report), Instant::now());
             }
         }
-        Ok(coverage)
+        Ok(report)
     }
 }
 

@@ -1,7 +1,7 @@
 //! `precinto exchange`: how records travel between members.
 
 use clap::Subcommand;
-use precinto_client::types::Partner;
+use precinto_client::types::{ExchangeReport, Partner};
 
 use super::{
     output::{self, Table},
@@ -11,7 +11,7 @@ use super::{
 /// What to ask about the exchange.
 #[derive(Debug, Subcommand)]
 pub enum ExchangeCommand {
-    /// Show the delivered, pending, received and missing records, by partner and agreement
+    /// Show the delivered, pending, received, missing and lost records, by partner and agreement
     Status,
     /// Show how far each partner has reported who reads your member's records at that partner (access reports)
     Reading,
@@ -19,19 +19,44 @@ pub enum ExchangeCommand {
 
 /// Does what was asked.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    let answer = target.client()?.exchange_status().await?;
+    let answer = target.client()?.exchange_report().await?;
     match command {
         _ if json => output::json(&answer),
         ExchangeCommand::Status => {
-            print_status(&answer.partners);
-            for it in &answer.erasures {
+            print_status(&answer.status.partners);
+            for it in &answer.status.erasures {
                 let (member, count) = (&it.member, it.count);
                 output::line(format_args!("Records that {member} has yet to erase: {count}"));
             }
+            print_losses(&answer);
         }
-        ExchangeCommand::Reading => print_reading(&answer.partners),
+        ExchangeCommand::Reading => print_reading(&answer.status.partners),
     }
     Ok(())
+}
+
+fn print_losses(report: &ExchangeReport) {
+    for it in &report.lost {
+        output::line(format_args!("Records that {} has lost: {}", it.member, it.count));
+        for record in &it.records {
+            output::line(format_args!("  {} {}", record.record_type, record.id));
+        }
+        if it.count > it.records.len() as u64 {
+            output::line(format_args!("  ... `precinto fsck` at the owner's node lists more"));
+        }
+    }
+    let Some(recovery) = &report.recovery else { return };
+    output::line(format_args!(
+        "This node is still looking for copies of its own records, so holders and erasures may be incomplete"
+    ));
+    if recovery.missing > 0 {
+        output::line(format_args!("  Own records that are missing: {}", recovery.missing));
+    }
+    for node in &recovery.awaited {
+        output::line(format_args!(
+            "  Node {node} has not replied: it is offline, or runs an earlier release"
+        ));
+    }
 }
 
 fn print_status(partners: &[Partner]) {

@@ -28,6 +28,7 @@
 #![forbid(unsafe_code)]
 
 mod clerk;
+mod ids;
 mod line;
 pub mod memory;
 mod ports;
@@ -35,12 +36,13 @@ mod release;
 mod round;
 mod vault;
 
-pub use clerk::{Clerk, Confirmed, Delivery, Due, Proven, Taken};
+pub use clerk::{Clerk, Confirmed, Delivery, Due, Proven, Reclaim, Returned, Taken};
+pub use ids::IdKeys;
 pub use line::Line;
 pub use ports::{Ledger, Store};
 pub use release::{
-    Answer, Ask, Given, GivenChunk, LATER, MAX_GIVEN_BYTES, MAX_WANTED, NOT_HELD, Receipt, Release,
-    Wanted, WantedChunk,
+    Answer, Ask, Given, GivenChunk, LATER, LOST, MAX_GIVEN_BYTES, MAX_WANTED, NOT_HELD, Receipt,
+    Release, Wanted, WantedChunk,
 };
 pub use round::{Answered, Round};
 pub use vault::{

@@ -12,6 +12,8 @@ const MAX_LINE: usize = 100_000;
 #[derive(Default, Debug)]
 pub struct Line {
     wanted: BTreeSet<Wanted>,
+    /// Records that no node of the owner held, at most [`MAX_LINE`]: the owner may be recovering them.
+    postponed: BTreeSet<Wanted>,
     /// Not all that was lacking found a place.
     overflowed: bool,
     /// Height of the newest state that was looked through for what is lacking.
@@ -38,10 +40,25 @@ impl Line {
         Ask { records, receipts, height: self.height }
     }
 
+    /// Remembers records for [`Line::resume`].
+    pub fn postpone(&mut self, records: Vec<Wanted>) {
+        let room = MAX_LINE - self.postponed.len();
+        self.postponed.extend(records.into_iter().take(room));
+    }
+
+    /// Queues the postponed records again. Returns whether there were any.
+    pub fn resume(&mut self) -> bool {
+        let postponed: Vec<Wanted> = std::mem::take(&mut self.postponed).into_iter().collect();
+        let has_any = !postponed.is_empty();
+        self.add(postponed, 0);
+        has_any
+    }
+
     /// These need not be waited for any more. Whether it is time to look for what found no place.
     pub fn done(&mut self, records: &[Wanted]) -> bool {
         for record in records {
             self.wanted.remove(record);
+            self.postponed.remove(record);
         }
         self.wanted.is_empty() && std::mem::take(&mut self.overflowed)
     }

@@ -21,6 +21,8 @@ pub const LATER: &str = "later";
 pub(crate) const OVER_QUOTA: &str = "over-quota";
 /// The node does not have the record; another one of its member may.
 pub const NOT_HELD: &str = "not-held";
+/// The owner has lost the record, and no partner could return it.
+pub const LOST: &str = "lost";
 /// The record has another version by now, or was withdrawn.
 pub(crate) const SUPERSEDED: &str = "superseded";
 
@@ -99,6 +101,11 @@ pub enum Given {
 }
 
 impl Given {
+    /// Whether nothing is delivered, for this reason.
+    pub fn is(&self, reason: &str) -> bool {
+        matches!(self, Given::Nothing(code) if code == reason)
+    }
+
     /// Whether the same question may have a better answer soon.
     pub(crate) fn comes_later(&self) -> bool {
         matches!(self, Given::Nothing(code) if [LATER, OVER_QUOTA].contains(&&**code))

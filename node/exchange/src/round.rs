@@ -1,6 +1,6 @@
 //! One question to the nodes of an owner.
 
-use crate::{Ask, Given, NOT_HELD};
+use crate::{Ask, Given, LOST, NOT_HELD};
 
 /// A question that goes from one node of an owner to the next, each being asked for what those before it did not have. All of
 /// them hear what became of earlier records.
@@ -44,7 +44,9 @@ impl Round {
         self.answered += 1;
         let open: Vec<usize> = self.open().collect();
         for (at, given) in open.into_iter().zip(answer) {
-            self.given[at] = given;
+            if !given.is(NOT_HELD) {
+                self.given[at] = given;
+            }
         }
     }
 
@@ -57,7 +59,7 @@ impl Round {
     /// Places of the records that nobody had so far.
     fn open(&self) -> impl Iterator<Item = usize> {
         let given = self.given.iter().enumerate();
-        let open = given.filter(|(_, it)| matches!(it, Given::Nothing(code) if code == NOT_HELD));
+        let open = given.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));
         open.map(|(at, _)| at)
     }
 }

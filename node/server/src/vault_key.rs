@@ -19,7 +19,10 @@ use crate::keyfile;
 /// The key's file among the node's keys.
 const FILE: &str = "vault.key";
 
-/// The same, of the key before, until the vault is sealed under the new one.
+/// The copy of the member's id keys, among the node's keys.
+pub const ID_KEYS_FILE: &str = "record-ids.key";
+
+/// The vault key's file, of the key before, until the vault is sealed under the new one.
 const FILE_BEFORE: &str = "vault.key.before";
 
 /// The same, of the key after, until it is written.

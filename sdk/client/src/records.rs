@@ -10,9 +10,10 @@ use crate::{
     client::{Client, accepted, answer_with_retries, wait_params},
     error::ClientError,
     types::{
-        BatchMode, ComparedFiling, Coverage, ExchangeAnswer, FiledAnswer, Filing, FilingOptions,
-        HoldersAnswer, KeptRecord, PendingRecords, RecordFilter, RecordOpening, RecordScope,
-        RecordsAnswer, ToldReading, TransactionAnswer, VersionsAnswer,
+        BatchMode, ComparedFiling, Coverage, CoverageReport, ExchangeAnswer, ExchangeReport,
+        FiledAnswer, Filing, FilingOptions, HoldersAnswer, KeptRecord, PendingRecords,
+        RecordFilter, RecordOpening, RecordScope, RecordsAnswer, ToldReading, TransactionAnswer,
+        VersionsAnswer,
     },
 };
 
@@ -113,7 +114,49 @@ impl Client {
         record_type: &str,
         purpose: Option<&str>,
     ) -> Result<Coverage, ClientError> {
+        Ok(self.coverage_report(record_type, purpose).await?.coverage)
+    }
+
+    /// [`Client::coverage`] with the lost records.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn coverage_report(
+        &self,
+        record_type: &str,
+        purpose: Option<&str>,
+    ) -> Result<CoverageReport, ClientError> {
         self.get(&["v1", "records", record_type, "coverage"], &[("purpose", purpose)]).await
+    }
+
+    /// [`Client::exchange_status`] with the lost records and the recovery.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn exchange_report(&self) -> Result<ExchangeReport, ClientError> {
+        self.get(&["v1", "exchange"], &()).await
+    }
+
+    /// Whether a record came without its document because the owner has lost the document.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn is_lost(
+        &self,
+        record_type: &str,
+        record: &KeptRecord,
+    ) -> Result<bool, ClientError> {
+        #[derive(Deserialize)]
+        struct Marked {
+            #[serde(default)]
+            lost: bool,
+        }
+        if record.record.is_some() {
+            return Ok(false);
+        }
+        let query = [("member", &record.member), ("version", &record.version.to_string())];
+        let marked: Marked = self.get(&["v1", "records", record_type, &record.id], &query).await?;
+        Ok(marked.lost)
     }
 
     /// Like [`Client::find_records`], limited by purpose or to the changes since a point in time.

@@ -10,6 +10,7 @@ mod channels;
 mod documents;
 mod governance;
 mod library;
+mod losses;
 mod records;
 mod search;
 mod tables;
@@ -52,6 +53,7 @@ pub use library::{
     AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, ScanAnswer,
     ScanCover, ScanObject, ScanOutline, ScanPage, ScanQuery, ScanReview, UnsharedImages,
 };
+pub use losses::{CoverageReport, ExchangeReport, LostRecord, LostRecords, RecordRecovery};
 pub use records::{
     Change, ComparedFiling, Comparison, Coverage, CoveredRecords, Delay, Deliveries,
     ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, FilingOptions, Holder, HoldersAnswer,

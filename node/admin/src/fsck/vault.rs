@@ -7,7 +7,10 @@ use precinto_core::StatePort;
 use precinto_exchange::{Defect, DefectKind, Vault, VaultError};
 use precinto_execution::Registry;
 use precinto_protocol::{agreements::RecordRef, identity::NodeId};
-use precinto_server::{node::each_expected, node_config::NodeConfig};
+use precinto_server::{
+    node::{Duplicates, each_expected},
+    node_config::NodeConfig,
+};
 use precinto_storage::{
     LedgerView,
     verify::{Finding, Problem, Severity},
@@ -48,7 +51,7 @@ pub(super) fn check(
     rows.took = started.elapsed();
     let compared = ledger.context("cannot open the ledger");
     let compared = compared.and_then(|view| compare(vault.as_ref(), view, config.node, &mut own));
-    own.unchecked = compared.err().map(|error| format!("{error:#}"));
+    own.unchecked = compared.err().map(|error| format!("{error:#}")).or(own.unchecked);
     own.took = started.elapsed() - rows.took;
     ([rows, own], None)
 }
@@ -64,7 +67,7 @@ fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
     Finding { problem, severity: Severity::Vault, table, key: hex::encode(key), detail }
 }
 
-/// Names each own record whose newest version the vault cannot produce.
+/// Names each own record whose newest version the vault cannot produce, or whose reference exists twice.
 fn compare(
     vault: Option<&Vault>,
     view: LedgerView,
@@ -75,11 +78,23 @@ fn compare(
     let own = nodes.iter().find(|it| it.id == node);
     let member = &own.context("the ledger does not list this node yet")?.member;
     let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
+    let duplicates = vault.map(|it| Duplicates::new(view.clone(), it)).transpose()?;
     Ok(each_expected(view, member, |expected| {
         timed.rows += 1;
         let RecordRef { record_type, id, .. } = expected.record;
         let (severity, state) = match (vault.map(|it| it.get(&expected.commitment)), sibling) {
             (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
+                match duplicates.as_ref().map(|it| it.of(record_type, &entry)) {
+                    Some(Ok(Some(state))) => {
+                        let (key, detail) =
+                            (id.to_string(), format!("own {record_type} {id} {state}"));
+                        let (problem, severity) = (Problem::DuplicateReference, Severity::Vault);
+                        timed.add(Finding { problem, severity, table: "records", key, detail });
+                    }
+                    // A damaged index must not hide the missing records.
+                    Some(Err(error)) => timed.unchecked = Some(format!("references: {error}")),
+                    _ => {}
+                }
                 return Ok(());
             }
             (None | Some(Ok(None)), Some(other)) => (

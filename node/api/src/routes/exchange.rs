@@ -15,7 +15,10 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiPath,
     reading::Reading,
-    records::{ExchangeStatus, Holder, OutstandingErasures, Partner, ReadBy, RecordsPort, Told},
+    records::{
+        ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, RecordsPort,
+        Recovery, Told,
+    },
 };
 
 /// Status of the record exchange with all members.
@@ -27,6 +30,12 @@ pub(crate) struct ExchangeAnswer {
     /// there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     erasures: Vec<OutstandingErasures>,
+    /// One entry for each owner that has lost a record; absent if there is none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost: Vec<LostRecords>,
+    /// Present while the node has not heard from all nodes that may hold its member's records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recovery: Option<Recovery>,
 }
 
 /// Returns the status of the record exchange with each member.
@@ -43,8 +52,8 @@ pub(crate) struct ExchangeAnswer {
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
-    let ExchangeStatus { partners, erasures } = keeper.partners().await?;
-    Ok(Json(ExchangeAnswer { partners, erasures }))
+    let ExchangeStatus { partners, erasures, lost, recovery } = keeper.partners().await?;
+    Ok(Json(ExchangeAnswer { partners, erasures, lost, recovery }))
 }
 
 /// Rotates the key that encrypts this node's private records.

@@ -84,6 +84,7 @@ impl FakeKeeper {
             transaction: TRANSACTION,
             document: Some(document),
             partial: false,
+            lost: false,
             sharing: None,
         };
         records.push((record, kept));
@@ -299,7 +300,7 @@ impl RecordsPort for FakeKeeper {
 
     fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
         let partner = Partner { member: "br-rfb".into(), ..Partner::default() };
-        Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], erasures: Vec::new() }) })
+        Box::pin(async { Ok(ExchangeStatus { partners: vec![partner], ..Default::default() }) })
     }
 
     fn holders(&self, _: RecordType, _: RecordId) -> PortFuture<'_, Vec<Holder>> {

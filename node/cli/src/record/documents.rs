@@ -37,8 +37,12 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
 ///
 /// # Errors
 /// If the node that was asked does not have it.
-pub(super) fn of(record: &KeptRecord) -> Result<&str, Failure> {
+pub(super) fn of(record: &KeptRecord, is_lost: bool) -> Result<&str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
+        if is_lost {
+            let message = format!("{} has lost the document of record {}", record.member, record.id);
+            return Failure::failed("no-document", message, "the owner can file the document again, or withdraw the record");
+        }
         let message = format!("this node does not have the document of record {}", record.id);
         let hint = "run `precinto agreement check` to see whether this node may receive the record, and \
                     `precinto exchange status` to see which records are still missing";

@@ -125,7 +125,8 @@ pub(super) async fn fetch(
     json: bool,
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).await?;
-    let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record)?)?;
+    let is_lost = client.is_lost(record_type.name(), &record).await?;
+    let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record, is_lost)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();
     for file in images.iter().chain(&spectra).chain(&file) {

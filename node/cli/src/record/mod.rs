@@ -224,12 +224,22 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                     started_ms,
                 )
                 .await?;
+            let is_lost = client.is_lost(record_type, &found).await?;
             if document {
-                output::line(format_args!("{}", documents::of(&found)?));
+                output::line(format_args!("{}", documents::of(&found, is_lost)?));
+            } else if json && is_lost {
+                let mut marked = serde_json::to_value(&found)?;
+                marked["lost"] = true.into();
+                output::json(&marked);
             } else if json {
                 output::json(&found);
             } else {
                 find::print(&found);
+                if is_lost {
+                    output::line(format_args!(
+                        "The owner has lost it, and no partner could return it."
+                    ));
+                }
             }
             Ok(())
         }

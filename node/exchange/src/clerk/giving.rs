@@ -21,7 +21,7 @@ use crate::{
 const MAX_AGE: Duration = Duration::from_secs(1);
 
 /// An answer takes no further record once it has this many bytes: with the largest record it still fits into a frame.
-const ANSWER_BYTES: usize = 512 * 1024;
+pub(super) const ANSWER_BYTES: usize = 512 * 1024;
 
 /// The largest record that stands in an answer, in bytes; a larger one is given in chunks.
 const MAX_ANSWERED_BYTES: usize = 1400 * 1024;

@@ -2,11 +2,13 @@
 //! decide alike.
 
 mod giving;
+mod returning;
 mod taking;
 #[cfg(test)]
 mod tests;
 
 pub use giving::{Confirmed, Delivery};
+pub use returning::{Reclaim, Returned};
 pub use taking::{Due, Proven, Taken};
 
 use precinto_protocol::{

@@ -149,7 +149,11 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
 }
 
 /// Whether what was given is what the ledger has a commitment of; `None` if nothing was.
-fn prove(wanted: &Wanted, schema: &Hash, given: Given) -> Option<Result<Proven, &'static str>> {
+pub(super) fn prove(
+    wanted: &Wanted,
+    schema: &Hash,
+    given: Given,
+) -> Option<Result<Proven, &'static str>> {
     let (is_it, proven) = match given {
         Given::Nothing(_) | Given::InChunks => return None,
         Given::Whole { text, secret } => {

@@ -344,3 +344,27 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<Re
     store.forget_receipts(&owner, &[receipt(version(2))]).unwrap();
     assert_eq!(store.receipts(&owner, 9).unwrap(), []);
 }
+
+#[test]
+fn only_the_owner_gets_a_copy_back_and_only_a_whole_one_that_is_not_erased() {
+    for withheld in [&[][..], &["/b"]] {
+        let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+        book.agree(withheld);
+        let record = book.file(&uy, r#"{"a":1,"b":2}"#);
+        travel(vec![record], (&book, &book), (&uy, &br));
+        let back = |book: &Book, to: &str, with_content| {
+            let asked = [Reclaim { record, with_content }];
+            clerk(&"br".into(), book, &br).give_back(&to.into(), &asked).unwrap().remove(0)
+        };
+        book.agreements.clear();
+        assert_eq!(back(&book, "uy", true).proven(&record, &SCHEMA).is_some(), withheld.is_empty());
+        let other = Wanted { commitment: Hash::ZERO, ..record };
+        assert!(back(&book, "uy", true).proven(&other, &SCHEMA).is_none());
+        assert_eq!(back(&book, "uy", false), Returned::Held);
+        // Any member can notarize another member's id and commitment.
+        book.versions.push(Version { member: "pe".into(), ..book.versions[0].clone() });
+        assert_eq!(back(&book, "pe", true), Returned::Absent);
+        book.versions[0].withdrawn = Some(precinto_protocol::records::WithdrawalReason::Rights);
+        assert_eq!(back(&book, "uy", true), Returned::Held);
+    }
+}

@@ -52,6 +52,9 @@ pub(super) struct Row {
     bytes: u64,
     #[n(1)]
     pub(super) complete: bool,
+    /// The owner for whose record every chunk was fetched; `None` for an upload, or for chunks of several sources.
+    #[n(2)]
+    origin: Option<String>,
 }
 
 impl Row {
@@ -92,7 +95,7 @@ impl Vault {
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn file(&self, digest: &Hash) -> Result<Option<FileState>, VaultError> {
         let Some(row) = self.row(digest)? else { return Ok(None) };
-        if self.is_lost(digest, &row) {
+        if self.is_content_lost(digest, &row) {
             return Ok(Some(FileState { bytes: row.bytes, chunks: 0, complete: false }));
         }
         let length = fs::metadata(self.path(digest)).map_or(0, |it| it.len());
@@ -118,6 +121,17 @@ impl Vault {
         index: u32,
         content: &[u8],
     ) -> Result<FileState, VaultError> {
+        self.add_from(digest, None, bytes, index, content)
+    }
+
+    fn add_from(
+        &self,
+        digest: &Hash,
+        origin: Option<&str>,
+        bytes: u64,
+        index: u32,
+        content: &[u8],
+    ) -> Result<FileState, VaultError> {
         if !(1..=MAX_FILE_BYTES).contains(&bytes) {
             return Err(VaultError::Chunk("a file's size must be between 1 byte and 16 GiB"));
         }
@@ -131,9 +145,12 @@ impl Vault {
         };
         // Who writes the same file at the same time waits here, and finds the chunk in its place.
         let mut writing = writing.lock().unwrap_or_else(PoisonError::into_inner);
-        let row = self.row_of(digest, bytes, &mut writing)?;
+        let mut row = self.row_of(digest, origin, bytes, &mut writing)?;
         if row.complete {
             return Ok(FileState { bytes, chunks: row.chunks(), complete: true });
+        }
+        if row.origin.take_if(|it| Some(it.as_str()) != origin).is_some() {
+            self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?;
         }
         let key = self.file_key(digest)?;
         if writing.is_none() {
@@ -171,7 +188,7 @@ impl Vault {
             self.damaged().insert(*digest);
             VaultError::MissingFile(*digest)
         };
-        if self.row(digest)?.is_some_and(|row| self.is_lost(digest, &row)) {
+        if self.row(digest)?.is_some_and(|row| self.is_content_lost(digest, &row)) {
             return Err(lost());
         }
         let Some(state) = self.file(digest)?.filter(|state| index < state.chunks) else {
@@ -188,13 +205,13 @@ impl Vault {
     }
 
     /// Whether the content of a file was found damaged, or was complete and no longer has its length.
-    fn is_lost(&self, digest: &Hash, row: &Row) -> bool {
+    fn is_content_lost(&self, digest: &Hash, row: &Row) -> bool {
         let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
         let has_length = || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
         self.is_damaged(digest) || (row.complete && !has_length())
     }
 
-    /// Adds a chunk of a file that was fetched for a record. None is kept if no record refers to the file any more: it may have
+    /// Adds a chunk of a file that was fetched for a record of `owner`. None is kept if no record refers to the file any more: it may have
     /// been destroyed while the chunk was on its way.
     ///
     /// # Errors
@@ -202,15 +219,24 @@ impl Vault {
     pub fn add_fetched(
         &self,
         digest: &Hash,
+        owner: &str,
         bytes: u64,
         index: u32,
         content: &[u8],
     ) -> Result<(), VaultError> {
         let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
         if self.is_referred_to(digest, &[])? {
-            self.add_chunk(digest, bytes, index, content)?;
+            self.add_from(digest, Some(owner), bytes, index, content)?;
         }
         Ok(())
+    }
+
+    /// Whether `owner` delivered every chunk of a file. A record can list any digest, so a reference does not show that.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`].
+    pub fn came_from(&self, digest: &Hash, owner: &str) -> Result<bool, VaultError> {
+        Ok(self.row(digest)?.is_some_and(|it| it.complete && it.origin.as_deref() == Some(owner)))
     }
 
     /// Records that another node delivered the whole file as a common table, so that this node may pass the file on.
@@ -309,24 +335,26 @@ impl Vault {
     fn row_of(
         &self,
         digest: &Hash,
+        origin: Option<&str>,
         bytes: u64,
         writing: &mut Option<Writing>,
     ) -> Result<Row, VaultError> {
         match self.row(digest)? {
-            Some(row) if row.bytes == bytes && !self.is_lost(digest, &row) => Ok(row),
+            Some(row) if row.bytes == bytes && !self.is_content_lost(digest, &row) => Ok(row),
             // The content is lost, or one sender was wrong about the size, which the digest will show.
             Some(_) => {
                 *writing = None;
                 self.unlink(digest)?;
-                self.begin(digest, bytes)
+                self.begin(digest, origin, bytes)
             }
-            None => self.begin(digest, bytes),
+            None => self.begin(digest, origin, bytes),
         }
     }
 
-    fn begin(&self, digest: &Hash, bytes: u64) -> Result<Row, VaultError> {
+    fn begin(&self, digest: &Hash, origin: Option<&str>, bytes: u64) -> Result<Row, VaultError> {
         fs::create_dir_all(&self.files)?;
-        let (name, row) = (digest.as_bytes(), Row { bytes, complete: false });
+        let (name, row) =
+            (digest.as_bytes(), Row { bytes, complete: false, origin: origin.map(Into::into) });
         let (ring, mut batch) = (self.ring(), WriteBatch::default());
         batch.put_cf(self.table(KEYS), name, ring.wrap(name, &random()));
         batch.put_cf(self.table(FILES), name, cbor::encode(&row));

@@ -13,7 +13,9 @@ mod entry;
 mod erasure;
 mod files;
 mod format;
+mod id_keys;
 mod index;
+mod losses;
 mod proposals;
 mod readers;
 mod reads;
@@ -26,16 +28,17 @@ mod tests;
 mod trail;
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError, RwLock, atomic::AtomicU64},
 };
 
 use minicbor::{Decode, Encode};
-use precinto_protocol::{cbor, hash::Hash};
+use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
 
+pub(crate) use self::seal::keyed;
 pub use self::{
     arrivals::Arrival,
     check::{Defect, DefectKind},
@@ -189,6 +192,8 @@ pub struct Vault {
     wiping: Mutex<()>,
     /// Records and files that were found damaged since the start, and have not come again.
     damaged: Mutex<BTreeSet<Hash>>,
+    /// See [`losses`].
+    losses: Mutex<BTreeMap<RecordRef, Hash>>,
     /// Held while reads are counted, or listed for their owners.
     reading: Mutex<()>,
     /// Number of the newest arrival.
@@ -206,6 +211,7 @@ impl Vault {
         let vault = Vault::with(Database::open(directory)?, key)?;
         format::mark(&vault.db)?;
         vault.remove_orphans()?;
+        vault.load_losses()?;
         Ok(vault)
     }
 
@@ -244,6 +250,7 @@ impl Vault {
             erasures: AtomicU64::default(),
             wiping: Mutex::default(),
             damaged: Mutex::default(),
+            losses: Mutex::default(),
             reading: Mutex::default(),
         })
     }
@@ -267,9 +274,9 @@ impl Vault {
         let ring = self.ring();
         self.add(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
-        let mut damaged = self.damaged();
         for entry in entries {
-            damaged.remove(&entry.commitment);
+            self.damaged().remove(&entry.commitment);
+            self.unmark_arrived(entry)?;
         }
         Ok(())
     }

@@ -16,6 +16,7 @@ use zeroize::Zeroizing;
 use super::{
     KEYS, Synced, Vault, VaultError,
     database::Database,
+    id_keys::ID_KEYS,
     seal::{Sealer, derive, random},
 };
 
@@ -30,12 +31,12 @@ type Key = Zeroizing<[u8; 32]>;
 /// See the module.
 pub(super) struct Ring {
     /// Made of the node's key.
-    seal: Sealer,
+    pub(super) seal: Sealer,
     wrapping: Key,
     /// Has wrapped some that are not wrapped anew yet.
     before: Option<Key>,
     terms: Key,
-    ids: Key,
+    pub(super) ids: Key,
 }
 
 impl Ring {
@@ -98,18 +99,16 @@ pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
         Some(sealed) => Ring::open(key, &sealed).ok_or(VaultError::WrongKey),
         None => {
             let ring = Ring::new(key);
-            db.put_opt(RING, ring.sealed(), Synced)?;
+            let mut batch = WriteBatch::default();
+            batch.put(RING, ring.sealed());
+            batch.put(ID_KEYS, []);
+            db.write_opt(batch, Synced)?;
             Ok(ring)
         }
     }
 }
 
 impl Vault {
-    /// The key of which ids of records are made. Stays the same when others are replaced.
-    pub fn ids_key(&self) -> Zeroizing<[u8; 32]> {
-        self.ring().ids.clone()
-    }
-
     /// Puts another key in the place of the one that the vault was opened with: from now on it opens with this one alone.
     /// Afterwards [`Vault::rewrap`] has work to do.
     ///

@@ -2,6 +2,7 @@ mod bulk;
 mod copying;
 mod damage;
 mod ending;
+mod recovery;
 mod versions;
 mod wiping;
 
@@ -500,7 +501,7 @@ fn a_file_whose_size_was_wrong_begins_anew_and_a_crash_leaves_no_content() {
 fn the_key_is_replaced_while_records_come_and_go_and_the_rest_is_done_after_a_restart() {
     const NEXT: [u8; 32] = [8; 32];
     let (directory, vault) = new_vault();
-    let ids_key = vault.ids_key();
+    let ids_key = vault.own_id_key(1, 0);
     let (kept, digest) = (entry(1, 5, &["drugs"]), sha256(&[b"abc"]));
     vault.put(&[kept.clone(), entry(2, 6, &[])]).unwrap();
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
@@ -523,6 +524,6 @@ fn the_key_is_replaced_while_records_come_and_go_and_the_rest_is_done_after_a_re
     assert_eq!(vault.find(&search(&["drugs"])).unwrap().commitments, [kept.commitment]);
     assert_eq!(vault.get(&kept.commitment).unwrap(), Some(kept));
     assert_eq!(vault.chunk(&digest, 0).unwrap().as_deref(), Some(&b"abc"[..]));
-    assert_eq!(vault.ids_key(), ids_key);
+    assert_eq!(vault.own_id_key(1, 0), ids_key);
     assert!(!on_disk(directory.path(), &before));
 }

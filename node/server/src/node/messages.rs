@@ -3,7 +3,7 @@
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;
-use precinto_exchange::{Ask, WantedChunk};
+use precinto_exchange::{Ask, IdKeys, Reclaim, WantedChunk};
 use precinto_protocol::{
     block::SignedHeader,
     checkpoint::SignedCheckpoint,
@@ -28,7 +28,7 @@ pub(super) enum PeerRequest {
     /// Give me these records. The answer is an array of [`precinto_exchange::Given`], in their order.
     #[n(3)]
     Records(#[n(0)] Ask),
-    /// Give me this part of a record's file. The answer is a [`precinto_exchange::GivenChunk`].
+    /// Give me this part of a record's file. The answer is a [`precinto_exchange::GivenChunk`], or null if the file is lost.
     #[n(4)]
     Chunk(#[n(0)] WantedChunk),
     /// What was read at your node of my member's records? You have notarized it for the period that ended at this ledger time.
@@ -60,6 +60,16 @@ pub(super) enum PeerRequest {
     /// Requests the height of the node's first block. The reply is that number, 0 for the whole history, or null if unknown.
     #[n(10)]
     History,
+    /// Sends the id keys to another node of the same member. The reply is the union with that node's keys.
+    #[n(11)]
+    IdKeys(#[n(0)] IdKeys),
+    /// Queries a node's copies of the sender's own records. The reply is an array of [`precinto_exchange::Returned`] for
+    /// the first queries.
+    #[n(12)]
+    Reclaim(#[n(0)] Vec<Reclaim>),
+    /// Requests a chunk of a file of the sender's own record. The reply is a [`precinto_exchange::GivenChunk`], or null.
+    #[n(13)]
+    ReclaimChunk(#[n(0)] WantedChunk),
 }
 
 /// Transactions to be endorsed.

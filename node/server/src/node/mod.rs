@@ -57,7 +57,7 @@ mod tlog;
 pub mod verify;
 mod waiters;
 
-pub use exchange::{Expected, Quota, each_expected};
+pub use exchange::{Duplicates, Expected, Quota, each_expected};
 pub use host::{ChannelFiles, run};
 pub use owner::{STACK_BYTES, join_all};
 pub use tlog::WitnessAddress;

@@ -68,6 +68,25 @@ pub(super) async fn answer_requests(
                     let _ = request.respond.respond(cbor::encode(&given));
                 });
             }
+            Ok(PeerRequest::IdKeys(keys)) => {
+                if let Some(all) = exchange.merge_id_keys(request.from, &keys) {
+                    let _ = request.respond.respond(cbor::encode(&all));
+                }
+            }
+            Ok(PeerRequest::Reclaim(asked)) => {
+                tokio::spawn(async move {
+                    if let Some(replies) = exchange.give_back(request.from, asked).await {
+                        let _ = request.respond.respond(cbor::encode(&replies));
+                    }
+                });
+            }
+            Ok(PeerRequest::ReclaimChunk(asked)) => {
+                tokio::spawn(async move {
+                    if let Some(chunk) = exchange.give_chunk_back(request.from, asked).await {
+                        let _ = request.respond.respond(cbor::encode(&chunk));
+                    }
+                });
+            }
             Ok(PeerRequest::Reading(until_ms)) => {
                 if let Ok(list) = exchange.tell(request.from, until_ms) {
                     let _ = request.respond.respond(cbor::encode(&list));

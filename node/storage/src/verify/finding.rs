@@ -39,8 +39,8 @@ impl Severity {
         match self {
             Severity::Notice => "no action is needed: the node handles this automatically",
             Severity::Vault => {
-                "restore the vault from a backup, or file the missing records and attach the missing \
-                 files again (docs/RECOVERY.md, \"A damaged vault\")"
+                "a running node fetches the copies that partners hold; for the rest, restore the vault from a backup, or \
+                 file the records and attach the files again (docs/RECOVERY.md, \"A damaged vault\")"
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
             Severity::Ledger => {
@@ -118,6 +118,8 @@ pub enum Problem {
     SnapshotDamaged,
     /// Executing the blocks gives something else.
     DiffersFromReplay,
+    /// Two of the member's records have one reference.
+    DuplicateReference,
 }
 
 impl Problem {
@@ -155,6 +157,7 @@ impl Problem {
             Problem::WrongSigned => "wrong-signed",
             Problem::SnapshotDamaged => "snapshot-damaged",
             Problem::DiffersFromReplay => "differs-from-replay",
+            Problem::DuplicateReference => "duplicate-reference",
         }
     }
 
@@ -197,6 +200,10 @@ impl Finding {
         match self.problem {
             Problem::UnknownFormat => "a newer release wrote this data: use that release",
             Problem::IdentityDiffers => "restore this node's own data, or replace the node",
+            Problem::DuplicateReference => {
+                "withdraw one record of each pair with `precinto record withdraw`; if the other one was erased, \
+                 with the reason `rights`"
+            }
             _ => self.severity.hint(),
         }
     }

@@ -62,7 +62,19 @@ pub(crate) async fn file(client: &Client, document: Box<RawValue>) -> String {
 
 /// Stores images, and files the record that lists them; says its id.
 pub(crate) async fn file_images(owner: &Client, images: &[Vec<u8>; 2]) -> String {
+    file_scan(owner, None, images).await
+}
+
+/// Does the same under another reference.
+pub(crate) async fn file_scan(
+    owner: &Client,
+    reference: Option<&str>,
+    images: &[Vec<u8>; 2],
+) -> String {
     let mut record: Value = serde_json::from_str(IMAGES).unwrap();
+    if let Some(reference) = reference {
+        record["reference"] = reference.into();
+    }
     for (listed, image) in record["images"].as_array_mut().unwrap().iter_mut().zip(images) {
         let (digest, bytes) = (sha256(&[image]), image.len() as u64);
         listed["sha256"] = digest.to_hex().into();
@@ -259,6 +271,12 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
     };
     let copied = async || images.iter().all(is_there).then_some(());
     eventually("its images", PATIENCE, copied).await;
+
+    // The second node only proposes the record, so the first cannot know the id from a copy.
+    let documents = [finding("BOTH", "At the second node.")];
+    let proposed = second.file_records(TYPE, &documents, BatchMode::Strict, Some(WAIT)).await;
+    let filed = file(&network.client(1), finding("BOTH", "At the first node.")).await;
+    assert_eq!(proposed.unwrap().results[0].id, Some(filed));
 
     crate::corrections::an_approval_does_not_undo_a_change_at_another_node(&network).await;
 }

@@ -31,6 +31,7 @@ mod import;
 mod inputs;
 mod liars;
 mod library;
+mod losses;
 mod measuring;
 mod models;
 mod networks;

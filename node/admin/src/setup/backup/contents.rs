@@ -21,7 +21,7 @@ use precinto_server::{
         NodeConfig, RECOVERY_FILE, VAULT_DIRECTORY, is_channel_name,
     },
     vault_copy::{self, Frozen},
-    vault_key::KeySource,
+    vault_key::{ID_KEYS_FILE, KeySource},
 };
 use zeroize::Zeroizing;
 
@@ -143,7 +143,7 @@ impl Contents {
         Ok(names)
     }
 
-    /// Adds a channel's genesis, its lookup key, and the files of its directory that are not reserved.
+    /// Adds a channel's genesis, its lookup and id keys, and the files of its directory that are not reserved.
     pub(in crate::setup) fn configuration(
         &mut self,
         dir: &Path,
@@ -155,6 +155,10 @@ impl Contents {
         self.add(format!("{prefix}{GENESIS_FILE}"), Source::Bytes(genesis));
         let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
         self.add_key(format!("{prefix}keys/lookup.key"), &lookup_key);
+        let id_keys = config.keys.join(ID_KEYS_FILE);
+        if id_keys.exists() {
+            self.add(format!("{prefix}keys/{ID_KEYS_FILE}"), Source::File(id_keys));
+        }
         // A directory has many spellings, and a link may lead into one that must stay out.
         let root = dir.canonicalize().with_context(|| unreadable(dir))?;
         let tokens = dir.join(TOKENS);

@@ -67,6 +67,9 @@ pub(crate) struct RecordAnswer {
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
+    /// Present and true if the owner has lost the document, and no partner could return it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    lost: bool,
     /// Terms of use of a partner's record; absent for own records.
     #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
@@ -225,6 +228,7 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             reference: None,
             happened: None,
             partial: kept.partial,
+            lost: kept.lost,
             sharing: kept.sharing,
         })
     }

@@ -23,7 +23,7 @@ fn a_file_that_comes_when_its_record_is_gone_is_not_kept() {
     let (_directory, vault) = new_vault();
     let digest = sha256(&[b"abc"]);
     let fetched = || {
-        vault.add_fetched(&digest, 3, 0, b"abc").unwrap();
+        vault.add_fetched(&digest, "uy-dna", 3, 0, b"abc").unwrap();
         vault.file(&digest).unwrap().is_some()
     };
     assert!(!fetched());

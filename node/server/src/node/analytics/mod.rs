@@ -15,22 +15,16 @@ use precinto_api::{
     AnalyticsPort, NodeError, PortFuture, ResultsPage, ResultsQuery, ScoreReason, ScoreRequest,
     Scored, Scores, codes,
 };
+use precinto_exchange::IdKeys;
 use precinto_protocol::{outcome::code::UNKNOWN_CONTRACT, records::RecordId};
 use precinto_records::{Problem, RecordType, read_declaration};
 use tokio::{
     sync::Semaphore,
     time::{interval, timeout},
 };
-use zeroize::Zeroizing;
 
 use self::models::{Loaded, Models};
-use super::{
-    exchange::Exchange,
-    ledger_state::Notarized,
-    owner,
-    projection::Live,
-    records::{keyed, record_id},
-};
+use super::{exchange::Exchange, ledger_state::Notarized, owner, projection::Live};
 
 /// Interval at which the rates follow the ledger while nobody asks for a score.
 const FOLLOW_EVERY: Duration = Duration::from_millis(500);
@@ -53,8 +47,6 @@ pub(super) struct Analytics {
     models: Models,
     rates: Live<Counts>,
     turns: Arc<Semaphore>,
-    /// The member's secret for record ids, which also keys the random draw.
-    key: Zeroizing<[u8; 32]>,
 }
 
 impl Analytics {
@@ -64,7 +56,6 @@ impl Analytics {
             models: Models::new(exchange.clone()),
             rates: Live::new(exchange.clone()),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
-            key: exchange.vault.ids_key(),
             exchange,
         });
         owner::spawn_task("rates", analytics.clone().follow());
@@ -88,10 +79,16 @@ impl Analytics {
         }
     }
 
-    async fn model(&self, name: Option<&str>) -> Result<Arc<Loaded>, NodeError> {
+    async fn model(&self, keys: &IdKeys, name: Option<&str>) -> Result<Arc<Loaded>, NodeError> {
         let loaded = match name {
             Some(name) => {
-                self.models.load(record_id(&self.key, RecordType::Model, name), name).await
+                let ledger = Notarized::newest(&self.exchange.ledger);
+                match ledger
+                    .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
+                {
+                    Ok(located) => self.models.load(located.record.id, name).await,
+                    Err(error) => Err(error),
+                }
             }
             None => match active_model(&self.exchange) {
                 Ok(id) => self.models.load(id, &id.to_string()).await,
@@ -106,7 +103,8 @@ impl Analytics {
 
     async fn score_all(&self, request: ScoreRequest) -> Result<Scores, NodeError> {
         self.exchange.check_caught_up().await?;
-        let loaded = self.model(request.model.as_deref()).await?;
+        let keys = self.exchange.id_keys().await?;
+        let loaded = self.model(&keys, request.model.as_deref()).await?;
         let most = MAX_EXPLAINED_NODES / loaded.model.nodes();
         if request.reasons > 0 && request.declarations.len() > most {
             let message = format!("this model can explain at most {most} declarations at a time");
@@ -120,11 +118,11 @@ impl Analytics {
         let rates = timeout(WAIT, self.rates.current()).await;
         let rates =
             rates.map_err(|_| busy(codes::RATES_LOADING, "the rates are not ready yet"))??;
-        let (member, key) = (self.exchange.member.clone(), self.key.clone());
+        let member = self.exchange.member.clone();
         let scores = owner::blocking(move || {
             let _turn = turn;
             let counts = &**rates;
-            let scorer = Scorer { loaded: &loaded, counts, member: &member, key: &key };
+            let scorer = Scorer { loaded: &loaded, counts, member: &member, keys: &keys };
             let scores = request.declarations.iter().map(|it| scorer.score(it, &request)).collect();
             Scores { model: loaded.name.clone(), results: counts.results(), scores }
         });
@@ -143,7 +141,7 @@ struct Scorer<'a> {
     loaded: &'a Loaded,
     counts: &'a Counts,
     member: &'a str,
-    key: &'a [u8; 32],
+    keys: &'a IdKeys,
 }
 
 impl Scorer<'_> {
@@ -157,15 +155,12 @@ impl Scorer<'_> {
             request.reasons,
         );
         let reference = declaration["reference"].as_str().unwrap_or_default();
-        // Keyed, so that a trader cannot choose a reference that escapes the draw.
-        let [a, b, c, d, ..] = keyed(self.key, &[b"random-control\0", reference.as_bytes()]);
-        let draw = f64::from(u32::from_be_bytes([a, b, c, d])) / 2_f64.powi(32);
         let reasons = reasons.into_iter().map(reason).collect();
         Ok(Scored {
             reference: reference.into(),
             score,
             line,
-            random: draw < request.random_share,
+            random: self.keys.draw(reference).is_some_and(|it| it < request.random_share),
             reasons,
         })
     }

@@ -64,6 +64,9 @@ impl Models {
             NodeError::new(codes::INVALID_MODEL, message)
         };
         let entry = self.exchange.readable(&commitment)?.ok_or_else(|| {
+            if self.exchange.vault.is_lost(&record, &commitment) {
+                return invalid(&"the model was lost with a vault; train or import a model again");
+            }
             let message = format!("the card of model {} has not reached this node", record.id);
             NodeError::new(codes::FILE_NOT_HERE, message).retryable()
         })?;

@@ -39,6 +39,18 @@ impl Agreed {
         }
     }
 
+    /// Returns the agreement for a type that `partner` signed last, whether or not it is still in force.
+    pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
+        let of_type =
+            |it: &&Agreement| it.terms.shares.iter().any(|it| it.record_type == record_type);
+        let signed = self
+            .agreements
+            .iter()
+            .filter(of_type)
+            .filter_map(|it| Some((it.party(partner)?.signed_ms?, it)));
+        signed.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, it)| it)
+    }
+
     /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement shares its type.
     pub(in crate::node) fn affects_deliveries(
         &self,

@@ -1,4 +1,5 @@
-//! Copies the files of own records from the member's other nodes, so that none is on one disk alone.
+//! Copies the files of own records from the member's other nodes, so that none is on one disk alone, and fetches lost files
+//! back from partners.
 //!
 //! The vault knows what its records refer to. It is looked through when records have come from another node of this member,
 //! and again while a file is lacking: the other node may get it later than the record. Whoever asks for a file does not wait for
@@ -50,9 +51,6 @@ impl Exchange {
         let (mut looked, mut has_all) = (Duration::ZERO, true);
         let mut after = (Hash::ZERO, Hash::ZERO);
         loop {
-            if !self.has_sibling() {
-                return (looked, false);
-            }
             let (this, start) = (self.clone(), Instant::now());
             let lacking = owner::blocking(move || this.lacking_files(&after)).await;
             looked += start.elapsed();
@@ -68,6 +66,10 @@ impl Exchange {
                     Ok(()) => {}
                     // The record was taken back, or replaced by one without it.
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
+                    // Another node of the member may still get the file.
+                    Err(error) if error.code == codes::FILE_LOST => {
+                        has_all &= self.nodes_of(&self.member).is_empty()
+                    }
                     Err(error) => {
                         tracing::debug!(%error, file = %it.reference.0, "a file is not copied yet");
                         has_all = false;
@@ -75,13 +77,6 @@ impl Exchange {
                 }
             }
         }
-    }
-
-    /// Whether another node of this member is connected.
-    fn has_sibling(&self) -> bool {
-        let peers = self.network.peers();
-        let siblings = self.nodes_of(&self.member);
-        peers.iter().any(|peer| peer.connected && siblings.contains(&peer.node))
     }
 
     /// The next files of own records that are not here.

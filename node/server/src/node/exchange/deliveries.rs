@@ -20,8 +20,8 @@ use crate::node::{
     follower::{Again, Tracker},
 };
 
-/// Number of records that a report of outstanding erasures names for each partner.
-const LISTED: usize = 20;
+/// Number of records that a report of outstanding erasures or of losses names for each member.
+pub(super) const LISTED: usize = 20;
 
 /// The status of a record at one partner, under one agreement.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -109,6 +109,11 @@ impl Tracker for Counters {
                 let is_here = exchange.vault.has(&version.commitment).map_err(vault_error)?;
                 (&*version.member, if is_here { State::Held } else { State::Missing })
             };
+            if matches!(state, State::Unsent | State::Sent | State::Missing)
+                && exchange.is_lost(record_type, version)
+            {
+                continue;
+            }
             let agreement = grant.agreement.id.clone();
             class.push(Delivery { partner: partner.into(), agreement, state });
         }

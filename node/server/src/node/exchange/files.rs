@@ -1,12 +1,16 @@
 //! What goes chunk by chunk: files that belong to records, when somebody asks for them, and records that are too large for an
 //! answer.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, MutexGuard, PoisonError, atomic::Ordering},
+    time::Duration,
+};
 
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{
-    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
-    WantedChunk,
+    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Reference, Release,
+    VaultError, Wanted, WantedChunk,
 };
 use precinto_network::RequestLane;
 use precinto_protocol::{
@@ -37,12 +41,12 @@ enum Held {
 }
 
 impl Exchange {
-    /// A chunk for `from`; `None` if it may not have it, or it is not here.
+    /// A chunk for `from`; `None` if it may not have it, or it is not here, and `Some(None)` if the file is lost.
     pub(in crate::node) async fn give_chunk(
         self: &Arc<Self>,
         from: NodeId,
         asked: WantedChunk,
-    ) -> Option<GivenChunk> {
+    ) -> Option<Option<GivenChunk>> {
         let member = self.member_of(from)?;
         let _turn = self.quotas.turn(&member).await;
         if !self.is_up_to_date().await {
@@ -59,7 +63,7 @@ impl Exchange {
         &self,
         (member, node): (&MemberId, NodeId),
         asked: &WantedChunk,
-    ) -> Result<Option<GivenChunk>, NodeError> {
+    ) -> Result<Option<Option<GivenChunk>>, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let clerk = self.clerk(&agreed);
         let chosen = clerk.choose(member, &asked.record).map_err(undecided)?;
@@ -79,7 +83,11 @@ impl Exchange {
             let release = clerk.release(asked.record, (member, node), grant);
             self.note_chunk(release, begins_record, content.len())?;
         }
-        Ok(given)
+        let is_lost = |it| {
+            self.lost_files().contains(&(it, asked.record.commitment))
+                && self.stored_bytes(&it).is_none()
+        };
+        Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
     }
 
     /// Who has a part of something has been given the record, whatever else he asked for.
@@ -141,7 +149,7 @@ impl Exchange {
         let mut all = Vec::new();
         loop {
             let next = request((all.len() / CHUNK_BYTES) as u32);
-            let GivenChunk { bytes, content } = self.ask_chunk(node, next).await?;
+            let GivenChunk { bytes, content } = self.ask_chunk(node, next).await??;
             let rest = bytes.checked_sub(all.len() as u64)?;
             if bytes > max_bytes || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
                 return None;
@@ -153,13 +161,15 @@ impl Exchange {
         }
     }
 
-    async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<GivenChunk> {
+    /// Requests a chunk; `None` without a reply, and `Some(None)` for the reply null.
+    async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<Option<GivenChunk>> {
         let body = cbor::encode(&request);
         let answer = self.network.request(node, RequestLane::Request, body, CHUNK_WITHIN).await;
         cbor::decode(&answer.ok()?).ok()
     }
 
-    /// A chunk of a file of a record that is here: from the vault, or else from a node of the record's owner.
+    /// A chunk of a file of a record that is here: from the vault, or else from a node of the record's owner, or from a
+    /// holder of an own record.
     pub(in crate::node) async fn chunk(
         self: &Arc<Self>,
         record: RecordRef,
@@ -176,20 +186,65 @@ impl Exchange {
             Held::Lost(_, error) => return Err(vault_error(error)),
         };
         self.check_room_for(&owner)?;
-        for node in self.nodes_of(&owner) {
-            let Some(given) = self.ask_chunk(node, PeerRequest::Chunk(wanted)).await else {
-                continue;
-            };
-            let this = self.clone();
-            let kept = owner::blocking(move || {
-                let GivenChunk { bytes, content } = given;
-                this.vault.add_fetched(&file, bytes, index, &content).map(|()| content)
-            });
-            return kept.await.map_err(|it| self.refused(it));
+        let is_own = owner == self.member;
+        let mut requests: Vec<_> =
+            self.nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
+        // Decided before the holders are read, which a running recovery may still add to.
+        let mut is_lost = is_own && self.may_be_lost(&wanted.record)?;
+        if is_own {
+            requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
+        }
+        let first = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
+        requests.rotate_left(first);
+        for (node, reclaims) in requests {
+            let request = if reclaims { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
+            match self.ask_chunk(node, request(wanted)).await {
+                Some(Some(GivenChunk { bytes, content })) => {
+                    let this = self.clone();
+                    let kept = owner::blocking(move || {
+                        this.vault
+                            .add_fetched(&file, &owner, bytes, index, &content)
+                            .map(|()| content)
+                    });
+                    return kept.await.map_err(|error| {
+                        self.wrong_files.fetch_add(1, Ordering::Relaxed);
+                        self.refused(error)
+                    });
+                }
+                Some(None) => is_lost |= !is_own,
+                None => is_lost &= !reclaims,
+            }
+        }
+        if is_lost && self.stored_bytes(&file).is_none() {
+            if is_own && self.lost_files().insert((file, wanted.record.commitment)) {
+                tracing::warn!(%file, record = %wanted.record.id, "a file of an own record is lost, or was never attached");
+            }
+            let message = format!("{owner} has lost the file {file}, or never attached it");
+            return Err(lost.map_or_else(|| NodeError::new(codes::FILE_LOST, message), vault_error));
         }
         let message = format!("no node of {owner} delivered the file {file}");
         Err(lost
             .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
+    }
+
+    /// Whether an own record's file is lost if no holder has it: all holders are known, and the record is older than this
+    /// run. The files of a newer record may still be attached.
+    fn may_be_lost(&self, record: &Wanted) -> Result<bool, NodeError> {
+        let version = Notarized::newest(&self.ledger)?.version(&self.own(record))?;
+        Ok(version.is_some_and(|it| {
+            it.commitment == record.commitment && it.recorded_ms < self.started_ms
+        }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))
+    }
+
+    /// Returns the member's other nodes, and the active nodes that received an own record.
+    fn active_holders(&self, record: &Wanted) -> Result<BTreeSet<NodeId>, NodeError> {
+        let releases = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let nodes = releases.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
+        Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
+    }
+
+    fn lost_files(&self) -> MutexGuard<'_, BTreeSet<Reference>> {
+        self.lost_files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A chunk that is here, or what its owner must be asked for.

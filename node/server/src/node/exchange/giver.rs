@@ -6,7 +6,7 @@ use std::{
 };
 
 use precinto_api::NodeError;
-use precinto_exchange::{Ask, Confirmed, Delivery, Given, MAX_WANTED};
+use precinto_exchange::{Ask, Confirmed, Delivery, Given, LOST, MAX_WANTED, NOT_HELD};
 use precinto_protocol::identity::{MemberId, NodeId};
 use tokio::time::timeout;
 
@@ -71,9 +71,15 @@ impl Exchange {
         let may_have_more = self.may_have_more(member);
         let named = ask.records.iter().chain(ask.receipts.iter().map(|it| &it.record));
         let named = named.map(|it| self.own(it)).collect();
+        let asked = ask.records.clone();
         let delivery = self.clerk(&agreed).give((member, node), ask, may_have_more);
         self.touch(named);
-        let Delivery { given, records, bytes, unreadable } = delivery.map_err(undecided)?;
+        let Delivery { mut given, records, bytes, unreadable } = delivery.map_err(undecided)?;
+        for (record, given) in asked.iter().zip(&mut given) {
+            if given.is(NOT_HELD) && self.vault.is_lost(&self.own(record), &record.commitment) {
+                *given = Given::Nothing(LOST.into());
+            }
+        }
         for (record, error) in unreadable {
             tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");
         }

@@ -1,15 +1,15 @@
 //! The nodes that received an own record, and whether they have erased it.
 
 use precinto_api::{Holder, NodeError, ReadBy};
-use precinto_exchange::Release;
+use precinto_exchange::{Answer, Release, Wanted};
 use precinto_protocol::{
     agreements::{Destruction, RecordRef},
+    hash::Hash,
     records::RecordId,
 };
 use precinto_records::RecordType;
 
-use super::{Exchange, vault_error};
-use crate::node::ledger_state::Notarized;
+use super::{Agreed, Exchange, vault_error};
 
 /// How far this node's clock may be ahead of ledger time.
 const CLOCKS_DIFFER_MS: u64 = 30_000;
@@ -34,7 +34,8 @@ impl Exchange {
         id: RecordId,
     ) -> Result<Vec<Holder>, NodeError> {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
-        let destructions = Notarized::newest(&self.ledger)?.destructions(&record)?;
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let destructions = agreed.ledger.destructions(&record)?;
         let read_by = |it: precinto_exchange::ReadBy| {
             let precinto_exchange::ReadBy { reads, until_ms, transaction } = it;
             ReadBy { reads, until_ms, transaction }
@@ -51,7 +52,23 @@ impl Exchange {
                 given_ms: it.given_ms,
             })
         };
-        let releases = self.vault.holders(record_type, &id).map_err(vault_error)?;
+        let mut releases = self.vault.holders(record_type, &id).map_err(vault_error)?;
+        // A restored vault lacks the deliveries of copies that were erased before the restore.
+        for it in destructions.iter().filter(|it| it.holder != self.member) {
+            if let Some(agreement) = agreed.signed_with(&it.holder, record_type)
+                && releases.iter().all(|filed| filed.node != it.node)
+            {
+                releases.push(Release {
+                    record: Wanted { record_type, id, commitment: Hash::ZERO },
+                    member: it.holder.clone(),
+                    node: it.node,
+                    agreement: agreement.id.clone(),
+                    given_ms: it.declared_ms,
+                    answer: Some(Answer { fault: None, heard_ms: it.declared_ms }),
+                });
+            }
+        }
+        releases.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
         releases.into_iter().map(holder).collect()
     }
 }

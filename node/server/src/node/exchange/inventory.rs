@@ -7,7 +7,7 @@ use precinto_exchange::Store;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use precinto_records::NOTARIZED;
 use precinto_storage::LedgerView;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{Exchange, vault_error};
 use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, owner};
@@ -56,6 +56,13 @@ impl Exchange {
         let [missing, damaged] =
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
         self.caught_up().await;
+        // Records that partners are returning are no cause for an alarm.
+        let (mut recovery, limit) =
+            (self.recovery.subscribe(), Duration::from_millis(COPIED_WITHIN_MS));
+        let _ =
+            timeout(limit, recovery.wait_for(|it| it.as_ref().is_some_and(|it| it.missing == 0)))
+                .await
+                .is_ok();
         loop {
             let (this, start) = (self.clone(), Instant::now());
             match owner::blocking(move || this.count_missing()).await {
@@ -66,8 +73,10 @@ impl Exchange {
                         tracing::error!(
                             missing = now_missing,
                             damaged = now_damaged,
-                            "the vault is missing own records or is damaged; stop the node and run `precinto fsck`"
+                            "the vault is missing own records or is damaged; see `precinto exchange status`, then stop the node and run `precinto fsck`"
                         );
+                        self.own_missing.notify_one();
+                        self.own_arrived.notify_one();
                     }
                     missing.set(now_missing);
                     damaged.set(now_damaged);

@@ -14,7 +14,7 @@
 //! What is given, taken and asked again decides `precinto-exchange`; here it gets its threads, time-outs and network.
 //!
 //! Nothing is sent unasked, so nothing is lost: whoever was away looks through the ledger and asks. Nodes of one
-//! member give each other everything.
+//! member give each other everything, also their [`id_keys`]. An owner gets lost records back from its partners ([`recovery`]).
 
 mod agreed;
 mod arrivals;
@@ -26,11 +26,15 @@ mod events;
 mod files;
 mod giver;
 mod holders;
+mod id_keys;
 mod indexing;
 mod inventory;
 mod opened;
 mod quota;
 mod reading;
+mod recovery;
+mod references;
+mod returning;
 mod status;
 mod tables;
 mod taker;
@@ -39,26 +43,30 @@ mod usage;
 pub(super) use agreed::Agreed;
 pub(super) use details::DetailsIndex;
 pub(super) use events::EventReader;
+pub(super) use id_keys::IdStore;
 pub(super) use indexing::terms_of;
 pub use inventory::{Expected, each_expected};
 pub(super) use opened::entry;
 pub use quota::Quota;
 pub(super) use quota::Quotas;
+pub use references::Duplicates;
+pub(super) use references::Located;
 pub(super) use status::Status;
 pub(super) use taker::take;
 pub(super) use usage::{Basis, usable_entry};
 
 use std::{
+    collections::BTreeSet,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
-use precinto_api::{NodeError, codes};
+use precinto_api::{NodeError, Recovery, codes};
 use precinto_core::LedgerCell;
-use precinto_exchange::{Clerk, Confirmed, Vault, VaultError, Wanted};
+use precinto_exchange::{Clerk, Confirmed, Reference, Vault, VaultError, Wanted};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     agreements::RecordRef,
@@ -122,6 +130,18 @@ pub(super) struct Exchange {
     pub arrived: watch::Sender<u64>,
     /// Told when records of this member have come from another node.
     pub own_arrived: Notify,
+    /// Notified when further own records are missing or damaged.
+    pub own_missing: Notify,
+    /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
+    pub recovery: watch::Sender<Option<Recovery>>,
+    /// Files of own records that no other node could return.
+    pub lost_files: std::sync::Mutex<BTreeSet<Reference>>,
+    /// Number of fetched files that were wrong. It selects the node that is asked first.
+    pub wrong_files: AtomicUsize,
+    /// Start of this run, Unix time in milliseconds.
+    pub started_ms: u64,
+    /// The member's id keys.
+    pub ids: IdStore,
     /// What others fetch here.
     pub quotas: Quotas,
     /// Tells whether there is room for more.

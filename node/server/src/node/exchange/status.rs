@@ -2,11 +2,15 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{ExchangeStatus, NodeError, Partner, codes};
+use precinto_api::{ExchangeStatus, LostRecord, LostRecords, NodeError, Partner, Recovery, codes};
 use precinto_protocol::identity::MemberId;
 use tokio::time::{sleep, timeout};
 
-use super::{Exchange, deliveries::Counters, vault_error};
+use super::{
+    Exchange,
+    deliveries::{Counters, LISTED},
+    vault_error,
+};
 use crate::node::{follower::Live, ledger_state::Notarized, owner};
 
 /// Interval at which the counters and the metrics follow the ledger between requests.
@@ -72,13 +76,42 @@ impl Status {
             let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
             let mut partners: Vec<_> = others.into_iter().map(|it| counters.partner(it)).collect();
             partners.iter_mut().try_for_each(|it| exchange.count_told(&ledger, it))?;
-            Ok(ExchangeStatus { partners, erasures: counters.erasures() })
+            let recovery = exchange.recovery.borrow().clone();
+            let recovery = recovery
+                .map_or(Some(Recovery::default()), |it| (it != Recovery::default()).then_some(it));
+            Ok(ExchangeStatus {
+                partners,
+                erasures: counters.erasures(),
+                lost: exchange.losses(),
+                recovery,
+            })
         })
         .await
     }
 }
 
 impl Exchange {
+    /// Returns the lost records of each owner that has any.
+    fn losses(&self) -> Vec<LostRecords> {
+        let mut owners: Vec<LostRecords> = Vec::new();
+        self.vault.each_lost(|it| {
+            let record =
+                || LostRecord { record_type: it.record_type.name(), id: it.id.to_string() };
+            match owners.last_mut().filter(|last| last.member == it.owner) {
+                Some(owner) => {
+                    owner.count += 1;
+                    owner.records.extend((owner.records.len() < LISTED).then(record));
+                }
+                None => owners.push(LostRecords {
+                    member: it.owner.clone(),
+                    count: 1,
+                    records: vec![record()],
+                }),
+            }
+        });
+        owners
+    }
+
     /// How far a partner's nodes have told who reads this member's records there.
     fn count_told(&self, ledger: &Notarized, partner: &mut Partner) -> Result<(), NodeError> {
         let mut told_ms = Vec::new();

@@ -8,7 +8,8 @@ use std::{
 
 use precinto_api::NodeError;
 use precinto_exchange::{
-    Answered, Ask, Due, Given, LATER, Line, MAX_WANTED, Receipt, Round, Taken, Wanted,
+    Answered, Ask, Due, Given, LATER, LOST, Line, MAX_WANTED, NOT_HELD, Receipt, Round, Taken,
+    Wanted,
 };
 use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{
@@ -44,6 +45,9 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// Pause after nobody answered; doubled each time up to [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
+
+/// Longest pause before a record that its owner did not hold is requested again.
+const LONGEST_POSTPONED: Duration = Duration::from_secs(60);
 
 /// Events in one look from which the ledger counts as busy.
 const BUSY_FROM: usize = 8;
@@ -99,6 +103,19 @@ impl Waiting {
         self.news.notify_one();
     }
 
+    /// Queues the postponed records again, less often while the owner still lacks them.
+    async fn resume(self: Arc<Self>) {
+        let mut pause = TICK;
+        loop {
+            sleep(pause).await;
+            let has_any = self.line().resume();
+            if has_any {
+                self.news.notify_one();
+            }
+            pause = if has_any { LONGEST_POSTPONED.min(pause * 2) } else { TICK };
+        }
+    }
+
     fn done(&self, records: &[Wanted]) {
         if self.line().done(records) {
             self.more.notify_one();
@@ -142,6 +159,7 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
                         let line = Arc::new(Waiting::default());
                         let serving = exchange.clone().fetch(owner.clone(), line.clone());
                         owner::spawn_task("records of others", serving);
+                        owner::spawn_task("postponed records", line.clone().resume());
                         line
                     });
                     line.add(lacking, looked.height);
@@ -273,6 +291,7 @@ impl Exchange {
         watched: &mut Watched,
         (lacking, over): (&mut Lacking, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
+        self.review_loss(record_type, version);
         let due = if record_type == RecordType::Aeo && version.member != self.member {
             self.details_due(agreed, version, watched)?
         } else {
@@ -280,6 +299,7 @@ impl Exchange {
         };
         match due {
             Due::Nothing => {}
+            // The owner may have another source for a lost record by now.
             Due::Fetch(wanted) => {
                 if let Some(lacking) = lacking.get_mut(&version.member) {
                     lacking.push(wanted);
@@ -397,6 +417,11 @@ impl Exchange {
     ) -> Result<Taken, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let clerk = self.clerk(&agreed);
+        let [lost, not_held] = [LOST, NOT_HELD].map(|reason| {
+            let replies = answered.ask.records.iter().zip(&answered.given);
+            replies.filter(|(_, it)| it.is(reason)).map(|(it, _)| *it).collect::<Vec<_>>()
+        });
+        self.mark_lost(owner, &lost)?;
         let taken = clerk.take(owner, answered, |wanted, version, proven| {
             opened::open(&self.checker, (wanted, version), proven, clerk.now_ms)
         });
@@ -414,6 +439,7 @@ impl Exchange {
             self.own_arrived.notify_one();
         }
         line.done(&taken.done);
+        line.line().postpone(not_held);
         Ok(taken)
     }
 }

@@ -169,11 +169,16 @@ impl Exchange {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         // By owner and agreement; `None` stands for the records that nothing covers.
         let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
+        let mut coverage = Coverage::default();
         agreed.ledger.each_after(record_type, None, None, |version| {
             if version.withdrawn.is_some() {
                 return Ok(true);
             }
             let basis = self.basis(&agreed, (record_type, &version), purpose)?;
+            if basis.is_some() && self.is_lost(record_type, &version) {
+                *coverage.lost.entry(version.member).or_default() += 1;
+                return Ok(true);
+            }
             let source = basis.map(|it| (version.member.clone(), it.agreement()));
             let group = groups.entry(source).or_default();
             group.uncounted.push(version.commitment);
@@ -182,7 +187,6 @@ impl Exchange {
             }
             Ok(true)
         })?;
-        let mut coverage = Coverage { sources: Vec::new(), not_covered: 0 };
         for (source, mut group) in groups {
             group.count(&self.vault)?;
             let Presence { held, missing, .. } = group;

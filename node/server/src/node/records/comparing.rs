@@ -1,20 +1,13 @@
 //! Compares a submitted document with the versions of its record, for checks, previews and filing alike.
 
 use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled};
-use precinto_exchange::{MAX_FOUND, Search};
+use precinto_exchange::IdKeys;
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
-use precinto_records::{Change, Facts, Record, RecordType, Terms};
+use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::{
-    Parts,
-    filing::{check_new, record_id},
-};
-use crate::node::{
-    clock::wall_clock_ms,
-    exchange::{usable_entry, vault_error},
-    ledger_state::Notarized,
-};
+use super::{Parts, filing::check_new};
+use crate::node::{clock::wall_clock_ms, exchange::Located, ledger_state::Notarized};
 
 /// Earlier versions with which a document is compared. A longer history needs `follows`.
 const MAX_COMPARED: u32 = 1000;
@@ -32,6 +25,7 @@ impl Parts {
     /// Validates documents, and compares the valid ones with their records.
     pub(super) fn check(
         &self,
+        keys: &IdKeys,
         record_type: RecordType,
         documents: &[Submission],
     ) -> Result<Vec<Checked>, NodeError> {
@@ -41,7 +35,7 @@ impl Parts {
             let record =
                 check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
             self.check_operator(&record)?;
-            let (own, present) = self.locate(&ledger, &record, it)?;
+            let (own, present) = self.locate((&ledger, keys), &record)?;
             let comparison = self.compare(&ledger, &own, present.as_ref(), it)?;
             Ok(Comparison { warnings: record.warnings(), ..comparison })
         };
@@ -51,40 +45,19 @@ impl Parts {
     /// Returns the record that has a document's reference, with its newest version if it exists.
     pub(super) fn locate(
         &self,
-        ledger: &Notarized,
+        known: (&Notarized, &IdKeys),
         record: &Record,
-        submitted: &Submission,
     ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
-        let record_type = record.schema().record_type;
         let reference =
             record.reference().expect("schemas of notarized records demand a reference");
-        let own = self.own(record_type, record_id(&self.id_key, record_type, reference));
-        let present = ledger.version(&own)?;
-        // Another node of the member derives other ids if it has another vault key.
-        let has_siblings = || !self.exchange.nodes_of(&own.owner).is_empty();
-        if present.is_none() && (submitted.follows > Some(0) || has_siblings()) {
-            let mut terms = Terms::default();
-            terms.member(&own.owner);
-            terms.reference(reference);
-            let (kind, terms) = (record_type.name().into(), terms.into_sorted());
-            let search = Search {
-                kind,
-                terms,
-                from_ms: 0,
-                until_ms: u64::MAX,
-                after: None,
-                limit: MAX_FOUND,
-            };
-            let (places, _) = self.exchange.vault.places(&search).map_err(vault_error)?;
-            for entry in self.exchange.vault.entries_at(&places) {
-                let Some(entry) = usable_entry(entry.map(Some))? else { continue };
-                let copied = self.own(record_type, entry.id);
-                if let Some(version) = ledger.version(&copied)? {
-                    return Ok((copied, Some(version)));
-                }
+        match self.exchange.locate(known, record.schema().record_type, reference)? {
+            Located { record, version, duplicate: None } => Ok((record, version)),
+            Located { record, duplicate: Some(other), .. } => {
+                let message =
+                    format!("the records {} and {other} both have this reference", record.id);
+                Err(NodeError::new("duplicate-reference", message))
             }
         }
-        Ok((own, present))
     }
 
     /// Compares a document with a record whose newest version is `present`. Fails with `not-newest` if the

@@ -1,8 +1,7 @@
 //! From documents to what is kept and what is called.
 
-use hmac::{Hmac, KeyInit, Mac};
 use precinto_api::{NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
-use precinto_exchange::{Entry, Opening, Proposal, Wanted};
+use precinto_exchange::{Entry, IdKeys, Opening, Proposal, Wanted};
 use precinto_protocol::{
     aeo::lookup_tag,
     agreements::RecordRef,
@@ -12,7 +11,6 @@ use precinto_protocol::{
     statement::OnBehalf,
 };
 use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
-use sha2::Sha256;
 
 use super::{Parts, comparing::earlier_version, contract_of, internal};
 use crate::{
@@ -71,27 +69,11 @@ struct News {
     proposals: Vec<Proposal>,
 }
 
-/// Returns the HMAC-SHA-256 of the concatenated parts.
-pub(in crate::node) fn keyed(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
-    let mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
-    parts.iter().fold(mac, |mac, part| mac.chain_update(part)).finalize().into_bytes().into()
-}
-
-/// Derives the id of a member's record from its reference.
-pub(in crate::node) fn record_id(
-    key: &[u8; 32],
-    record_type: RecordType,
-    reference: &str,
-) -> RecordId {
-    let digest = keyed(key, &[record_type.name().as_bytes(), b"\0", reference.as_bytes()]);
-    RecordId(*digest.first_chunk().expect("a digest is longer than an id"))
-}
-
 impl Parts {
     /// Checks documents and keeps the good ones.
     pub(super) fn draft(
         &self,
-        filer: Filer,
+        (filer, keys): (Filer, &IdKeys),
         record_type: RecordType,
         documents: &[Submission],
     ) -> Vec<Result<Draft, Unfiled>> {
@@ -122,7 +104,7 @@ impl Parts {
         let mut news = News::default();
         let drafts = checked.into_iter().zip(documents).map(|(record, document)| {
             let record = record?;
-            let draft = self.draft_one((&record, document), filer, &ledger, &mut news);
+            let draft = self.draft_one((&record, document), filer, (&ledger, keys), &mut news);
             draft.map_err(Unfiled::Refused)
         });
         let drafts = drafts.collect();
@@ -158,11 +140,11 @@ impl Parts {
         &self,
         (record, submitted): (&Record, &Submission),
         Filer { officer, .. }: Filer,
-        ledger: &Notarized,
+        (ledger, keys): (&Notarized, &IdKeys),
         news: &mut News,
     ) -> Result<Draft, NodeError> {
         let record_type = record.schema().record_type;
-        let (own, present) = self.locate(ledger, record, submitted)?;
+        let (own, present) = self.locate((ledger, keys), record)?;
         let id = own.id;
         present.as_ref().map_or(Ok(()), check_standing)?;
         let comparison = self.compare(ledger, &own, present.as_ref(), submitted)?;

@@ -91,6 +91,7 @@ impl Parts {
         Ok(KeptRecord {
             sharing: sharing.transpose()?.flatten(),
             partial: entry.as_ref().is_some_and(is_part),
+            lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
             document: entry.map(|entry| entry.text),
             version,
             transaction,

@@ -10,8 +10,6 @@ mod finding;
 mod publishing;
 mod tables;
 
-pub(super) use filing::{keyed, record_id};
-
 use std::{
     collections::BTreeSet,
     sync::{Arc, Mutex},
@@ -67,8 +65,6 @@ struct Parts {
     vault_key: VaultKey,
     /// Checks records by the tables of codes that are published.
     codes: tables::Published,
-    /// Makes record ids of references.
-    id_key: Zeroizing<[u8; 32]>,
     /// The channel's lookup key.
     lookup_key: Zeroizing<[u8; 32]>,
     /// Types of records whose changes a second person approves.
@@ -88,7 +84,6 @@ impl Keeper {
     ) -> anyhow::Result<Keeper> {
         Ok(Keeper(Arc::new(Parts {
             node,
-            id_key: exchange.vault.ids_key(),
             status: super::exchange::Status::start(exchange.clone()),
             exchange,
             received,
@@ -153,7 +148,10 @@ impl RecordsPort for Keeper {
         record_type: RecordType,
         documents: Vec<Submission>,
     ) -> PortFuture<'_, Vec<Checked>> {
-        Box::pin(self.read(move |parts| parts.check(record_type, &documents)))
+        Box::pin(async move {
+            let keys = self.0.exchange.id_keys().await?;
+            self.read(move |parts| parts.check(&keys, record_type, &documents)).await
+        })
     }
 
     fn file(
@@ -164,8 +162,13 @@ impl RecordsPort for Keeper {
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
         Box::pin(async move {
+            let keys = match self.0.exchange.id_keys().await {
+                Ok(keys) => keys,
+                Err(error) => return vec![Err(error.into()); documents.len()],
+            };
             let filer = Filer { officer, strict };
-            let drafts = self.blocking(move |it| it.draft(filer, record_type, &documents)).await;
+            let drafts =
+                self.blocking(move |it| it.draft((filer, &keys), record_type, &documents)).await;
             self.send(officer, drafts).await
         })
     }
@@ -332,7 +335,10 @@ impl RecordsPort for Keeper {
     }
 
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers> {
-        Box::pin(self.blocking(move |parts| parts.table_receivers(&file, common)))
+        Box::pin(async move {
+            let keys = self.0.exchange.id_keys().await?;
+            self.blocking(move |parts| parts.table_receivers(&keys, &file, common)).await
+        })
     }
 
     fn describe_table(
@@ -406,12 +412,16 @@ impl RecordsPort for Keeper {
 
 impl Parts {
     fn rotate_key(&self) -> Result<(), NodeError> {
-        self.vault_key.rotate(&self.exchange.vault).map_err(|error| match error.downcast_ref() {
-            Some(VaultError::SameKey | VaultError::Rewrapping) => {
-                NodeError::new(codes::KEY_NOT_ROTATED, error.to_string())
+        self.vault_key.rotate(&self.exchange.vault).map_err(|error| {
+            match error.downcast_ref() {
+                Some(VaultError::SameKey | VaultError::Rewrapping) => {
+                    NodeError::new(codes::KEY_NOT_ROTATED, error.to_string())
+                }
+                _ => internal(&error),
             }
-            _ => internal(&error),
-        })
+        })?;
+        self.exchange.ids.save(&self.exchange.vault);
+        Ok(())
     }
 
     /// Checks by the tables that are in force; if those cannot be read, by those that were before.

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use precinto_api::{NodeError, TableObstacle, TableReceivers};
+use precinto_exchange::IdKeys;
 use precinto_import::tables;
 use precinto_protocol::{
     hash::Hash, identity::MemberId, outcome::code::UNKNOWN_CONTRACT, tables::Publish,
 };
 use precinto_records::RecordType;
 
-use super::{Parts, internal, record_id};
+use super::{Parts, internal};
 use crate::node::exchange::Agreed;
 
 /// Size of the largest file whose headings are read for its description: the limit of an import preview.
@@ -19,6 +20,7 @@ impl Parts {
     /// Returns the other members that can fetch a file as a common table, or as a table of this node's member.
     pub(super) fn table_receivers(
         &self,
+        keys: &IdKeys,
         file: &Hash,
         common: bool,
     ) -> Result<TableReceivers, NodeError> {
@@ -37,14 +39,14 @@ impl Parts {
         }
         let Agreed { ledger, agreements } = Agreed::newest(&exchange.ledger, &exchange.member)?;
         let record_type = RecordType::ReferenceTable;
-        let id = record_id(&self.id_key, record_type, &file.to_hex());
-        let version = match ledger.version(&self.own(record_type, id)) {
-            Ok(Some(version)) if version.withdrawn.is_none() => version,
-            Ok(Some(_)) => return Ok(Err(TableObstacle::RecordWithdrawn)),
-            Ok(None) if self.proposal(record_type, &id)?.is_some() => {
+        let located = exchange.locate((&ledger, keys), record_type, &file.to_hex());
+        let version = match located.map(|it| (it.version, it.record.id)) {
+            Ok((Some(version), _)) if version.withdrawn.is_none() => version,
+            Ok((Some(_), _)) => return Ok(Err(TableObstacle::RecordWithdrawn)),
+            Ok((None, id)) if self.proposal(record_type, &id)?.is_some() => {
                 return Ok(Err(TableObstacle::AwaitsApproval));
             }
-            Ok(None) => return Ok(Err(TableObstacle::NoRecord)),
+            Ok((None, _)) => return Ok(Err(TableObstacle::NoRecord)),
             Err(error) if error.code == UNKNOWN_CONTRACT => {
                 return Ok(Err(TableObstacle::NoContract));
             }

@@ -14,8 +14,9 @@ use tokio::{
 use super::Shared;
 use crate::{
     node::{
+        clock::wall_clock_ms,
         disk::Disk,
-        exchange::{self, Exchange, Quotas},
+        exchange::{self, Exchange, IdStore, Quotas},
         own_calls::OwnCalls,
         owner,
     },
@@ -48,6 +49,12 @@ impl Shared {
         let exchange = Arc::new(Exchange {
             arrived,
             own_arrived: Notify::new(),
+            own_missing: Notify::new(),
+            recovery: watch::Sender::new(None),
+            lost_files: std::sync::Mutex::default(),
+            wrong_files: 0.into(),
+            started_ms: wall_clock_ms(),
+            ids: IdStore::open(&vault, &config.vault_key, self.node.id)?,
             node: self.node.id,
             member: self.node.member.clone(),
             created_ms: self.genesis.created_ms,
@@ -70,6 +77,8 @@ impl Shared {
             touched: broadcast::Sender::new(MAX_NOTICES),
         });
         owner::spawn_task("exchange", exchange::take(exchange.clone()));
+        owner::spawn_task("recovery", exchange.clone().recover());
+        owner::spawn_task("id keys", exchange.clone().share_id_keys());
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("inventory", exchange.clone().watch_vault());

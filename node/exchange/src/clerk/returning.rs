@@ -1,0 +1,96 @@
+//! Returning copies to their owner, who needs no agreement for that.
+
+use minicbor::{Decode, Encode};
+use precinto_protocol::{
+    agreements::RecordRef, hash::Hash, identity::MemberId, records::WithdrawalReason,
+};
+
+use super::{Clerk, Proven, giving::ANSWER_BYTES, taking::prove};
+use crate::{Entry, Given, Ledger, MAX_WANTED, Opening, Store, VaultError, Wanted};
+
+/// An owner's query about a version of its own record.
+#[derive(Clone, Copy, Debug, Encode, Decode)]
+pub struct Reclaim {
+    /// The version.
+    #[n(0)]
+    pub record: Wanted,
+    /// Whether the owner needs the document. Otherwise it only learns whether the node has a copy.
+    #[n(1)]
+    pub with_content: bool,
+}
+
+/// The reply to a [`Reclaim`].
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Returned {
+    /// The node has no readable copy.
+    #[n(0)]
+    Absent,
+    /// The node has a copy, which was not requested, is partial, or is due for erasure.
+    #[n(1)]
+    Held,
+    /// The whole copy.
+    #[n(2)]
+    Content(#[n(0)] Given),
+}
+
+impl Returned {
+    /// Returns the content if it is the whole document with this commitment and schema.
+    pub fn proven(self, wanted: &Wanted, schema: &Hash) -> Option<Proven> {
+        match self {
+            Returned::Content(whole @ Given::Whole { .. }) => prove(wanted, schema, whole)?.ok(),
+            _ => None,
+        }
+    }
+}
+
+impl<L: Ledger, S: Store> Clerk<'_, L, S> {
+    /// Replies to as many of a member's first queries as fit into one message.
+    ///
+    /// # Errors
+    /// Those of ledger and store.
+    pub fn give_back(
+        &self,
+        owner: &MemberId,
+        asked: &[Reclaim],
+    ) -> Result<Vec<Returned>, L::Error> {
+        let (mut replies, mut bytes) = (Vec::new(), 0);
+        for Reclaim { record, with_content } in asked.iter().take(MAX_WANTED) {
+            replies.push(match self.copy_of(owner, record)? {
+                None => Returned::Absent,
+                Some((Entry { text, opening: Opening::Secret(secret), .. }, true))
+                    if *with_content =>
+                {
+                    bytes += text.len();
+                    Returned::Content(Given::Whole { text, secret })
+                }
+                Some(_) => Returned::Held,
+            });
+            if bytes >= ANSWER_BYTES {
+                break;
+            }
+        }
+        Ok(replies)
+    }
+
+    /// Returns this node's copy of a version if it belongs to `owner`, and whether the copy may be returned.
+    ///
+    /// # Errors
+    /// Those of ledger and store.
+    pub fn copy_of(
+        &self,
+        owner: &MemberId,
+        wanted: &Wanted,
+    ) -> Result<Option<(Entry, bool)>, L::Error> {
+        let Wanted { record_type, id, commitment } = *wanted;
+        let entry = match self.store.get(&commitment) {
+            Err(VaultError::Damaged(_)) => None,
+            read => read?,
+        };
+        let is_it = |it: &Entry| (&it.member, &*it.kind, it.id) == (owner, record_type.name(), id);
+        let Some(entry) = entry.filter(is_it) else { return Ok(None) };
+        let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
+        let is_erased = newest.is_some_and(|it| it.withdrawn == Some(WithdrawalReason::Rights));
+        let may_return = !is_erased && !entry.is_over(self.now_ms);
+        Ok(Some((entry, may_return)))
+    }
+}

@@ -1,0 +1,113 @@
+//! The secrets from which a member's nodes derive record ids and the draw of random controls.
+//!
+//! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a set that only grows.
+//! Merging is commutative and idempotent, so nodes that exchange their sets agree on the first key.
+
+use hmac::Mac;
+use minicbor::{Decode, Encode};
+use precinto_protocol::{commitment::RecordType, identity::NodeId, records::RecordId};
+use zeroize::Zeroize;
+
+use crate::vault::keyed;
+
+/// Keys of one member. The records of a further key are found through the vault's index.
+const MAX_KEYS: usize = 64;
+
+/// A key, ordered by the node that introduced it and then by time.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+struct IdKey {
+    #[n(0)]
+    node: NodeId,
+    #[n(1)]
+    since_ms: u64,
+    #[cbor(n(2), with = "minicbor::bytes")]
+    secret: [u8; 32],
+}
+
+impl IdKey {
+    fn digest<const N: usize>(&self, domain: &str, reference: &str) -> [u8; N] {
+        let mac = keyed(&self.secret).chain_update(domain).chain_update([0]);
+        let digest: [u8; 32] = mac.chain_update(reference).finalize().into_bytes().into();
+        *digest.first_chunk().expect("a digest is longer than an id")
+    }
+}
+
+impl Drop for IdKey {
+    fn drop(&mut self) {
+        self.secret.zeroize();
+    }
+}
+
+/// The id keys that a node knows. The set is empty until a new node has received or created one.
+#[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(transparent)]
+pub struct IdKeys(#[n(0)] Vec<IdKey>);
+
+impl IdKeys {
+    pub(crate) fn new(node: NodeId, since_ms: u64, secret: [u8; 32]) -> IdKeys {
+        IdKeys(vec![IdKey { node, since_ms, secret }])
+    }
+
+    /// Whether there is no key yet.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the union of two sets.
+    pub fn merged(&self, other: &IdKeys) -> IdKeys {
+        let (mut all, mut keys) = ([&self.0[..], &other.0].concat(), Vec::<IdKey>::new());
+        all.sort_unstable();
+        for key in all {
+            if keys.len() < MAX_KEYS && keys.iter().all(|it| it.secret != key.secret) {
+                keys.push(key);
+            }
+        }
+        IdKeys(keys)
+    }
+
+    /// Returns the id of a reference under each key. A new record gets the first.
+    pub fn ids(&self, record_type: RecordType, reference: &str) -> Vec<RecordId> {
+        self.0.iter().map(|it| RecordId(it.digest(record_type.name(), reference))).collect()
+    }
+
+    /// Returns a declaration's number from 0 to 1 in the draw of random controls; `None` without a key. The draw is keyed,
+    /// so that a trader cannot choose a reference that escapes it.
+    pub fn draw(&self, reference: &str) -> Option<f64> {
+        let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
+        Some(f64::from(number) / 2_f64.powi(32))
+    }
+}
+
+impl std::fmt::Debug for IdKeys {
+    /// Leaves out the secrets.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(self.0.iter().map(|it| (it.node, it.since_ms))).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TYPE: RecordType = RecordType::ControlResult;
+
+    #[test]
+    fn nodes_agree_in_any_order_and_keep_every_earlier_id() {
+        let [first, second, restored] = [(1, 9, 1), (6, 5, 2), (7, 20, 1)]
+            .map(|(node, ms, it)| IdKeys::new(node, ms, [it; 32]));
+        let all = restored.merged(&second).merged(&first);
+        assert_eq!(all, first.merged(&second).merged(&restored));
+        assert_eq!(
+            all.ids(TYPE, "UY/1"),
+            [first.ids(TYPE, "UY/1"), second.ids(TYPE, "UY/1")].concat()
+        );
+        assert_eq!(all.draw("UY/1"), first.draw("UY/1"));
+    }
+
+    #[test]
+    fn ids_and_draws_are_those_of_earlier_releases() {
+        let keys = IdKeys::new(1, 0, [1; 32]);
+        assert_eq!(keys.ids(TYPE, "UY/1")[0].to_string(), "b0c3c40b7e7f4e8e79ef9188a83b24cc");
+        assert_eq!(keys.draw("UY/1"), Some(2733273565.0 / 2_f64.powi(32)));
+    }
+}

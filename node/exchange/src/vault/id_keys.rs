@@ -1,0 +1,62 @@
+//! Storage of the member's [`IdKeys`].
+
+use precinto_protocol::{cbor, identity::NodeId};
+use zeroize::Zeroizing;
+
+use super::{
+    Synced, Vault, VaultError,
+    seal::{Sealer, derive},
+};
+use crate::IdKeys;
+
+/// In the default table: the encrypted keys. The row is empty in a new vault, and absent in one of an earlier release.
+pub(super) const ID_KEYS: &[u8] = b"id-keys";
+
+impl Vault {
+    /// Returns the key that derives from the vault's first key, as introduced by `node` at `now_ms`.
+    pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
+        IdKeys::new(node, now_ms, *self.ring().ids)
+    }
+
+    /// Returns the stored keys; `None` for a vault of an earlier release, which used [`Vault::own_id_key`].
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Undecodable`].
+    pub fn id_keys(&self) -> Result<Option<IdKeys>, VaultError> {
+        let read = |row: Vec<u8>| match row.is_empty() {
+            true => Ok(IdKeys::default()),
+            false => decrypt(&self.id_sealer(), &row).ok_or(VaultError::Undecodable("default")),
+        };
+        self.db.get(ID_KEYS)?.map(read).transpose()
+    }
+
+    /// Replaces the stored keys.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Full`].
+    pub fn store_id_keys(&self, keys: &IdKeys) -> Result<(), VaultError> {
+        Ok(self.db.put_opt(ID_KEYS, encrypt(&self.id_sealer(), keys), Synced)?)
+    }
+
+    /// Encrypts keys with the present vault key, for a copy outside the vault.
+    pub fn encrypt_id_keys(&self, keys: &IdKeys) -> Vec<u8> {
+        encrypt(&self.ring().seal, keys)
+    }
+
+    /// Decrypts such a copy; `None` if it was encrypted with another vault key.
+    pub fn decrypt_id_keys(&self, copy: &[u8]) -> Option<IdKeys> {
+        decrypt(&self.ring().seal, copy)
+    }
+
+    fn id_sealer(&self) -> Sealer {
+        Sealer::new(&derive(&self.ring().ids, "precinto/id-keys"))
+    }
+}
+
+fn encrypt(sealer: &Sealer, keys: &IdKeys) -> Vec<u8> {
+    sealer.seal(ID_KEYS, &Zeroizing::new(cbor::encode(keys)))
+}
+
+fn decrypt(sealer: &Sealer, bytes: &[u8]) -> Option<IdKeys> {
+    cbor::decode(&sealer.open(ID_KEYS, bytes)?).ok()
+}

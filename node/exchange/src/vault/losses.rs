@@ -1,0 +1,100 @@
+//! Marks on the records whose newest version no node can deliver. A mark is stored, so that a lost record does not block
+//! exports again while its owner or a partner is offline.
+
+use std::{
+    collections::BTreeMap,
+    sync::{MutexGuard, PoisonError},
+};
+
+use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
+use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
+
+use super::{Entry, Vault, VaultError, decode};
+use crate::{Store, Wanted};
+
+/// In the default table, before a record: the record and the commitment of its lost version.
+const LOST: &[u8] = b"lost/";
+
+impl Vault {
+    /// Reads the marks, except those that a crash has left on records that arrived.
+    pub(super) fn load_losses(&self) -> Result<(), VaultError> {
+        for row in self.db.iterator(IteratorMode::From(LOST, Direction::Forward)) {
+            let (key, value) = row?;
+            if !key.starts_with(LOST) {
+                break;
+            }
+            let (record, commitment) = decode(DEFAULT_COLUMN_FAMILY_NAME, &value)?;
+            if !matches!(self.get(&commitment), Ok(Some(_))) {
+                self.losses().insert(record, commitment);
+            }
+        }
+        Ok(())
+    }
+
+    /// Marks versions as lost, unless the vault has them. Returns the records that were not marked before.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Full`].
+    pub fn mark_lost(
+        &self,
+        owner: &MemberId,
+        versions: &[Wanted],
+    ) -> Result<Vec<RecordRef>, VaultError> {
+        let (mut losses, mut batch, mut marked) =
+            (self.losses(), WriteBatch::default(), Vec::new());
+        for &Wanted { record_type, id, commitment } in versions {
+            let record = RecordRef { owner: owner.clone(), record_type, id };
+            if losses.get(&record) != Some(&commitment) && self.lacks(&commitment)?.is_none() {
+                batch.put(key(&record), cbor::encode(&(&record, commitment)));
+                marked.push((record, commitment));
+            }
+        }
+        if !marked.is_empty() {
+            self.db.write(batch)?;
+        }
+        losses.extend(marked.clone());
+        Ok(marked.into_iter().map(|(record, _)| record).collect())
+    }
+
+    /// Whether this version of a record is marked as lost.
+    pub fn is_lost(&self, record: &RecordRef, commitment: &Hash) -> bool {
+        self.losses().get(record) == Some(commitment)
+    }
+
+    /// Passes the marked records to `see`, sorted by owner.
+    pub fn each_lost(&self, see: impl FnMut(&RecordRef)) {
+        self.losses().keys().for_each(see);
+    }
+
+    /// Removes a record's mark if `is_obsolete` holds for the marked commitment.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Full`].
+    pub fn unmark_lost(
+        &self,
+        record: &RecordRef,
+        is_obsolete: impl FnOnce(&Hash) -> bool,
+    ) -> Result<(), VaultError> {
+        let mut losses = self.losses();
+        if losses.get(record).is_some_and(is_obsolete) {
+            losses.remove(record);
+            self.db.delete_cf(self.table(DEFAULT_COLUMN_FAMILY_NAME), key(record))?;
+        }
+        Ok(())
+    }
+
+    /// Removes the mark of a version that has arrived.
+    pub(super) fn unmark_arrived(&self, entry: &Entry) -> Result<(), VaultError> {
+        let Ok(record_type) = entry.kind.parse() else { return Ok(()) };
+        let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
+        self.unmark_lost(&record, |it| *it == entry.commitment)
+    }
+
+    fn losses(&self) -> MutexGuard<'_, BTreeMap<RecordRef, Hash>> {
+        self.losses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn key(record: &RecordRef) -> Vec<u8> {
+    [LOST, &cbor::encode(record)].concat()
+}

@@ -1,0 +1,76 @@
+//! The holder's side of a recovery: copies and their files are returned to the nodes of their owner.
+
+use std::sync::Arc;
+
+use precinto_api::NodeError;
+use precinto_exchange::{GivenChunk, Reclaim, Returned, VaultError, Wanted, WantedChunk};
+use precinto_protocol::{
+    agreements::RecordRef,
+    identity::{MemberId, NodeId},
+};
+
+use super::{Agreed, Exchange, agreed::undecided, vault_error};
+use crate::node::owner;
+
+impl Exchange {
+    /// Replies to a node's queries about its member's records; `None` if there is no reliable reply.
+    pub(in crate::node) async fn give_back(
+        self: &Arc<Self>,
+        from: NodeId,
+        asked: Vec<Reclaim>,
+    ) -> Option<Vec<Returned>> {
+        let reply = move |this: &Exchange, agreed: &Agreed, owner: &MemberId| {
+            this.clerk(agreed).give_back(owner, &asked).map_err(undecided)
+        };
+        self.for_owner(from, reply).await
+    }
+
+    /// Returns a chunk of a file that the node's member delivered, or `Some(None)` if this node has no such file.
+    pub(in crate::node) async fn give_chunk_back(
+        self: &Arc<Self>,
+        from: NodeId,
+        WantedChunk { record, file, index }: WantedChunk,
+    ) -> Option<Option<GivenChunk>> {
+        let file = file?;
+        let reply = move |this: &Exchange, agreed: &Agreed, owner: &MemberId| {
+            let mut is_listed = false;
+            // This node may have the file with an earlier version.
+            let Wanted { record_type, id, .. } = record;
+            for commitment in this.versions(&RecordRef { owner: owner.clone(), record_type, id })? {
+                let copy = this
+                    .clerk(agreed)
+                    .copy_of(owner, &Wanted { commitment, ..record })
+                    .map_err(undecided)?;
+                is_listed |=
+                    copy.is_some_and(|(it, may_return)| may_return && it.files.contains(&file));
+            }
+            let is_theirs = is_listed
+                && (*owner == this.member
+                    || this.vault.came_from(&file, owner).map_err(vault_error)?);
+            let Some(bytes) = this.stored_bytes(&file).filter(|_| is_theirs) else {
+                return Ok(None);
+            };
+            match this.vault.chunk(&file, index) {
+                Err(VaultError::MissingFile(_)) => Ok(None),
+                read => Ok(read.map_err(vault_error)?.map(|content| GivenChunk { bytes, content })),
+            }
+        };
+        self.for_owner(from, reply).await
+    }
+
+    /// Runs `reply` for the member of an active node, in that member's turn and on a current ledger.
+    async fn for_owner<T: Send + 'static>(
+        self: &Arc<Self>,
+        from: NodeId,
+        reply: impl FnOnce(&Exchange, &Agreed, &MemberId) -> Result<T, NodeError> + Send + 'static,
+    ) -> Option<T> {
+        let _turn = self.quotas.turn(&self.member_of(from)?).await;
+        if !self.is_up_to_date().await {
+            return None;
+        }
+        // The node may have been retired while it waited.
+        let (this, member) = (self.clone(), self.member_of(from)?);
+        let work = move || reply(&this, &Agreed::newest(&this.ledger, &this.member)?, &member);
+        owner::blocking(work).await.ok()
+    }
+}

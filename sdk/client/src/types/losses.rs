@@ -1,0 +1,67 @@
+//! Lost records, and the recovery of a node's own records.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Coverage, ExchangeStatus};
+
+/// [`Coverage`] with the lost records.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CoverageReport {
+    /// The records that the node has or awaits.
+    #[serde(flatten)]
+    pub coverage: Coverage,
+    /// Number of further records that no node can deliver, by owner.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub lost: BTreeMap<String, u64>,
+}
+
+/// [`ExchangeStatus`] with the lost records and the recovery.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ExchangeReport {
+    /// Deliveries and outstanding erasures.
+    #[serde(flatten)]
+    pub status: ExchangeStatus,
+    /// One entry for each owner that has lost a record.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost: Vec<LostRecords>,
+    /// Present while the node has not heard from all nodes that may hold its member's records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<RecordRecovery>,
+}
+
+/// The records of one owner that no node can deliver.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LostRecords {
+    /// Id of the owner.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<LostRecord>,
+}
+
+/// A lost record.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LostRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: String,
+    /// Id of the record.
+    pub id: String,
+}
+
+/// The progress of a node that queries other nodes for copies of its member's records.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RecordRecovery {
+    /// Number of own records that were still missing after the last pass.
+    pub missing: u64,
+    /// The nodes that may hold copies, and have not replied.
+    pub awaited: Vec<u64>,
+}
