@@ -497,6 +497,12 @@ export const errors = {
     "O registro mudou nesse meio-tempo, portanto nada foi salvo. Revise primeiro a versão mais recente.",
     "L’enregistrement a changé entre-temps : rien n’a été enregistré. Examinez d’abord sa version la plus récente.",
   ],
+  "error.duplicate-reference": [
+    "Two records have this reference. A supervisor must withdraw one of them first.",
+    "Dos registros tienen esta referencia. Un supervisor debe retirar antes uno de ellos.",
+    "Dois registros têm esta referência. Um supervisor deve antes retirar um deles.",
+    "Deux enregistrements ont cette référence. Un superviseur doit d’abord retirer l’un d’eux.",
+  ],
   "error.earlier-version": [
     "This content repeats an earlier version, and would undo a later correction.",
     "Este contenido repite una versión anterior y desharía una corrección posterior.",
@@ -516,6 +522,12 @@ export const errors = {
     "Este registro ya está aprobado y se está asentando. Si no consta en el libro mayor en seis minutos, puede rechazarlo.",
     "Este registro já foi aprovado e está sendo gravado. Se não constar no livro-razão em seis minutos, você pode recusá-lo.",
     "Cet enregistrement est déjà approuvé et en cours d’inscription. S’il n’est pas au registre dans six minutes, vous pouvez le refuser.",
+  ],
+  "error.file-lost": [
+    "The owner has lost this file, or never attached it.",
+    "El titular perdió este archivo o nunca lo adjuntó.",
+    "O titular perdeu este arquivo ou nunca o anexou.",
+    "Le propriétaire a perdu ce fichier, ou ne l’a jamais joint.",
   ],
   "error.file-not-here": [
     "This file has not arrived: its owner does not share it or cannot be reached. Try again later.",

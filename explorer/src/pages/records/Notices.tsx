@@ -27,8 +27,8 @@ export function Notices({
       {record.partial && <p>{t("partial")}</p>}
       {!record.record && (
         <Note>
-          <p>{t("notHeld")}</p>
-          {!record.withdrawn && (
+          <p>{t(record.lost ? "lost" : "notHeld")}</p>
+          {!record.withdrawn && !record.lost && (
             <Button kind="link" onClick={() => reload(subject)}>
               {c("retry")}
             </Button>

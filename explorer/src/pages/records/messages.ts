@@ -20,6 +20,12 @@ export const messages = {
     "Este nó não tem o conteúdo: ele não é compartilhado com sua administração, ainda não chegou ou foi apagado.",
     "Ce nœud ne détient pas le contenu : il n’est pas partagé avec votre administration, n’est pas encore arrivé ou a été effacé.",
   ],
+  lost: [
+    "The owner has lost the content, and no partner could return it. The owner can file it again, or withdraw the record.",
+    "El titular perdió el contenido y ningún socio pudo devolverlo. El titular puede volver a registrarlo o retirar el registro.",
+    "O titular perdeu o conteúdo e nenhum parceiro pôde devolvê-lo. O titular pode registrá-lo novamente ou retirar o registro.",
+    "Le propriétaire a perdu le contenu et aucun partenaire n’a pu le restituer. Il peut le déposer à nouveau ou retirer l’enregistrement.",
+  ],
   partial: [
     "The owner does not share all fields of this record.",
     "El titular no comparte todos los campos de este registro.",

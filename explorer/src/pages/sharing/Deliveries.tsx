@@ -8,6 +8,7 @@ import { Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import { Erasures, useExchange } from "./Erasures";
+import { Losses, Recovery } from "./Losses";
 import { messages } from "./messages";
 import { AgreementLink } from "./parts";
 
@@ -18,9 +19,11 @@ type Count = "given" | "owed" | "held" | "lacking" | "refused";
 export function Deliveries(): ReactElement {
   return (
     <Loaded query={useExchange()}>
-      {({ partners, erasures = [] }) => (
+      {({ partners, erasures = [], lost, recovery }) => (
         <>
+          {recovery && <Recovery {...recovery} />}
           <Counts partners={partners} />
+          {lost && <Losses of={lost} />}
           <Erasures of={erasures} />
           <Reports partners={partners} />
         </>

@@ -51,6 +51,31 @@ export const exchange = {
     "{partner} ainda não confirmou a eliminação de {count, plural, one {# registro} other {# registros}} que sua administração retirou.",
     "{partner} : l’effacement de {count, plural, one {# enregistrement retiré} other {# enregistrements retirés}} par votre administration n’est pas encore confirmé.",
   ],
+  losses: ["Lost records", "Registros perdidos", "Registros perdidos", "Enregistrements perdus"],
+  lost: [
+    "{owner} has lost {count, plural, one {# record} other {# records}} that no partner could return. Exports and training omit lost records.",
+    "{owner} perdió {count, plural, one {# registro} other {# registros}} que ningún socio pudo devolver. Las exportaciones y el entrenamiento omiten los registros perdidos.",
+    "{owner} perdeu {count, plural, one {# registro} other {# registros}} que nenhum parceiro pôde devolver. As exportações e o treinamento omitem os registros perdidos.",
+    "{owner} : perte de {count, plural, one {# enregistrement} other {# enregistrements}} qu’aucun partenaire n’a pu restituer. Les exports et l’entraînement omettent les enregistrements perdus.",
+  ],
+  recovering: [
+    "This node is still looking for copies of your records, so deliveries and erasures may be incomplete.",
+    "Este nodo aún busca copias de sus registros, por lo que las entregas y los borrados pueden estar incompletos.",
+    "Este nó ainda procura cópias dos seus registros, por isso as entregas e as eliminações podem estar incompletas.",
+    "Ce nœud recherche encore des copies de vos enregistrements : les transmissions et les effacements peuvent être incomplets.",
+  ],
+  ownMissing: [
+    "Own records that are missing: {count, number}.",
+    "Registros propios que faltan: {count, number}.",
+    "Registros próprios que faltam: {count, number}.",
+    "Enregistrements propres manquants : {count, number}.",
+  ],
+  awaitedNodes: [
+    "Nodes that have not replied: {nodes}.",
+    "Nodos que no respondieron: {nodes}.",
+    "Nós que não responderam: {nodes}.",
+    "Nœuds qui n’ont pas répondu : {nodes}.",
+  ],
   someListed: [
     "The table lists {count} of them.",
     "La tabla muestra {count} de ellos.",

@@ -23,7 +23,7 @@ from precinto.library.summary import Summary
 from precinto.library.types import Scan
 from precinto.library.writing import LabelWriter, write_left_out, write_manifest
 from precinto.records import Licence, Purpose
-from precinto.records.arrival import ARRIVAL_WAIT, wait_for_arrival
+from precinto.records.arrival import ARRIVAL_WAIT, lost_for_good, wait_for_arrival
 from precinto.records.progress import shown
 
 FORMAT = "precinto/training-set/1"
@@ -85,6 +85,8 @@ def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]
             entries[key] = selection.entry(scan)
     # A record that arrived during the listing can have been passed over.
     summary.not_arrived = before.missing() | _missing(client)
+    if before.lost:
+        summary.warnings.append(f"the set omits {lost_for_good(before.lost)}")
     return [entries[it] for it in sorted(entries)]
 
 

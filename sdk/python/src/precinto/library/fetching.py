@@ -111,6 +111,8 @@ class Fetcher:
         except PrecintoError as error:
             if error.code in _FATAL or error.status in _FATAL_STATUSES:
                 raise
+            if error.code == "file-lost":
+                raise LeftOutError(Reason.FILE_LOST, error.detail) from None
             if error.code == "wrong-digest":
                 raise LeftOutError(Reason.FILE_MISMATCH, error.detail) from None
             self._timeouts[entry.member] += time.monotonic() - began >= SLOW

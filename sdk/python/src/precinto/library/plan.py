@@ -30,6 +30,7 @@ class Reason(StrEnum):
     UNKNOWN_LABEL = "unknown-label"
     INVALID_ANNOTATION = "invalid-annotation"
     NOT_DELIVERED = "not-delivered"
+    FILE_LOST = "file-lost"
     FILE_MISMATCH = "file-mismatch"
     AMBIGUOUS_ORIENTATION = "ambiguous-orientation"
     DUPLICATE = "duplicate"

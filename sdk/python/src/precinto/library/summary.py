@@ -30,6 +30,7 @@ _EXPLANATIONS = {
     Reason.UNKNOWN_LABEL: "a label is not in this version of the table; see --table-version",
     Reason.INVALID_ANNOTATION: "a shape cannot be converted",
     Reason.NOT_DELIVERED: "the owner did not deliver the file",
+    Reason.FILE_LOST: "the owner has lost the file, or never attached it",
     Reason.FILE_MISMATCH: "the file differs from its record",
     Reason.AMBIGUOUS_ORIENTATION: "an orientation tag that image loaders treat differently",
     Reason.DUPLICATE: "the scan is in the set under an earlier record",

@@ -33,6 +33,11 @@ def still_to_come(missing: Mapping[str, int]) -> str:
     return "not yet received: " + ", ".join(f"{n} records from {it}" for it, n in sorted(missing.items()))
 
 
+def lost_for_good(lost: Mapping[str, int]) -> str:
+    """Describes lost records: `12 records that uy-dna has lost`."""
+    return ", ".join(f"{n} records that {it} has lost" for it, n in sorted(lost.items()))
+
+
 def wait_for_arrival(count_missing: Callable[[], dict[str, int]], seconds: float) -> dict[str, int]:
     """Waits up to `seconds` until no record is missing, and returns the last count.
 

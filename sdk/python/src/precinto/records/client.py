@@ -12,7 +12,13 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
-from precinto.records.arrival import ARRIVAL_WAIT, IncompleteError, still_to_come, wait_for_arrival
+from precinto.records.arrival import (
+    ARRIVAL_WAIT,
+    IncompleteError,
+    lost_for_good,
+    still_to_come,
+    wait_for_arrival,
+)
 from precinto.records.preview import Preview, request_preview
 from precinto.records.sharing import AccessReport, Coverage, Holder
 from precinto.records.types import ControlResult, Filing, Listing, Pending, Record, RecordQuestion, Version
@@ -83,9 +89,13 @@ class Records(Generic[R]):
         """
         seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
         incremental = question.get("changed_since") is not None
+        lost: dict[str, int] = {}
 
         def count_missing() -> dict[str, int]:
-            return self.coverage(purpose=question.get("purpose")).missing(question.get("member"))
+            nonlocal lost
+            coverage, member = self.coverage(purpose=question.get("purpose")), question.get("member")
+            lost = {owner: n for owner, n in coverage.lost.items() if member in (None, owner)}
+            return coverage.missing(member)
 
         def await_records() -> dict[str, int]:
             missing = wait_for_arrival(count_missing, seconds)
@@ -113,7 +123,12 @@ class Records(Generic[R]):
         records = tuple(it for it in found.values() if withdrawn or incremental or not it.withdrawn)
         left_out = len(found) - len(records)
         return Listing(
-            records=records, resume=resume, excluded=excluded, withdrawn=left_out, missing=missing
+            records=records,
+            resume=resume,
+            excluded=excluded,
+            withdrawn=left_out,
+            missing=missing,
+            lost=lost,
         )
 
     def coverage(self, *, purpose: str | None = None) -> Coverage:
@@ -312,6 +327,8 @@ class ControlResults(Records[ControlResult]):
         listing = self.collect(
             withdrawn=withdrawn, wait=wait, allow_incomplete=allow_incomplete, **question
         )
+        if listing.lost:
+            warnings.warn(f"the frame omits {lost_for_good(listing.lost)}", stacklevel=2)
         if listing.missing:
             warnings.warn(f"the frame is incomplete; {still_to_come(listing.missing)}", stacklevel=2)
         frame = control_results_frame(listing.records, lines=lines)

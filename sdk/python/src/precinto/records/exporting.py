@@ -10,7 +10,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from precinto import Client
-from precinto.records.arrival import still_to_come
+from precinto.records.arrival import lost_for_good, still_to_come
 from precinto.records.exports import write_export
 from precinto.records.manifest import MANIFEST, Manifest
 from precinto.records.options import FILTERS
@@ -126,6 +126,7 @@ def _caveats(listing: Listing[ControlResult], purpose: str | None) -> list[str]:
     )
     caveats = (
         (listing.missing, f"The table is incomplete; {still_to_come(listing.missing)}."),
+        (listing.lost, f"Omitted: {lost_for_good(listing.lost)}."),
         (listing.excluded, f"Omitted: {listing.excluded} results that are not shared for {purpose}."),
         (listing.withdrawn, f"Omitted: {listing.withdrawn} withdrawn results (see --withdrawn)."),
         (uncovered, f"No agreement in force covers {uncovered} of the results (see --purpose)."),

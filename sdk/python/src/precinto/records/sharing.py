@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
 
@@ -49,6 +49,8 @@ class Coverage:
     sources: tuple[Source, ...]
     not_covered: int
     """Number of partners' records at the node that no agreement in force covers for the purpose."""
+    lost: dict[str, int] = field(default_factory=dict, hash=False)
+    """Number of records that no node can deliver, by owner. They are not in `sources`."""
 
     def missing(self, member: str | None = None) -> dict[str, int]:
         """Returns the number of records still to come by owner, for all owners or for one."""

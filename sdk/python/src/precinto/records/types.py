@@ -159,6 +159,8 @@ class Record:
     """As its author wrote it (docs/RECORDS.md), decimals as text; `None` if the node does not have it."""
     partial: bool = False
     """Whether the document has only the fields that its owner shares."""
+    lost: bool = False
+    """Whether the owner has lost the document."""
     delay: Delay | None = None
     """`None` if the document that the node has does not tell."""
     approved_by: str | None = None
@@ -183,6 +185,8 @@ class Listing(Generic[_R]):
     """Number of withdrawn records that were left out."""
     missing: dict[str, int]
     """Number of records still to come, by owner; empty unless `allow_incomplete` was set."""
+    lost: dict[str, int] = field(default_factory=dict)
+    """Number of records that no node can deliver, by owner."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

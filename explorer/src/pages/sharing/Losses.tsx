@@ -1,0 +1,44 @@
+/** Records that their owner has lost, and this node's search for copies of its own records. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { recordPath } from "../../shell/sections";
+import { useText } from "../../text";
+import { Note } from "../../ui/feedback";
+import { Section, Stack } from "../../ui/layout";
+import { Hash, useMembers } from "../../ui/marks";
+import { terms } from "../ledger/terms";
+import { exchange } from "./exchange";
+
+export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): ReactElement {
+  const t = useText(exchange);
+  return (
+    <Note tone="suspended">
+      {t("recovering")} {missing > 0 && t("ownMissing", { count: missing })}{" "}
+      {awaited.length > 0 && t("awaitedNodes", { nodes: awaited.join(", ") })}
+    </Note>
+  );
+}
+
+export function Losses({ of }: { of: Schemas["LostRecords"][] }): ReactElement {
+  const [t, words, members, session] = [useText(exchange), useText(terms), useMembers(), useSession()];
+  return (
+    <Section title={t("losses")}>
+      {of.map(({ member, count, records }) => (
+        <Stack key={member}>
+          <Note tone="ended">
+            {t("lost", { owner: members.name(member), count })}{" "}
+            {count > records.length && t("someListed", { count: records.length })}
+          </Note>
+          <ul>
+            {records.map(({ type, id }) => (
+              <li key={id}>
+                {words.code("record", type)} <Hash value={id} href={recordPath(session, { type, member, id })} />
+              </li>
+            ))}
+          </ul>
+        </Stack>
+      ))}
+    </Section>
+  );
+}
