@@ -2,12 +2,13 @@
 //!
 //! [`setup`] creates networks, channels, backups and replacement nodes. [`fsck`] checks and repairs a stopped
 //! node. [`audit`] re-executes a whole ledger. [`root`] drafts, signs and applies root statements.
-//! The tools return reports, which the CLI prints.
+//! [`export`] writes a member's own records in plaintext. The tools return reports, which the CLI prints.
 //!
 //! This crate must never depend on the CLI.
 #![forbid(unsafe_code)]
 
 pub mod audit;
+pub mod export;
 pub mod fsck;
 pub mod root;
 pub mod setup;

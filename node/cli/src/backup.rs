@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use precinto_admin::setup::{
-    backup::{self, Description, SavedLedger},
+    backup::{self, Description, SavedLedger, VaultCheck},
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
-use precinto_server::node_config::MAIN_CHANNEL;
+use precinto_server::{keyfile, node_config::MAIN_CHANNEL};
 use serde_json::{Value, json};
+use zeroize::Zeroizing;
 
-use super::output;
+use super::{exit::Failure, output};
 
 #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
 #[derive(Debug, Args)]
@@ -35,7 +36,7 @@ pub struct BackupArgs {
 #[derive(Debug, Args)]
 pub struct ArchiveArgs {
     #[command(flatten)]
-    backup: CheckArgs,
+    backup: FileArgs,
     /// Directory to create
     #[arg(long)]
     to: PathBuf,
@@ -44,6 +45,30 @@ pub struct ArchiveArgs {
 #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
 #[derive(Debug, Args)]
 pub struct CheckArgs {
+    #[command(flatten)]
+    backup: FileArgs,
+    #[command(flatten)]
+    keys: VaultKeyArgs,
+    /// Directory for a temporary copy of the vaults and their keys; default: TMPDIR, or /tmp
+    #[arg(long, value_name = "DIR")]
+    scratch: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct VaultKeyArgs {
+    /// File with a vault key that the node got from a variable or a program; may be repeated
+    #[arg(long, value_name = "FILE")]
+    vault_key: Vec<PathBuf>,
+}
+
+impl VaultKeyArgs {
+    pub(crate) fn read(&self) -> anyhow::Result<Vec<Zeroizing<[u8; 32]>>> {
+        self.vault_key.iter().map(|it| keyfile::read(it)).collect()
+    }
+}
+
+#[derive(Debug, Args)]
+struct FileArgs {
     /// Backup file created by `node backup`
     file: PathBuf,
     /// File with the age secret key that decrypts the backup
@@ -55,7 +80,7 @@ pub struct CheckArgs {
 #[derive(Debug, Args)]
 pub struct RestoreArgs {
     #[command(flatten)]
-    backup: CheckArgs,
+    backup: FileArgs,
     /// Directory for the new node
     #[arg(long)]
     to: PathBuf,
@@ -104,21 +129,52 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
 
 /// Verifies a backup.
 pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
-    let saved = backup::check(&args.file, args.identity.as_deref())?;
-    let (node, file) = (saved.node, args.file.display().to_string());
+    let FileArgs { file, identity } = &args.backup;
+    let scratch = args.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let (saved, vaults) = backup::check(file, identity.as_deref(), &args.keys.read()?, &scratch)?;
+    let (node, file) = (saved.node, file.display().to_string());
     let time = saved.created_ms.map(|it| format!(", created {}", output::time(it)));
-    let (time, summary) = (time.unwrap_or_default(), summary(&saved));
+    let (time, mut summary) = (time.unwrap_or_default(), summary(&saved));
+    let mut fields = fields(&saved, &file);
+    for (index, (channel, vault)) in saved.channels.iter().zip(&vaults).enumerate() {
+        fields["channels"][index]["records"] = json!(vault);
+        let verdict = match vault {
+            VaultCheck::Readable { documents } => format!("can be read (documents: {documents})"),
+            VaultCheck::Unreadable { detail } => format!("CANNOT BE READ in full: {detail}"),
+            VaultCheck::NotChecked { detail } => format!("were NOT CHECKED: {detail}"),
+        };
+        let line = format!("The private records of channel {} {verdict}", channel.name);
+        summary += &format!("\n{}", output::plain(&line));
+    }
+    let failure = if vaults.iter().any(|it| matches!(it, VaultCheck::Unreadable { .. })) {
+        let hint = "supply the vault key of the backup's time, or run `precinto fsck` on the node and create a new backup";
+        Some(Failure::failed(
+            "vault-unreadable",
+            format!("private records in {file} cannot be read"),
+            hint,
+        ))
+    } else if vaults.iter().any(|it| matches!(it, VaultCheck::NotChecked { .. })) {
+        let hint = "pass the vault key with --vault-key FILE";
+        Some(Failure::usage(
+            "vault-not-checked",
+            format!("private records in {file} were not checked"),
+            hint,
+        ))
+    } else {
+        None
+    };
+    let state = if failure.is_none() { "is an intact" } else { "matches its digests, and is a" };
     output::result(
         json,
-        &fields(&saved, &file),
-        format_args!("{file} is an intact backup of node {node}{time}.\n{summary}"),
+        &fields,
+        format_args!("{file} {state} backup of node {node}{time}.\n{summary}"),
     );
-    Ok(())
+    failure.map_or(Ok(()), |it| Err(it.into()))
 }
 
 /// Extracts the ledger archive of a backup.
 pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
-    let CheckArgs { file, identity } = &args.backup;
+    let FileArgs { file, identity } = &args.backup;
     let saved = backup::extract_archive(file, identity.as_deref(), &args.to)?;
     let (mut fields, to) = (fields(&saved, &file.display().to_string()), args.to.display());
     fields["archive"] = json!(to.to_string());
@@ -184,7 +240,7 @@ fn summary(saved: &Description) -> String {
 
 /// Creates a node from a backup.
 pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
-    let CheckArgs { file, identity } = &args.backup;
+    let FileArgs { file, identity } = &args.backup;
     let mut made =
         successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
     let time = made.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);

@@ -1,14 +1,14 @@
 //! The network templates and the contracts that the binary contains.
 
 use std::{
-    fs::{self, Permissions},
-    os::unix::fs::PermissionsExt,
+    fs,
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
 use precinto_admin::root::{check_absent, write_new};
 use precinto_protocol::hash::sha256;
+use precinto_server::temporary::Temporary;
 use serde_json::json;
 
 use super::output::{self, Table};
@@ -128,11 +128,9 @@ impl Sources {
 }
 
 /// Writes `dev.toml` and `contracts/` to a new temporary directory.
-fn extract() -> std::io::Result<tempfile::TempDir> {
+fn extract() -> std::io::Result<Temporary> {
     // The files become part of a genesis, so no other user may replace them.
-    let private = Permissions::from_mode(0o700);
-    let dir =
-        tempfile::Builder::new().prefix("precinto-embedded-").permissions(private).tempdir()?;
+    let dir = Temporary::directory_in(&std::env::temp_dir())?;
     let contracts = dir.path().join("contracts");
     fs::write(dir.path().join("dev.toml"), DEV)?;
     fs::create_dir(&contracts)?;

@@ -23,11 +23,13 @@ pub mod events;
 pub mod evidence;
 pub mod exchange;
 pub mod exit;
+pub mod export;
 pub mod founding;
 pub mod fsck;
 pub mod identity;
 pub mod import;
 pub mod input;
+mod interrupt;
 pub mod library;
 pub mod login;
 pub mod members;
@@ -188,6 +190,10 @@ impl Cli {
         // A node starts its log itself, as its configuration says.
         if !matches!(command, Command::Node(node::NodeCommand::Run { .. })) {
             logging::of_command();
+            // Like a node, a development network handles signals itself.
+            if !matches!(command, Command::Network(network::NetworkCommand::Run(_))) {
+                interrupt::clean_up_on_signals()?;
+            }
         }
         let of = Target::from_args;
         match command {

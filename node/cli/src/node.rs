@@ -27,6 +27,7 @@ use tokio::time::{Instant, sleep};
 use super::{
     backup::{self, ArchiveArgs, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
     channel::reach,
+    export::{self, ExportArgs},
     network, output, proposal, statement,
     target::{Target, TargetArgs},
 };
@@ -57,8 +58,11 @@ pub enum NodeCommand {
     /// Back up a node, running or stopped: configuration, accounts, private records with their files, audit trail and
     /// additional channels. The backup contains secrets
     Backup(BackupArgs),
-    /// Read a whole backup, verify its digests and show what it contains
+    /// Read a whole backup, verify its digests, and decrypt every private record and file. Exits with 2 if a vault key is
+    /// held outside the backup and was not supplied
     CheckBackup(CheckArgs),
+    /// Export the member's own records and files from a stopped or retired node, or from a backup, for another network
+    Export(ExportArgs),
     /// Extract the ledger of a backup into a directory without keys or private records, for an audit or a recovery
     Archive(ArchiveArgs),
     /// Create a new node from a backup, to replace the node that was backed up
@@ -129,6 +133,7 @@ pub async fn run(
         NodeCommand::Backup(args) => backup::backup(&args, json),
         NodeCommand::Archive(args) => backup::archive(&args, json),
         NodeCommand::CheckBackup(args) => backup::check(&args, json),
+        NodeCommand::Export(args) => export::run(args, json),
         NodeCommand::Restore(args) => backup::restore(&args, json),
         NodeCommand::Prepare(args) => backup::prepare(&args, json),
         NodeCommand::Replace { request, admin_key, force } => {

@@ -40,11 +40,16 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
 pub fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
     sync(unfinished)?;
     fs::rename(unfinished, place)?;
+    sync_parent(place)
+}
+
+/// Syncs the directory that contains `place`.
+pub fn sync_parent(place: &Path) -> io::Result<()> {
     let place = place.canonicalize()?;
     File::open(place.parent().unwrap_or(&place))?.sync_all()
 }
 
-fn sync(path: &Path) -> io::Result<()> {
+pub(crate) fn sync(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         for entry in fs::read_dir(path)? {
             sync(&entry?.path())?;

@@ -55,12 +55,9 @@ pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
 /// Reads a secret file, after creating it atomically with a random secret if it does not exist.
 pub fn read_or_create(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     if !path.try_exists()? {
-        let unfinished = path.with_added_extension("unfinished");
-        if unfinished.exists() {
-            fs::remove_file(&unfinished)?;
-        }
-        create(&unfinished, &Zeroizing::new(random()))?;
-        crate::files::publish(&unfinished, path)?;
+        let unfinished = crate::temporary::Temporary::at(path.with_added_extension("unfinished"))?;
+        create(unfinished.path(), &Zeroizing::new(random()))?;
+        unfinished.publish(path)?;
     }
     read(path)
 }

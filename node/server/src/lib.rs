@@ -22,5 +22,6 @@ pub mod network_config;
 pub mod node;
 pub mod node_config;
 pub mod settings;
+pub mod temporary;
 pub mod vault_copy;
 pub mod vault_key;

@@ -25,7 +25,10 @@ use anyhow::{Context, bail, ensure};
 use precinto_exchange::Vault;
 use precinto_storage::{ChannelDirectory, Ledger};
 
-use crate::{files, keyfile};
+use crate::{
+    files, keyfile,
+    temporary::{Temporary, remove},
+};
 
 /// Name of the request, beside the vault.
 pub const REQUEST_FILE: &str = "backup.request";
@@ -112,40 +115,26 @@ fn requested(vault: &Path) -> io::Result<Option<String>> {
     }
 }
 
-fn remove(directory: &Path) -> io::Result<()> {
-    match fs::remove_dir_all(directory) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed,
-    }
-}
-
 /// A request for a copy, withdrawn on drop.
 struct Request {
-    vault: PathBuf,
     id: String,
+    /// The request and the copy. The node removes the copy too, but may have stopped meanwhile.
+    _paths: [Temporary; 2],
     _locked: File,
 }
 
 impl Request {
     fn new(vault: &Path) -> io::Result<Request> {
         let (place, id) = (vault.with_file_name(REQUEST_FILE), keyfile::random::<16>());
-        let unfinished = place.with_extension("request.new");
-        let _ = fs::remove_file(&unfinished);
-        let mut file = File::create_new(&unfinished)?;
+        let paths = [place.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
+        let unfinished = Temporary::at(place.with_extension("request.new"))?;
+        let mut file = File::create_new(unfinished.path())?;
         // The node may run as another user.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.write_all(&id)?;
         file.lock()?;
-        fs::rename(unfinished, place)?;
-        Ok(Request { vault: vault.to_owned(), id: hex::encode(id), _locked: file })
-    }
-}
-
-impl Drop for Request {
-    fn drop(&mut self) {
-        // The node removes the copy too, but may have stopped meanwhile.
-        let _ = fs::remove_file(self.vault.with_file_name(REQUEST_FILE));
-        let _ = remove(&self.vault.join(COPY_DIRECTORY));
+        unfinished.publish(&place)?;
+        Ok(Request { id: hex::encode(id), _paths: paths, _locked: file })
     }
 }
 
@@ -209,6 +198,10 @@ impl Frozen {
             if let Some(lock) =
                 Vault::lock(locked).with_context(|| format!("cannot lock {name}"))?
             {
+                // A killed command may have left these, and no node is running to remove the copy.
+                remove(&place.with_file_name(REQUEST_FILE))
+                    .and_then(|()| remove(&copy))
+                    .with_context(|| format!("cannot remove {}", copy.display()))?;
                 let directory = Some(original()?);
                 return Ok(Frozen { directory, _request: None, _locks: vec![lock] });
             }

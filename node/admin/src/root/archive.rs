@@ -14,9 +14,9 @@ use precinto_server::{
     genesis::read_genesis,
     node::boot::CodeDirectory,
     node_config::{NODE_FILE, NodeConfig},
+    temporary::Temporary,
 };
 use precinto_storage::ChannelDirectory;
-use tempfile::TempDir;
 
 use super::{
     document::{replace, unfit},
@@ -41,7 +41,7 @@ pub(super) struct Audited {
     source: Arc<StoppedNode>,
     code: PathBuf,
     /// The audit's working directory.
-    pub(super) directory: TempDir,
+    pub(super) directory: Temporary,
     pub(super) summary: Summary,
 }
 
@@ -51,7 +51,7 @@ impl Audited {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let (genesis, code) = (read_genesis(&config.genesis)?, config.code.clone());
         let source = Arc::new(StoppedNode::open(config, &genesis.hash())?);
-        let directory = tempfile::Builder::new().prefix("archive-audit-").tempdir_in(scratch)?;
+        let directory = Temporary::directory_in(scratch)?;
         let summary =
             Auditor::open(directory.path(), &genesis, source.clone())?.run(&mut |_, _| ());
         let summary =

@@ -4,11 +4,12 @@
 //! has the Raft log or the node's signing keys: a restored node is a new node, and only reads blocks from a backup's `ledger`.
 
 mod archive;
-pub(super) mod contents;
+pub(crate) mod contents;
 mod first;
 mod ledger;
 #[cfg(test)]
 mod tests;
+pub(crate) mod vaults;
 
 use std::{
     collections::BTreeMap,
@@ -19,11 +20,12 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_protocol::identity::NodeId;
+use precinto_protocol::identity::{MemberId, NodeId};
 use precinto_server::{
-    keyfile,
+    files,
     node::ChannelFiles,
     node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
+    temporary::{Temporary, uninterrupted},
     vault_copy::Frozen,
 };
 use serde::{Deserialize, Serialize};
@@ -32,6 +34,7 @@ use self::contents::Contents;
 pub use self::{
     archive::{Recipient, recipients},
     ledger::{SavedLedger, extract_archive},
+    vaults::{VaultCheck, VaultKeys, check},
 };
 use super::directory::now_ms;
 
@@ -45,6 +48,9 @@ pub struct Description {
     pub format: u32,
     /// The node that was backed up.
     pub node: NodeId,
+    /// The member of that node; unknown in backups of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub member: Option<MemberId>,
     /// Start of the backup, as Unix time in milliseconds; unknown in format 1.
     pub created_ms: Option<u64>,
     /// The channel of the directory itself, then its additional channels; empty in format 1.
@@ -84,6 +90,8 @@ pub fn create(
     ensure!(!to.exists(), "{} already exists: a backup is never overwritten", to.display());
     let main = ChannelFiles::read(dir)?;
     let (node, created_ms) = (main.config.node, Some(now_ms()?));
+    let scratch = Temporary::directory_beside(to)
+        .with_context(|| format!("cannot create {}", to.display()))?;
     let mut contents = Contents::default();
     let additional = contents.channels(&main.config)?;
     let mut places = vec![(channel_name(dir), dir.to_owned(), String::new())];
@@ -114,13 +122,13 @@ pub fn create(
     contents.modules(&main.config)?;
     contents.trail(&main.config)?;
     let tokens = contents::token_digests(dir)?;
-    let description = Description { format: FORMAT, node, created_ms, channels, tokens };
-    let unfinished =
-        to.with_added_extension(format!("{}.unfinished", hex::encode(keyfile::random::<4>())));
+    let registered = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
+    let member = registered.map(|it| it.member).or(main.member().cloned());
+    let description = Description { format: FORMAT, node, member, created_ms, channels, tokens };
+    let unfinished = scratch.path().join("backup");
     let file = new_private(&unfinished)?;
     let written = archive::write(&file, &description, &contents.items, recipients)
         .and_then(|()| publish(&file, &unfinished, to));
-    let _ = fs::remove_file(&unfinished);
     drop(held);
     written.with_context(|| format!("failed to write {}", to.display()))?;
     Ok((description, contents.warnings))
@@ -133,16 +141,7 @@ fn publish(file: &File, unfinished: &Path, to: &Path) -> anyhow::Result<()> {
         ensure!(!to.exists(), "the file was created by another process meanwhile");
         fs::rename(unfinished, to)?;
     }
-    let to = to.canonicalize()?;
-    Ok(File::open(to.parent().unwrap_or(&to))?.sync_all()?)
-}
-
-/// Reads a whole backup and checks its digests, without writing anything.
-///
-/// # Errors
-/// If the backup is damaged, or `identity` does not decrypt it.
-pub fn check(file: &Path, identity: Option<&Path>) -> anyhow::Result<Description> {
-    unpack(file, identity, None, |_| Ok(()))
+    Ok(files::sync_parent(to)?)
 }
 
 /// Reads a backup of any format into the directory `to`. `accept` sees the description before anything is written.
@@ -183,7 +182,7 @@ impl Kind {
 }
 
 /// Returns the name of the channel whose directory is `dir`.
-pub(super) fn channel_name(dir: &Path) -> String {
+pub(crate) fn channel_name(dir: &Path) -> String {
     let is_additional = dir.parent().is_some_and(|it| it.ends_with(CHANNELS_DIRECTORY));
     let name = dir.file_name().and_then(|it| it.to_str()).filter(|_| is_additional);
     name.unwrap_or(MAIN_CHANNEL).to_owned()
@@ -195,7 +194,7 @@ fn is_within(path: &str) -> bool {
 }
 
 /// Creates the file `name` of a backup below `dir`, with its directories.
-fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
+pub(crate) fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
     ensure!(is_within(name), "the backup contains a path outside the node's directory: {name:?}");
     let path = dir.join(name);
     private_directory(path.parent().expect("a file is in a directory"))?;
@@ -204,7 +203,7 @@ fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
 
 /// Makes a directory that its owner alone may enter; one that exists stays as it is.
 pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(path)?;
+    uninterrupted(|| fs::DirBuilder::new().recursive(true).mode(0o700).create(path))?;
     Ok(())
 }
 

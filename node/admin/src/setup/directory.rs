@@ -30,6 +30,7 @@ use precinto_server::{
     node::boot::{self, CodeDirectory},
     node_config::{CONTACTS_FILE, EPOCH_FILE, NODE_FILE, NodeConfig, USERS_FILE},
     settings,
+    temporary::Temporary,
 };
 use precinto_storage::StorageIdentity;
 
@@ -86,9 +87,8 @@ fn write_public(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     if fs::read(file).is_ok_and(|present| present == bytes) {
         return Ok(());
     }
-    let unfinished = file.with_added_extension("unfinished");
-    fs::write(&unfinished, bytes)
-        .and_then(|()| files::publish(&unfinished, file))
+    Temporary::at(file.with_added_extension("unfinished"))
+        .and_then(|it| fs::write(it.path(), bytes).and_then(|()| it.publish(file)))
         .with_context(|| format!("cannot write {}", file.display()))
 }
 

@@ -1,6 +1,6 @@
 //! Files that members pass to each other: drafts, requests and welcomes. A checksum detects damage in transit.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use anyhow::{Context, ensure};
 use minicbor::{Decode, Encode};
@@ -8,7 +8,7 @@ use precinto_protocol::{
     cbor,
     hash::{Hash, tagged},
 };
-use precinto_server::files;
+use precinto_server::{files, temporary::Temporary};
 
 use super::backup::create_private;
 
@@ -64,8 +64,7 @@ pub(super) fn write<T: Encode<()>>(file: &Path, kind: &str, value: &T) -> anyhow
 
 /// Creates or replaces a file atomically, with mode 0600.
 pub(super) fn replace(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let unfinished = file.with_added_extension("unfinished");
-    let _ = fs::remove_file(&unfinished);
-    create_private(&unfinished, bytes)?;
-    files::publish(&unfinished, file).with_context(|| format!("cannot write {}", file.display()))
+    let unfinished = Temporary::at(file.with_added_extension("unfinished"))?;
+    create_private(unfinished.path(), bytes)?;
+    unfinished.publish(file).with_context(|| format!("cannot write {}", file.display()))
 }

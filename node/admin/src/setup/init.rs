@@ -20,6 +20,7 @@ use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
     keyfile,
     node_config::{CHANNELS_DIRECTORY, CONTACTS_FILE, MAIN_CHANNEL, NODE_FILE},
+    temporary::Temporary,
 };
 
 use super::{directory, plan::Plan};
@@ -91,14 +92,9 @@ pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<
     if dir.exists() {
         bail!("{} already exists: remove it or choose another --dir", dir.display());
     }
-    let unfinished = dir.with_extension("unfinished");
-    if unfinished.exists() {
-        fs::remove_dir_all(&unfinished)?;
-    }
-    let genesis = write_network(&plan, &unfinished).inspect_err(|_| {
-        let _ = fs::remove_dir_all(&unfinished);
-    })?;
-    fs::rename(&unfinished, dir)?;
+    let unfinished = Temporary::at(dir.with_extension("unfinished"))?;
+    let genesis = write_network(&plan, unfinished.path())?;
+    unfinished.publish(dir)?;
     Ok(genesis)
 }
 

@@ -15,6 +15,7 @@ use precinto_server::{
     files,
     manifest::Manifest,
     node::boot::{self, CodeDirectory},
+    temporary::Temporary,
 };
 
 /// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the module. A method that
@@ -50,7 +51,7 @@ pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Install
 /// # Errors
 /// If the module lacks a method of its manifest, or fails admission.
 pub fn check_methods(installation: &Installation, module: &[u8]) -> anyhow::Result<()> {
-    let scratch = tempfile::tempdir()?;
+    let scratch = Temporary::directory_in(&std::env::temp_dir())?;
     let code = CodeDirectory(scratch.path().into());
     fs::write(code.file(&installation.code_hash), module)?;
     let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), scratch.path())?;

@@ -10,7 +10,7 @@ use precinto_protocol::{
     keys::SigningKey,
     registry::{NO_END_MS, Node},
 };
-use precinto_server::{files, keyfile, network_config::NodeEntry};
+use precinto_server::{keyfile, network_config::NodeEntry, temporary::Temporary};
 
 const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
 
@@ -18,10 +18,9 @@ const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
 pub(super) fn key_at(file: &Path) -> anyhow::Result<SigningKey> {
     if !file.exists() {
         fs::create_dir_all(file.parent().expect("a key file is in a directory"))?;
-        let unfinished = file.with_extension("unfinished");
-        let _ = fs::remove_file(&unfinished);
-        keyfile::create(&unfinished, &keyfile::random())?;
-        files::publish(&unfinished, file)?;
+        let unfinished = Temporary::at(file.with_extension("unfinished"))?;
+        keyfile::create(unfinished.path(), &keyfile::random())?;
+        unfinished.publish(file)?;
     }
     keyfile::read_signing_key(file)
 }

@@ -27,6 +27,7 @@ use precinto_server::{
     keyfile,
     node::{ChannelFiles, boot},
     node_config::{CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE},
+    temporary::Temporary,
     vault_key::KeySource,
 };
 use precinto_storage::StorageIdentity;
@@ -179,22 +180,23 @@ fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
 }
 
 /// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure, removes all that was created.
-pub(super) fn build<T>(
+pub(crate) fn build<T>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     ensure!(!dir.exists(), "{} already exists: specify a new directory", dir.display());
-    let unfinished = dir.with_extension("unfinished");
-    if unfinished.exists() {
-        fs::remove_dir_all(&unfinished)?;
-    }
     let parents: Vec<&Path> = dir.ancestors().skip(1).take_while(|it| !it.exists()).collect();
-    let built = private_directory(&unfinished)
-        .with_context(|| format!("cannot create {}", unfinished.display()))
-        .and_then(|()| fill(&unfinished))
-        .and_then(|successor| Ok(files::publish(&unfinished, dir).map(|()| successor)?));
+    let built = dir
+        .parent()
+        .map_or(Ok(()), private_directory)
+        .and_then(|()| Ok(Temporary::directory_beside(dir)?))
+        .with_context(|| format!("cannot create {}", dir.display()))
+        .and_then(|unfinished| {
+            let filled = fill(unfinished.path())?;
+            unfinished.publish(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+            Ok(filled)
+        });
     if built.is_err() {
-        let _ = fs::remove_dir_all(&unfinished);
         for parent in parents {
             let _ = fs::remove_dir(parent);
         }
@@ -292,9 +294,9 @@ fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     {
         let (own, shared) = (dir.join(GENESIS_FILE), network.join(GENESIS_FILE));
         if !shared.exists() {
-            let unfinished = shared.with_extension("unfinished");
-            fs::copy(&own, &unfinished)?;
-            files::publish(&unfinished, &shared)?;
+            let unfinished = Temporary::at(shared.with_extension("unfinished"))?;
+            fs::copy(&own, unfinished.path())?;
+            unfinished.publish(&shared)?;
         }
         let is_same = files::read_small(&own)? == files::read_small(&shared)?;
         ensure!(is_same, "{} belongs to another network", shared.display());

@@ -13,6 +13,7 @@ use precinto_client::{
     types::{ListFilter, StandingAuthorization},
 };
 use precinto_import::aeo::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH};
+use precinto_server::temporary::Temporary;
 
 use super::list::Pages;
 use crate::{exit::Failure, members::known_member, output, progress::Progress};
@@ -68,13 +69,11 @@ impl Export {
             return self.write(client, filter, &mut io::stdout().lock(), false).await;
         };
         // Beside it and then renamed, so that nobody reads half of a list.
-        let unfinished = unfinished(file)?;
-        let context = || format!("cannot write {}", unfinished.display());
-        let mut out = File::create(&unfinished).with_context(context)?;
+        let unfinished = Temporary::adopt(unfinished(file)?);
+        let context = || format!("cannot write {}", file.display());
+        let mut out = File::create(unfinished.path()).with_context(context)?;
         self.write(client, filter, &mut out, true).await?;
-        out.sync_all().with_context(context)?;
-        std::fs::rename(&unfinished, file)
-            .with_context(|| format!("cannot write {}", file.display()))?;
+        unfinished.publish(file).with_context(context)?;
         if json {
             output::json(&serde_json::json!({ "file": file.display().to_string() }));
         }

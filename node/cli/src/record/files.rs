@@ -9,6 +9,7 @@ use std::{
 use anyhow::Context;
 use precinto_client::{CHUNK_BYTES, Client, ClientError, types::FileAnswer};
 use precinto_protocol::{commitment::RecordType, hash::Hash};
+use precinto_server::temporary::Temporary;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -155,17 +156,11 @@ async fn write(
     target: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let part = target.with_extension("part");
+    let part = Temporary::adopt(target.with_extension("part"));
     let mut file =
-        File::create(&part).with_context(|| format!("cannot write {}", part.display()))?;
-    if let Err(error) =
-        download(client, record, (&listed.sha256, listed.bytes), &mut file, json).await
-    {
-        fs::remove_file(&part)?;
-        return Err(error);
-    }
-    file.sync_all()?;
-    Ok(fs::rename(&part, target)?)
+        File::create(part.path()).with_context(|| format!("cannot write {}", target.display()))?;
+    download(client, record, (&listed.sha256, listed.bytes), &mut file, json).await?;
+    Ok(part.publish(target)?)
 }
 
 /// Writes a record's file of this SHA-256 and size to `to`, and checks the digest at the end.

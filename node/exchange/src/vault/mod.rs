@@ -15,6 +15,7 @@ mod files;
 mod format;
 mod id_keys;
 mod index;
+mod listing;
 mod losses;
 mod proposals;
 mod readers;

@@ -33,6 +33,7 @@ mod log_writer;
 mod messages;
 mod metrics;
 mod modules;
+mod offline;
 mod outlet;
 mod own_calls;
 mod owner;
@@ -59,5 +60,6 @@ mod waiters;
 
 pub use exchange::{Duplicates, Expected, Quota, each_expected};
 pub use host::{ChannelFiles, run};
+pub use offline::OfflineLedger;
 pub use owner::{STACK_BYTES, join_all};
 pub use tlog::WitnessAddress;

@@ -37,7 +37,9 @@ pub(super) fn this_node(
     })?;
     if let Some(at_ms) = node.retired_ms {
         anyhow::bail!(
-            "node {id} was retired (ledger time {at_ms}): a retired node cannot start again"
+            "node {id} was retired (ledger time {at_ms}): a retired node cannot start again. To read its member's \
+             records, run `precinto node export {} --to DIR`",
+            config.vault.parent().unwrap_or(&config.vault).display()
         );
     }
     anyhow::ensure!(

@@ -22,6 +22,7 @@ mod embedded;
 mod endorsement;
 mod events;
 mod exchange;
+mod exporting;
 mod founding;
 mod fsck;
 mod governance;

@@ -11,6 +11,7 @@ use precinto_protocol::hash::sha256;
 use crate::{
     auditing,
     exchange::{TYPE, arrived, file, file_images, finding},
+    exporting,
     fsck::{fsck, report},
 };
 
@@ -173,6 +174,20 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
             "{summary}"
         );
     }
+    let checked =
+        exporting::run(&network, 0, &format!("node check-backup {backup} --identity {identity}"));
+    assert_eq!(checked["channels"][1]["records"]["documents"], 1, "{checked}");
+    // The main channel may be incomplete: records were filed between the copies of its vault and its ledger.
+    let export = network.root().join("export");
+    let text =
+        format!("--json node export {backup} --identity {identity} --to {}", export.display());
+    let exported = report(&network.program().command(words(&text)).output().unwrap());
+    assert_eq!(exported["channels"][0]["files"], 2, "{exported}");
+    let results = export.join(CHANNEL).join("records/control-result-0001.jsonl");
+    assert_eq!(
+        fs::read_to_string(results).unwrap().trim(),
+        finding("C-1", "In the channel.").get()
+    );
     register(&network, "uy-dna", CHANNEL);
     replace(&mut network, "uy-dna", &erased).await;
     // Programs keep their tokens.
@@ -239,14 +254,21 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
 
 #[tokio::test]
 async fn a_learner_is_replaced_and_the_old_one_ends() {
-    let mut network = Network::start_with(&[("PRECINTO_KEEP_ENTRIES", "8")]).await;
+    let mut network = Network::make().await;
+    network.set_environment(&[("PRECINTO_KEEP_ENTRIES", "8")]);
+    network.node(LEARNER).configure("# approval = []", "approval = [\"document\"]");
+    network.boot_all().await;
+    found_channel(&network);
     let erased = file(&network.client(LEARNER), finding("A-0", "Told by an informant.")).await;
+    exporting::fill(&network).await;
+    exporting::interrupt_backups(&network).await;
     let (to, backup) = (new_directory(&network), network.root().join("node.backup"));
     let (to, backup) = (to.display(), backup.display());
     let from = network.node(LEARNER).directory().display();
     precinto(&network, &words(&format!("node backup {from} --ledger --to {backup}")));
     let chief = network.node(LEARNER).client("supervisor");
     chief.withdraw_record(TYPE, &erased, "rights", Some(WAIT)).await.unwrap();
+    let documents = exporting::documents(&network.client(LEARNER)).await;
     // The withdrawal leaves the Raft log, so the new node learns of it from a snapshot.
     let author = Author::enrol(&network, VOTERS[0]).await;
     write(&network, author, VOTERS[0], 30).await;
@@ -259,6 +281,8 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     network.boot(LEARNER);
     assert!(!network.ended(LEARNER).await.success());
     assert!(network.node(LEARNER).log().contains("a retired node cannot start again"));
+    assert!(network.node(LEARNER).log().contains("precinto node export"));
+    exporting::round_trip(&network, &documents, CHANNEL, &in_channel(&network, 1).await).await;
     let author = Author::enrol(&network, VOTERS[1]).await;
     write(&network, author, VOTERS[1], 5).await;
     audit::assert_agreement(&network, &[VOTERS[0], VOTERS[1], VOTERS[2], NEW]).await;

@@ -20,6 +20,7 @@ use precinto_server::{
         AUDIT_DIRECTORY, CHANNELS_DIRECTORY, CONTACTS_FILE, EPOCH_FILE, LEAVING_FILE, NODE_FILE,
         NodeConfig, RECOVERY_FILE, VAULT_DIRECTORY, is_channel_name,
     },
+    temporary::is_temporary,
     vault_copy::{self, Frozen},
     vault_key::{ID_KEYS_FILE, KeySource},
 };
@@ -171,6 +172,9 @@ impl Contents {
         let mut open = list(dir)?;
         open.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
         while let Some((name, path)) = open.pop() {
+            if name.split('/').any(is_temporary) {
+                continue;
+            }
             let Ok(real) = path.canonicalize() else {
                 self.skip(&path, "it is a broken link, or was removed meanwhile");
                 continue;
@@ -312,7 +316,7 @@ pub(super) fn database_files(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)
 }
 
 /// Returns the entries of a directory, sorted by name; none if the directory does not exist.
-fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
+pub(crate) fn list(dir: &Path) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.with_context(|| unreadable(dir))?,

@@ -64,6 +64,7 @@ pub(super) fn unpack(
     let description = Description {
         format: 1,
         node: backup.node,
+        member: None,
         created_ms: None,
         channels: Vec::new(),
         tokens: BTreeMap::new(),

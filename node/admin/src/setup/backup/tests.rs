@@ -44,6 +44,13 @@ impl Scene {
         successor::restore(&self.file, identity, &disable, &new_node(5), &self.to())
     }
 
+    fn check(&self, identity: Option<&Path>, keys: &VaultKeys) -> (Description, Vec<VaultCheck>) {
+        let scratch = tempfile::tempdir().unwrap();
+        let checked = check(&self.file, identity, keys, scratch.path()).unwrap();
+        assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 0);
+        checked
+    }
+
     #[track_caller]
     fn refused(&self, identity: Option<&Path>, disable: &[&str], cause: &str) {
         let error = format!("{:#}", self.restore(identity, disable).unwrap_err());
@@ -148,11 +155,35 @@ fn damage_truncation_and_a_wrong_identity_are_refused() {
             scene.refused(Some(&identity), &[], "failed to read the backup");
         }
         fs::write(&scene.file, whole).unwrap();
-        assert_eq!(check(&scene.file, Some(&identity)).unwrap().channels[0].vault_files, 1);
+        assert_eq!(scene.check(Some(&identity), &[]).0.channels[0].vault_files, 1);
     }
     scene.refused(None, &[], "--identity");
     scene.refused(Some(&stranger), &[], "does not decrypt");
     scene.restore(Some(&identity), &[]).unwrap();
+}
+
+#[test]
+fn a_check_passes_only_if_it_has_read_the_vault() {
+    let scene = Scene::new();
+    let verdict = |keys: &VaultKeys| {
+        let _ = fs::remove_file(&scene.file);
+        create(&scene.old, &scene.file, &[], false).unwrap();
+        scene.check(None, keys).1.remove(0)
+    };
+    let readable = VaultCheck::Readable { documents: 0 };
+    assert_eq!(verdict(&[]), readable);
+    let right = precinto_server::keyfile::read(&scene.old.join("keys/vault.key")).unwrap();
+    let (keys, ran) = ([[7; 32].into(), right], scene.root.path().join("ran"));
+    let settings = text(scene.old.join(NODE_FILE));
+    for source in ["variable PRECINTO_UNSET".into(), format!("program touch {}", ran.display())] {
+        fs::write(scene.old.join(NODE_FILE), format!("{settings}\n[vault]\nkey = {source:?}"))
+            .unwrap();
+        assert!(matches!(verdict(&[]), VaultCheck::NotChecked { .. }) && !ran.exists());
+        assert!(matches!(verdict(&keys[..1]), VaultCheck::Unreadable { .. }));
+        assert_eq!(verdict(&keys), readable);
+    }
+    fs::write(scene.old.join("vault/files").join(sha256(&[IMAGE]).to_hex()), "damaged").unwrap();
+    assert!(matches!(verdict(&keys), VaultCheck::Unreadable { .. }));
 }
 
 #[test]
@@ -190,6 +221,8 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     assert!(extract.status().unwrap().success());
     let (file, to) = (root.path().join("node-1.backup"), root.path().join("new"));
     assert!(Kind::of(&file).unwrap() == Kind::First);
+    let refused = crate::export::export(&file, &to, &Default::default()).unwrap_err();
+    assert!(refused.to_string().contains("holds no private records"), "{refused}");
     let restored = successor::restore(&file, None, &[], &new_node(9), &to).unwrap();
     assert!(restored.warnings[0].contains("no private records"));
     let digest = token_digest(&text(to.join("tokens/officer"))).to_hex();
@@ -203,7 +236,7 @@ fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
     fs::remove_dir_all(old.join("data")).unwrap();
     let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
     assert!(successor::prepare(old, &new, &to).unwrap_err().to_string().contains("--address"));
-    assert!(!to.exists() && !to.with_extension("unfinished").exists());
+    assert!(!scene.root.path().join("elsewhere").exists());
     new.address.push("node.example:7705".into());
     assert!(successor::prepare(old, &new, &to).unwrap().warnings[0].contains("copy vault/"));
     assert_eq!(text(to.join("tokens/admin")), text(old.join("tokens/admin")));
@@ -218,7 +251,7 @@ fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
     assert!(format!("{refused:#}").contains("--ledger") && !archive.exists());
 
     create(&scene.old, &scene.file, &[], true).unwrap();
-    assert!(check(&scene.file, None).unwrap().channels[0].ledger.is_some());
+    assert!(scene.check(None, &[]).0.channels[0].ledger.is_some());
     extract_archive(&scene.file, None, &archive).unwrap();
     let mut names: Vec<_> =
         fs::read_dir(&archive).unwrap().map(|it| it.unwrap().file_name()).collect();

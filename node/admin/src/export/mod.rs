@@ -1,0 +1,120 @@
+//! `precinto node export`: a member's own records and files in plaintext, from a stopped node or a backup.
+//!
+//! `source` opens each channel's vault and ledger read-only, `selection` determines the status of each document, and `output`
+//! writes one document or chunk at a time. Only a ledger shows which documents are current. docs/RECOVERY.md has the layout.
+
+mod output;
+mod selection;
+mod source;
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use serde::Serialize;
+
+use self::{output::Output, source::Source};
+use crate::setup::{
+    backup::{VaultKeys, create_private},
+    successor,
+};
+
+/// Options of an export.
+#[derive(Default)]
+pub struct Options<'a> {
+    /// File with the age key of an encrypted backup.
+    pub identity: Option<PathBuf>,
+    /// Keys that are tried before the source's own.
+    pub keys: &'a VaultKeys,
+    /// A stopped node or a ledger archive, whose ledgers apply where they are newer than the source's.
+    pub ledger_from: Option<PathBuf>,
+    /// Whether a channel is exported although no ledger is available.
+    pub unverified: bool,
+}
+
+/// The result of an export, also written to `export.json`.
+#[derive(Debug, Serialize)]
+pub struct Report {
+    /// Version of the layout.
+    pub format: u32,
+    /// Whether every channel was exported without a problem.
+    pub complete: bool,
+    /// The exported channels.
+    pub channels: Vec<ChannelReport>,
+    /// The reason for each channel that was not exported, by name.
+    pub failed: BTreeMap<String, String>,
+}
+
+/// The export of one channel.
+#[derive(Debug, Default, Serialize)]
+pub struct ChannelReport {
+    /// Name of the channel and of its directory.
+    pub name: String,
+    /// Hash of the channel's genesis.
+    pub genesis: String,
+    /// Owner of the records.
+    pub member: String,
+    /// The block as of which the statuses hold; `None` without a ledger.
+    pub ledger: Option<AsOf>,
+    /// Number of current or unverified records, by type.
+    pub records: BTreeMap<&'static str, u64>,
+    /// Number of lines of the index, by status.
+    pub statuses: BTreeMap<&'static str, u64>,
+    /// Number of files that were written.
+    pub files: u64,
+    /// Number of published versions of tables.
+    pub tables: u64,
+    /// Number of lines of `problems.txt`.
+    pub problem_count: u64,
+    /// The first of those lines.
+    pub problems: Vec<String>,
+    /// Limits of this export that the operator must know.
+    pub warnings: Vec<String>,
+}
+
+/// The newest block of a ledger.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct AsOf {
+    /// Its height.
+    pub height: u64,
+    /// Its time, as Unix time in milliseconds.
+    pub time_ms: u64,
+}
+
+/// Exports the node directory or backup file `from` into the new directory `to`. The report names what could not be read.
+///
+/// # Errors
+/// If no channel can be opened, a ledger is damaged, or `to` cannot be written. Nothing is left behind then.
+pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<Report> {
+    let real = from.canonicalize().with_context(|| format!("cannot read {}", from.display()))?;
+    let parent = std::path::absolute(to)?.ancestors().find_map(|it| it.canonicalize().ok());
+    ensure!(
+        !parent.is_some_and(|it| it.starts_with(&real)),
+        "{} is inside the node's directory, so backups would include the plaintext: specify another directory",
+        to.display()
+    );
+    successor::build(to, |place| {
+        let source = Source::open(from, place, options)?;
+        let (mut channels, mut failed) = (Vec::new(), BTreeMap::new());
+        for (name, channel) in source.channels(options)? {
+            match channel {
+                Ok(channel) => {
+                    let report = Output::create(place, &name)
+                        .and_then(|output| selection::export(&channel, output));
+                    channels
+                        .push(report.with_context(|| format!("failed to export channel {name}"))?);
+                }
+                Err(error) => drop(failed.insert(name, format!("{error:#}"))),
+            }
+        }
+        let reasons: Vec<_> =
+            failed.iter().map(|(name, it)| format!("channel {name}: {it}")).collect();
+        ensure!(!channels.is_empty(), "nothing was exported: {}", reasons.join("; "));
+        let complete = failed.is_empty() && channels.iter().all(|it| it.problem_count == 0);
+        let report = Report { format: 1, complete, channels, failed };
+        create_private(&place.join("export.json"), &serde_json::to_vec_pretty(&report)?)?;
+        Ok(report)
+    })
+}

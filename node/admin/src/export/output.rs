@@ -1,0 +1,265 @@
+//! The directory of one exported channel.
+
+use std::{
+    collections::{BTreeMap, btree_map},
+    fs::{self, File},
+    io::{BufWriter, Write},
+    path::{Path, PathBuf},
+};
+
+use precinto_exchange::{Entry, Opening, Vault, VaultError};
+use precinto_protocol::{
+    commitment::RecordType,
+    hash::Hash,
+    records::{RecordId, Version},
+    tables::{COMMON, TableKind, TableVersion},
+};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use super::ChannelReport;
+use crate::setup::backup::create_below;
+
+/// Size at which the next file of documents begins, because `precinto record file` reads a file whole.
+const PART_BYTES: usize = 32 << 20;
+
+/// Problems that the report repeats.
+const MAX_REPORTED: usize = 20;
+
+const INDEX: &str = "index.jsonl";
+const TABLES: &str = "tables.jsonl";
+const PROBLEMS: &str = "problems.txt";
+
+/// Status of a line of the index; docs/RECOVERY.md defines each.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Status {
+    Current,
+    Replaced,
+    Withdrawn,
+    Erased,
+    Missing,
+    Unapproved,
+    NotNotarized,
+    Unverified,
+    Ambiguous,
+}
+
+impl Status {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Status::Current => "current",
+            Status::Replaced => "replaced",
+            Status::Withdrawn => "withdrawn",
+            Status::Erased => "erased",
+            Status::Missing => "missing",
+            Status::Unapproved => "unapproved",
+            Status::NotNotarized => "not-notarized",
+            Status::Unverified => "unverified",
+            Status::Ambiguous => "ambiguous",
+        }
+    }
+}
+
+/// The file to which the documents of one type are being written.
+#[derive(Default)]
+struct Part {
+    finished: u32,
+    lines: u64,
+    bytes: usize,
+}
+
+/// Writer of one channel. Its methods fail if they cannot write, and record a problem if they cannot read.
+pub(super) struct Output {
+    directory: PathBuf,
+    open: BTreeMap<String, BufWriter<File>>,
+    parts: BTreeMap<RecordType, Part>,
+    report: ChannelReport,
+}
+
+impl Output {
+    pub(super) fn create(root: &Path, name: &str) -> anyhow::Result<Output> {
+        let (directory, mut open) = (root.join(name), BTreeMap::new());
+        for file in [INDEX, TABLES] {
+            open.insert(file.to_owned(), BufWriter::new(create_below(&directory, file)?));
+        }
+        let report = ChannelReport { name: name.into(), ..ChannelReport::default() };
+        Ok(Output { directory, open, parts: BTreeMap::new(), report })
+    }
+
+    /// Writes a document with its files. Unless it is current or unverified, the document is nested in its line of the index,
+    /// which `precinto record file` refuses.
+    pub(super) fn document(
+        &mut self,
+        vault: &Vault,
+        record_type: RecordType,
+        entry: &Entry,
+        version: Option<&Version<()>>,
+        status: Status,
+    ) -> anyhow::Result<()> {
+        let is_listed = matches!(status, Status::Current | Status::Unverified);
+        let directory = match status {
+            Status::Current if record_type == RecordType::Model => "models",
+            Status::Current => "records",
+            Status::Unverified => "unverified",
+            _ => "history",
+        };
+        let mut line = self.line(record_type, entry.id, version, status);
+        line["commitment"] = json!(entry.commitment.to_hex());
+        line["schema"] = json!(entry.schema.to_hex());
+        if let Opening::Secret(secret) = &entry.opening {
+            line["secret"] = json!(hex::encode(secret));
+        }
+        // Attaching a document's file is optional, and a node copies only the files of newest versions.
+        let is_required = is_listed && record_type != RecordType::Document;
+        let owner = format!("{record_type} {}", entry.id);
+        for digest in &entry.files {
+            let path = format!("{directory}/files/{}", digest.to_hex());
+            line["files"][digest.to_hex()] =
+                json!(self.file(Some(vault), digest, path, &owner, is_required)?);
+        }
+        if is_listed {
+            let part = self.parts.entry(record_type).or_default();
+            let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished + 1);
+            (part.lines, part.bytes) = (part.lines + 1, part.bytes + entry.text.len());
+            (line["path"], line["line"]) = (json!(path), json!(part.lines));
+            let is_full = part.bytes >= PART_BYTES;
+            if is_full {
+                *part = Part { finished: part.finished + 1, ..Part::default() };
+            }
+            // JSON has line breaks only between its tokens.
+            self.append(&path, &entry.text.replace(['\n', '\r'], ""))?;
+            if is_full && let Some(mut file) = self.open.remove(&path) {
+                file.flush()?;
+            }
+            *self.report.records.entry(record_type.name()).or_default() += 1;
+        } else {
+            line["record"] = serde_json::from_str(&entry.text)?;
+        }
+        self.append(INDEX, &line.to_string())
+    }
+
+    /// Lists a record whose document is not exported.
+    pub(super) fn without_document(
+        &mut self,
+        record_type: RecordType,
+        version: &Version<()>,
+        status: Status,
+    ) -> anyhow::Result<()> {
+        let line = self.line(record_type, version.id, Some(version), status);
+        self.append(INDEX, &line.to_string())
+    }
+
+    /// Writes a published version of a table, with the arguments of `precinto table publish`.
+    pub(super) fn table(
+        &mut self,
+        vault: Option<&Vault>,
+        kind: TableKind,
+        TableVersion { owner, name, edition, .. }: &TableVersion,
+    ) -> anyhow::Result<()> {
+        let path = format!("tables/{}", edition.digest.to_hex());
+        let table = format!("table {owner}/{name}, version {}", edition.label);
+        let Some(path) = self.file(vault, &edition.digest, path, &table, true)? else {
+            return Ok(());
+        };
+        let line = json!({
+            "path": path,
+            "name": name,
+            "kind": kind.name(),
+            "label": edition.label,
+            "from": edition.effective.to_string(),
+            "source": edition.source,
+            "common": owner == COMMON,
+        });
+        self.report.tables += 1;
+        self.append(TABLES, &line.to_string())
+    }
+
+    /// Records something that makes the export incomplete.
+    pub(super) fn problem(&mut self, text: String) -> anyhow::Result<()> {
+        self.append(PROBLEMS, &text)?;
+        self.report.problem_count += 1;
+        if self.report.problems.len() < MAX_REPORTED {
+            self.report.problems.push(text);
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self) -> anyhow::Result<ChannelReport> {
+        self.open.values_mut().try_for_each(Write::flush)?;
+        Ok(self.report)
+    }
+
+    /// Begins and counts a line of the index.
+    fn line(
+        &mut self,
+        record_type: RecordType,
+        id: RecordId,
+        version: Option<&Version<()>>,
+        status: Status,
+    ) -> Value {
+        *self.report.statuses.entry(status.name()).or_default() += 1;
+        json!({
+            "type": record_type.name(),
+            "id": id.to_string(),
+            "status": status.name(),
+            "version": version.map(|it| it.number),
+            "recorded_ms": version.map(|it| it.recorded_ms),
+            "withdrawn": version.and_then(|it| it.withdrawn).map(|it| it.name()),
+        })
+    }
+
+    fn append(&mut self, path: &str, line: &str) -> anyhow::Result<()> {
+        let file = match self.open.entry(path.into()) {
+            btree_map::Entry::Occupied(open) => open.into_mut(),
+            btree_map::Entry::Vacant(new) => {
+                new.insert(BufWriter::new(create_below(&self.directory, path)?))
+            }
+        };
+        Ok(writeln!(file, "{line}")?)
+    }
+
+    /// Decrypts a file to `path` and checks its digest. Returns the path at which the export has the file.
+    fn file(
+        &mut self,
+        vault: Option<&Vault>,
+        digest: &Hash,
+        path: String,
+        owner: &str,
+        is_required: bool,
+    ) -> anyhow::Result<Option<String>> {
+        // Earlier versions of a scan usually list the files of the current version.
+        for known in [format!("records/files/{}", digest.to_hex()), path.clone()] {
+            if self.directory.join(&known).exists() {
+                return Ok(Some(known));
+            }
+        }
+        let Some(vault) = vault.filter(|it| !matches!(it.file(digest), Ok(None))) else {
+            if is_required {
+                self.problem(format!(
+                    "{owner}: the file {digest} is not among the member's files in the vault"
+                ))?;
+            }
+            return Ok(None);
+        };
+        let (mut file, mut found, mut index) =
+            (create_below(&self.directory, &path)?, Sha256::new(), 0);
+        let error = loop {
+            match vault.chunk(digest, index) {
+                Ok(Some(chunk)) => {
+                    file.write_all(&chunk)?;
+                    found.update(&chunk);
+                    index += 1;
+                }
+                Ok(None) if Hash(found.clone().finalize().into()) == *digest => {
+                    self.report.files += 1;
+                    return Ok(Some(path));
+                }
+                Ok(None) => break VaultError::MissingFile(*digest),
+                Err(error) => break error,
+            }
+        };
+        fs::remove_file(self.directory.join(path))?;
+        self.problem(format!("{owner}: {error}"))?;
+        Ok(None)
+    }
+}

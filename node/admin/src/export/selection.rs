@@ -1,0 +1,178 @@
+//! Selection of a channel's documents and tables, and their statuses.
+
+use precinto_exchange::{Entry, Vault, VaultError};
+use precinto_protocol::{
+    agreements::RecordRef,
+    commitment::RecordType,
+    records::{Version, WithdrawalReason},
+    tables::{COMMON, TableVersion},
+};
+use precinto_server::node::OfflineLedger;
+
+use super::{
+    ChannelReport,
+    output::{Output, Status},
+    source::Channel,
+};
+
+/// Writes everything of one channel that belongs to its member.
+pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<ChannelReport> {
+    let (member, vault) = (&channel.member, channel.vault.as_ref());
+    let ledger = channel.ledger.as_ref().map(|it| &it.0);
+    if let Some(ledger) = ledger {
+        // By the ledger, so that a missing record is noticed and damage elsewhere in the vault costs no current record.
+        ledger
+            .each_record(member, |record_type, it| current(vault, record_type, &it, &mut output))?;
+    }
+    if let Some(vault) = vault {
+        others(vault, ledger, member, &mut output)?;
+    }
+    if let Some(ledger) = ledger {
+        for (kind, version) in ledger.published_by(member)? {
+            let vault = vault.filter(|it| is_table_file(it, ledger, &version));
+            output.table(vault, kind, &version)?;
+        }
+    }
+    let (report, mut warnings) = (output.finish()?, channel.warnings.clone());
+    if ledger.is_none() {
+        warnings.push(
+            "without a ledger, unverified/ may contain records that were withdrawn, erased or corrected, or that never reached \
+             the ledger: review them before you file them"
+                .into(),
+        );
+    }
+    if let Some(count) = report.statuses.get(Status::NotNotarized.name()) {
+        warnings.push(format!(
+            "documents that are not on this ledger, and therefore only in index.jsonl: {count}. If the ledger is out of \
+             date, pass a newer one with --ledger-from DIR"
+        ));
+    }
+    let (genesis, ledger) = (channel.genesis.to_hex(), channel.ledger.as_ref().map(|it| it.1));
+    Ok(ChannelReport { genesis, member: member.clone(), ledger, warnings, ..report })
+}
+
+/// Writes the newest version of a record, unless the record is withdrawn.
+fn current(
+    vault: Option<&Vault>,
+    record_type: RecordType,
+    newest: &Version<()>,
+    output: &mut Output,
+) -> anyhow::Result<()> {
+    if is_erased(newest) {
+        return output.without_document(record_type, newest, Status::Erased);
+    }
+    if newest.withdrawn.is_some() {
+        return Ok(());
+    }
+    let cause = match vault.map(|it| (it, it.get_verified(&newest.commitment))) {
+        // A member can notarize any commitment, including that of a partner's record.
+        Some((vault, Ok(Some(it)))) if (&it.member, it.id) == (&newest.member, newest.id) => {
+            return output.document(vault, record_type, &it, Some(newest), Status::Current);
+        }
+        Some((_, Err(error))) => error.to_string(),
+        _ => "the document is not in the vault".into(),
+    };
+    output.problem(format!("{record_type} {}, version {}: {cause}", newest.id, newest.number))?;
+    output.without_document(record_type, newest, Status::Missing)
+}
+
+/// Writes the member's documents that are not known to be current or erased.
+fn others(
+    vault: &Vault,
+    ledger: Option<&OfflineLedger>,
+    member: &str,
+    output: &mut Output,
+) -> anyhow::Result<()> {
+    for commitment in vault.commitments() {
+        let entry =
+            commitment.and_then(|it| vault.get_verified(&it)?.ok_or(VaultError::Damaged(it)));
+        let entry = match entry {
+            Ok(entry) if entry.member == member => entry,
+            Ok(_) => continue,
+            Err(error) => {
+                output.problem(format!("documents of unknown owner cannot be read: {error}"))?;
+                continue;
+            }
+        };
+        let record = record_of(&entry)?;
+        let (mut version, mut status) = (None, None);
+        if let Some(ledger) = ledger
+            && let Some(newest) = ledger.newest(&record)?
+        {
+            let withdrawn = newest.withdrawn;
+            if is_erased(&newest) || (withdrawn.is_none() && newest.commitment == entry.commitment)
+            {
+                continue;
+            }
+            version = ledger
+                .version_with(&record, &entry.commitment)?
+                .map(|it| Version { withdrawn, ..it });
+            status =
+                version.as_ref().map(|_| withdrawn.map_or(Status::Replaced, |_| Status::Withdrawn));
+        }
+        let name = format!("{} {}", entry.kind, entry.id);
+        let status =
+            match status.map_or_else(|| by_vault(vault, &record, &entry, ledger.is_some()), Ok) {
+                Ok(Status::Ambiguous) => {
+                    output.problem(format!(
+                        "{name}: only a ledger shows whether the document {} is current",
+                        entry.commitment
+                    ))?;
+                    Status::Ambiguous
+                }
+                Ok(status) => status,
+                Err(error) => {
+                    output.problem(format!("{name}: {error}"))?;
+                    Status::Ambiguous
+                }
+            };
+        output.document(vault, record.record_type, &entry, version.as_ref(), status)?;
+    }
+    Ok(())
+}
+
+/// Returns the status of a document that no available ledger lists.
+fn by_vault(
+    vault: &Vault,
+    record: &RecordRef,
+    entry: &Entry,
+    has_ledger: bool,
+) -> Result<Status, VaultError> {
+    Ok(match vault.proposal(record.record_type, &record.id)? {
+        Some(it)
+            if it.record.commitment == entry.commitment
+                && it.withdrawal.is_none()
+                && it.approved_ms.is_none() =>
+        {
+            Status::Unapproved
+        }
+        _ if has_ledger => Status::NotNotarized,
+        Some(it) if it.withdrawal.is_some() => Status::Ambiguous,
+        // The vault does not store the order of a record's versions.
+        _ if vault.versions(&entry.kind, &entry.member, &entry.id)? != [entry.commitment] => {
+            Status::Ambiguous
+        }
+        _ => Status::Unverified,
+    })
+}
+
+/// Whether a published digest names a table's file. A member can publish any digest, including that of a partner's scan.
+fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) -> bool {
+    let describes = |entry: Entry| {
+        record_of(&entry).is_ok_and(|record| {
+            record.record_type == RecordType::ReferenceTable
+                && [COMMON, &record.owner].contains(&&*version.owner)
+                && ledger.newest(&record).is_ok_and(|it| !it.as_ref().is_some_and(is_erased))
+        })
+    };
+    let mut records = vault.referring(&version.edition.digest).peekable();
+    records.peek().is_none() || records.filter_map(|it| vault.get(&it.ok()?).ok()?).any(describes)
+}
+
+fn is_erased(newest: &Version<()>) -> bool {
+    newest.withdrawn == Some(WithdrawalReason::Rights)
+}
+
+fn record_of(entry: &Entry) -> anyhow::Result<RecordRef> {
+    Ok(RecordRef { owner: entry.member.clone(), record_type: entry.kind.parse()?, id: entry.id })
+}

@@ -1,0 +1,240 @@
+//! The channels of a stopped node or a backup, opened read-only.
+
+use std::{
+    fs::File,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, bail, ensure};
+use precinto_core::StatePort;
+use precinto_exchange::Vault;
+use precinto_execution::Registry;
+use precinto_protocol::{
+    genesis::Genesis,
+    hash::Hash,
+    identity::{MemberId, NodeId},
+};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    node::{ChannelFiles, OfflineLedger},
+    node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL, is_channel_name},
+};
+use precinto_storage::{ChannelDirectory, LedgerView, StorageError, archive};
+
+use super::{AsOf, Options};
+use crate::setup::backup::{
+    channel_name,
+    contents::list,
+    vaults::{Extracted, open_extracted, open_with},
+};
+
+/// One channel, ready for its export.
+pub(super) struct Channel {
+    pub(super) genesis: Hash,
+    pub(super) member: MemberId,
+    /// `None` if the node has no vault.
+    pub(super) vault: Option<Vault>,
+    pub(super) ledger: Option<(OfflineLedger, AsOf)>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// A value or an error for each channel, by name.
+type ByChannel<T> = Vec<(String, anyhow::Result<T>)>;
+
+/// A stopped node or a ledger archive. No node starts from the directory while this value exists.
+struct Stopped {
+    channels: ByChannel<ChannelFiles>,
+    _locks: Vec<File>,
+}
+
+impl Stopped {
+    fn open(dir: &Path) -> anyhow::Result<Stopped> {
+        let mut channels = vec![(channel_name(dir), Ok(ChannelFiles::read(dir)?))];
+        for (name, place) in list(&dir.join(CHANNELS_DIRECTORY))? {
+            // The records of a channel that the node has left are still the member's.
+            if is_channel_name(name.strip_suffix(".left").unwrap_or(&name)) && place.is_dir() {
+                channels.push((name, ChannelFiles::read(&place)));
+            }
+        }
+        let mut locks = Vec::new();
+        for ChannelFiles { config, .. } in channels.iter().flat_map(|it| &it.1) {
+            let databases = [ChannelDirectory::new(&config.data).raft_path(), config.vault.clone()];
+            for database in databases.iter().filter(|it| it.join("LOCK").exists()) {
+                match Vault::lock(database) {
+                    Ok(None) => bail!(
+                        "{} is in use: stop the node, or use a backup from `precinto node backup --ledger`",
+                        dir.display()
+                    ),
+                    Err(error) if error.kind() == ErrorKind::ReadOnlyFilesystem => {}
+                    lock => locks.extend(
+                        lock.with_context(|| format!("cannot lock {}", database.display()))?,
+                    ),
+                }
+            }
+        }
+        Ok(Stopped { channels, _locks: locks })
+    }
+
+    /// Returns the data directory of the channel with this genesis.
+    fn data(&self, genesis: &Hash) -> Option<&Path> {
+        let mut channels = self.channels.iter().flat_map(|it| &it.1);
+        channels.find(|it| it.genesis.hash() == *genesis).map(|it| &*it.config.data)
+    }
+}
+
+enum Origin {
+    Node(Stopped),
+    Backup(Extracted),
+}
+
+/// What a node or a backup has of one channel.
+struct Found {
+    genesis: Genesis,
+    node: NodeId,
+    member: Option<MemberId>,
+    data: PathBuf,
+    vault: Option<Vault>,
+}
+
+/// The node or backup that is exported, and the directory of `--ledger-from`.
+pub(super) struct Source {
+    origin: Origin,
+    other: Option<Stopped>,
+}
+
+impl Source {
+    /// Locks a node's directory, or extracts a backup within `scratch`.
+    pub(super) fn open(
+        from: &Path,
+        scratch: &Path,
+        options: &Options<'_>,
+    ) -> anyhow::Result<Source> {
+        let other = options.ledger_from.as_deref().map(Stopped::open).transpose();
+        let other = other.context("--ledger-from needs a stopped node or a ledger archive")?;
+        if from.is_dir() {
+            return Ok(Source { origin: Origin::Node(Stopped::open(from)?), other });
+        }
+        let backup = Extracted::new(from, options.identity.as_deref(), scratch, true)?;
+        ensure!(
+            backup.description.format > 1,
+            "{} has format 1, which holds no private records: export the node's directory, with its vault/ and keys/vault.key",
+            from.display()
+        );
+        Ok(Source { origin: Origin::Backup(backup), other })
+    }
+
+    /// Opens every channel.
+    pub(super) fn channels(&self, options: &Options<'_>) -> anyhow::Result<ByChannel<Channel>> {
+        let mut found: ByChannel<Found> = Vec::new();
+        match &self.origin {
+            Origin::Node(stopped) => {
+                for (name, files) in &stopped.channels {
+                    let files = files.as_ref().map_err(|it| anyhow::anyhow!("{it:#}"));
+                    found.push((name.clone(), files.and_then(|it| of_node(it, options))));
+                }
+            }
+            Origin::Backup(backup) => {
+                for (saved, place) in backup.channels() {
+                    let name = saved.name.clone();
+                    let plain = name.strip_suffix(".left").unwrap_or(&name);
+                    ensure!(
+                        plain == MAIN_CHANNEL || is_channel_name(plain),
+                        "the backup has the invalid channel name {name:?}"
+                    );
+                    let channel = read_genesis(&place.join(GENESIS_FILE)).and_then(|genesis| {
+                        Ok(Found {
+                            genesis,
+                            node: backup.description.node,
+                            member: backup.description.member.clone(),
+                            data: place.join("data"),
+                            vault: open_extracted(saved, &place, options.keys)?,
+                        })
+                    });
+                    found.push((name, channel));
+                }
+            }
+        }
+        if let (Some(other), Some((name, Ok(first)))) = (&self.other, found.first()) {
+            ensure!(
+                other.data(&first.genesis.hash()).is_some(),
+                "the directory of --ledger-from belongs to another network, or lacks channel {name}"
+            );
+        }
+        let open = |found| self.with_ledger(found, options.unverified);
+        Ok(found.into_iter().map(|(name, it)| (name, it.and_then(open))).collect())
+    }
+
+    /// Selects the newest ledger of a channel, and determines the node's member.
+    fn with_ledger(&self, found: Found, unverified: bool) -> anyhow::Result<Channel> {
+        let (genesis, node, mut warnings) = (found.genesis.hash(), found.node, Vec::new());
+        let other = self.other.as_ref().and_then(|it| it.data(&genesis));
+        let other = other.map(|data| newest_ledger(data, &genesis)).transpose()?.flatten();
+        if self.other.is_some() && other.is_none() {
+            warnings.push("the directory of --ledger-from has no ledger of this channel".into());
+        }
+        let own = match newest_ledger(&found.data, &genesis) {
+            Err(error) if other.is_some() || unverified => {
+                warnings.push(format!("the source's own ledger cannot be read: {error}"));
+                None
+            }
+            own => own.context("cannot read the ledger: pass another with --ledger-from DIR")?,
+        };
+        if let (None, Some((_, as_of))) = (&own, &other) {
+            let backup_ms = match &self.origin {
+                Origin::Backup(backup) => backup.description.created_ms,
+                Origin::Node(_) => None,
+            };
+            if backup_ms.is_none_or(|it| as_of.time_ms < it) {
+                warnings.push(
+                    "the ledger of --ledger-from may be older than the vault, and then lacks the last corrections and withdrawals"
+                        .into(),
+                );
+            }
+        }
+        let ledger = own.into_iter().chain(other).max_by_key(|it| it.1.time_ms);
+        ensure!(
+            ledger.is_some() || unverified || found.vault.is_none(),
+            "there is no ledger, and only a ledger shows which records are current, withdrawn or erased: pass any member's \
+             stopped node or ledger archive with --ledger-from DIR, or pass --unverified"
+        );
+        let nodes = match &ledger {
+            Some((view, _)) => Registry::new(&StatePort(view.clone())).nodes()?,
+            None => found.genesis.nodes,
+        };
+        let member = nodes.into_iter().find(|it| it.id == node).map(|it| it.member);
+        let member = member.or(found.member).with_context(|| {
+            format!("cannot determine the member of node {node}: pass a ledger that lists the node with --ledger-from DIR")
+        })?;
+        ensure!(ledger.is_some() || found.vault.is_some(), "there is neither a vault nor a ledger");
+        let ledger = ledger.map(|(view, as_of)| OfflineLedger::new(view).map(|it| (it, as_of)));
+        Ok(Channel { genesis, member, vault: found.vault, ledger: ledger.transpose()?, warnings })
+    }
+}
+
+fn of_node(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Result<Found> {
+    let config = &files.config;
+    // `open_read_only` takes a directory that cannot be listed for a missing vault.
+    list(&config.vault)?;
+    let vault = match open_with(&config.vault, options.keys)? {
+        None => config.vault_key.open_read_only(&config.vault)?,
+        opened => opened,
+    };
+    let (genesis, member) = (files.genesis.clone(), files.member().cloned());
+    Ok(Found { genesis, node: config.node, member, data: config.data.clone(), vault })
+}
+
+/// Opens the ledger in a data directory, or the ledger from a backup if that is newer.
+fn newest_ledger(data: &Path, genesis: &Hash) -> Result<Option<(LedgerView, AsOf)>, StorageError> {
+    let mut ledgers = Vec::new();
+    for place in [data.to_owned(), data.join(archive::DIRECTORY)] {
+        let view = match ChannelDirectory::new(place).ledger_path() {
+            Err(StorageError::Missing { .. }) => continue,
+            path => archive::read(&path?, genesis)?,
+        };
+        if let Some(block) = view.head()?.map(|it| it.block) {
+            ledgers.push((view, AsOf { height: block.height, time_ms: block.time_ms }));
+        }
+    }
+    Ok(ledgers.into_iter().max_by_key(|it| it.1.time_ms))
+}

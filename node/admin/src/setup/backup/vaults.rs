@@ -1,0 +1,167 @@
+//! The vaults of a backup: extraction into a temporary directory, and the check that they can be read.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, ensure};
+use precinto_exchange::{Vault, VaultError};
+use precinto_server::{
+    files,
+    genesis::GENESIS_FILE,
+    node_config::{CHANNELS_DIRECTORY, NODE_FILE, VAULT_DIRECTORY},
+    temporary::Temporary,
+    vault_key::{KeySource, VaultKey},
+};
+use serde::Serialize;
+use zeroize::Zeroizing;
+
+use super::{Description, Kind, SavedChannel, archive, first};
+
+/// Vault keys that the operator specified. Each is tried on each vault.
+pub type VaultKeys = [Zeroizing<[u8; 32]>];
+
+/// Defects of one vault that a check describes.
+const MAX_NAMED: usize = 5;
+
+/// The vault's key is held outside the backup, and was not supplied.
+#[derive(Debug, thiserror::Error)]
+#[error("the vault key comes from {0}: pass the key of the backup's time with --vault-key FILE")]
+struct KeyElsewhere(KeySource);
+
+/// Whether the private records of one channel of a backup can be read.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "status", rename_all = "kebab-case")]
+pub enum VaultCheck {
+    /// Every document and file decrypts, and matches its commitment or digest.
+    Readable {
+        /// Number of stored versions of own and received records.
+        documents: usize,
+    },
+    /// The key is wrong or lost, or the vault is damaged.
+    Unreadable {
+        /// The cause.
+        detail: String,
+    },
+    /// The key is held outside the backup, and was not supplied.
+    NotChecked {
+        /// The source of the key.
+        detail: String,
+    },
+}
+
+/// Reads a whole backup, checks its digests, and reads each channel's vault in a temporary directory within `scratch`.
+///
+/// # Errors
+/// If the backup is damaged, `identity` does not decrypt it, or `scratch` is full.
+pub fn check(
+    file: &Path,
+    identity: Option<&Path>,
+    keys: &VaultKeys,
+    scratch: &Path,
+) -> anyhow::Result<(Description, Vec<VaultCheck>)> {
+    let extracted = Extracted::new(file, identity, scratch, false)?;
+    let check = |(saved, place): (&SavedChannel, PathBuf)| {
+        let vault = open_extracted(saved, &place, keys);
+        match vault.and_then(|it| it.as_ref().map_or(Ok(0), read_all)) {
+            Ok(documents) => VaultCheck::Readable { documents },
+            Err(it) if it.is::<KeyElsewhere>() => VaultCheck::NotChecked { detail: it.to_string() },
+            Err(error) => VaultCheck::Unreadable { detail: format!("{error:#}") },
+        }
+    };
+    let checks = extracted.channels().map(check).collect();
+    Ok((extracted.description, checks))
+}
+
+fn read_all(vault: &Vault) -> anyhow::Result<usize> {
+    let (mut count, mut named) = (0, Vec::new());
+    vault.check(|defect| {
+        count += 1;
+        named.extend((count <= MAX_NAMED).then_some(defect.detail));
+    });
+    ensure!(count == 0, "defects in the vault: {count} ({})", named.join("; "));
+    Ok(vault.commitments().count())
+}
+
+/// The vaults of an intact backup with their keys, in the layout of a node's directory.
+pub(crate) struct Extracted {
+    pub(crate) description: Description,
+    directory: Temporary,
+}
+
+impl Extracted {
+    pub(crate) fn new(
+        file: &Path,
+        identity: Option<&Path>,
+        scratch: &Path,
+        with_ledgers: bool,
+    ) -> anyhow::Result<Extracted> {
+        let (name, place) = (file.display(), scratch.display());
+        let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
+        let directory = Temporary::directory_in(scratch)
+            .with_context(|| format!("cannot create a temporary directory in {place}"))?;
+        let to = |name: &str| {
+            let parts: Vec<&str> = name.split('/').collect();
+            let ([CHANNELS_DIRECTORY, _, below @ ..] | below) = parts.as_slice();
+            let is_needed = match below {
+                [GENESIS_FILE | NODE_FILE] | [VAULT_DIRECTORY, ..] | ["keys", "vault.key"] => true,
+                ["data", ..] => with_ledgers,
+                _ => false,
+            };
+            is_needed.then_some(directory.path())
+        };
+        let description = match kind {
+            Kind::First | Kind::Other => first::unpack(file, None, |_| Ok(()))?,
+            kind => archive::read(file, kind == Kind::Encrypted, identity, &to, |_| Ok(()))
+                .with_context(|| format!("failed to read the backup {name} into {place}"))?,
+        };
+        Ok(Extracted { description, directory })
+    }
+
+    /// Returns each channel with its directory.
+    pub(crate) fn channels(&self) -> impl Iterator<Item = (&SavedChannel, PathBuf)> {
+        let root = self.directory.path();
+        self.description.channels.iter().enumerate().map(move |(index, saved)| match index {
+            0 => (saved, root.to_owned()),
+            _ => (saved, root.join(CHANNELS_DIRECTORY).join(&saved.name)),
+        })
+    }
+}
+
+/// Opens the vault in `directory` read-only with the first key that fits. Returns `None` if no key does.
+pub(crate) fn open_with(directory: &Path, keys: &VaultKeys) -> Result<Option<Vault>, VaultError> {
+    let mut attempts = keys.iter().map(|key| Vault::open_read_only(directory, key));
+    attempts.find(|it| !matches!(it, Err(VaultError::WrongKey))).unwrap_or(Ok(None))
+}
+
+/// Opens the vault of an extracted channel. Returns `None` if the node had no vault yet.
+///
+/// A backup may come from anybody, so a key program that its `node.toml` names is never run.
+pub(crate) fn open_extracted(
+    saved: &SavedChannel,
+    place: &Path,
+    keys: &VaultKeys,
+) -> anyhow::Result<Option<Vault>> {
+    let directory = place.join(VAULT_DIRECTORY);
+    if !directory.exists() {
+        ensure!(saved.vault_bytes == 0, "the vault is missing from the backup");
+        return Ok(None);
+    }
+    if let Some(vault) = open_with(&directory, keys)? {
+        return Ok(Some(vault));
+    }
+    let settings = files::read_small_text(&place.join(NODE_FILE));
+    let settings: toml::Table = settings.context("cannot read the backup's node.toml")?.parse()?;
+    let source = settings.get("vault").and_then(|it| it.get("key")?.as_str()).unwrap_or("file");
+    let source: KeySource = source.parse().map_err(anyhow::Error::msg)?;
+    let is_available = match &source {
+        KeySource::File => place.join("keys/vault.key").exists(),
+        KeySource::Variable(name) => std::env::var_os(name).is_some(),
+        KeySource::Program(_) => false,
+    };
+    if !is_available {
+        ensure!(keys.is_empty(), "no key of --vault-key opens the vault");
+        ensure!(source != KeySource::File, "the vault key is missing from the backup");
+        return Err(KeyElsewhere(source).into());
+    }
+    let key = VaultKey { source, before: None, keys: place.join("keys") };
+    key.open_read_only(&directory).with_context(|| format!("the key comes from {}", key.source))
+}

@@ -1,0 +1,26 @@
+//! Removal of a command's temporary files when a signal ends the command.
+
+use std::{fs, io, thread};
+
+use precinto_server::temporary;
+use signal_hook::{
+    consts::{SIGHUP, SIGINT, SIGTERM},
+    iterator::Signals,
+    low_level::emulate_default_handler,
+};
+
+/// Starts the thread that removes the files. The process still ends by the signal, as shells and systemd expect.
+pub(crate) fn clean_up_on_signals() -> io::Result<()> {
+    // A command under `nohup` must keep ignoring SIGHUP.
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|it| it.strip_prefix("SigIgn:"));
+    let ignored = mask.and_then(|it| u64::from_str_radix(it.trim(), 16).ok()).unwrap_or(0);
+    let fatal = [SIGHUP, SIGINT, SIGTERM].into_iter().filter(|it| ignored & (1 << (it - 1)) == 0);
+    let mut signals = Signals::new(fatal)?;
+    thread::Builder::new().name("signals".into()).spawn(move || {
+        if let Some(signal) = signals.forever().next() {
+            temporary::remove_all(|| drop(emulate_default_handler(signal)));
+        }
+    })?;
+    Ok(())
+}

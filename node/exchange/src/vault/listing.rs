@@ -1,0 +1,29 @@
+//! Verified reads of a whole vault, for exports and for checks of backups.
+
+use precinto_protocol::hash::Hash;
+use rocksdb::IteratorMode;
+
+use super::{Entry, RECORDS, Vault, VaultError};
+
+impl Vault {
+    /// Returns the commitments of all stored documents, of any owner. The iterator ends after a storage error.
+    pub fn commitments(&self) -> impl Iterator<Item = Result<Hash, VaultError>> {
+        let rows = self.db.iterator_cf(self.table(RECORDS), IteratorMode::Start);
+        rows.map(|row| {
+            row?.0[..].try_into().map(Hash).map_err(|_| VaultError::Undecodable(RECORDS))
+        })
+    }
+
+    /// Returns a document as [`Vault::get`] does, after recomputing its commitment.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Damaged`].
+    pub fn get_verified(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
+        match self.get(commitment)? {
+            Some(it) if it.commitment != *commitment || !it.opens_commitment() => {
+                Err(VaultError::Damaged(*commitment))
+            }
+            found => Ok(found),
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! Temporary files and directories that do not outlive their command.
+//!
+//! A [`Temporary`] is removed when it is dropped, and by [`remove_all`] when a signal ends the process. A later command
+//! removes what SIGKILL or a power failure left.
+
+use std::{
+    fs::{self, DirBuilder, File},
+    io,
+    os::unix::fs::{DirBuilderExt, MetadataExt},
+    path::{Path, PathBuf},
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use crate::{files, keyfile};
+
+/// The paths of this process, in the order of their creation.
+static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+
+/// Attempts at a step that another thread or process can undo.
+const ATTEMPTS: usize = 100;
+
+fn paths() -> MutexGuard<'static, Vec<PathBuf>> {
+    PATHS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// A path that is removed, with all its content, unless it is published.
+pub struct Temporary {
+    path: PathBuf,
+    /// Shows other processes that the directory is in use.
+    _lock: Option<File>,
+}
+
+impl Temporary {
+    /// Takes charge of a path that need not exist yet.
+    pub fn adopt(path: PathBuf) -> Temporary {
+        paths().push(path.clone());
+        Temporary { path, _lock: None }
+    }
+
+    /// Takes charge of a fixed path, and removes what an earlier run left there. The caller creates the file or directory.
+    pub fn at(path: PathBuf) -> io::Result<Temporary> {
+        remove(&path)?;
+        Ok(Temporary::adopt(path))
+    }
+
+    /// Creates a directory with mode 0700 in `parent`, and removes the abandoned directories of this user there.
+    pub fn directory_in(parent: &Path) -> io::Result<Temporary> {
+        for _ in 0..ATTEMPTS {
+            let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
+            let mut new = Temporary::adopt(parent.join(name));
+            uninterrupted(|| DirBuilder::new().mode(0o700).create(&new.path))?;
+            // Until the lock is held, another command may take the directory for abandoned. On a file system without
+            // locks, no command does.
+            new._lock = File::open(&new.path).ok().filter(|it| it.lock().is_ok());
+            if let Ok(own) = fs::metadata(&new.path) {
+                remove_abandoned(parent, &new.path, own.uid());
+                return Ok(new);
+            }
+        }
+        Err(io::Error::other("another process keeps removing the temporary directory"))
+    }
+
+    /// Does the same in the directory that will contain `place`.
+    pub fn directory_beside(place: &Path) -> io::Result<Temporary> {
+        let parent = place.parent().filter(|it| !it.as_os_str().is_empty());
+        Temporary::directory_in(parent.unwrap_or(Path::new(".")))
+    }
+
+    /// Returns the path.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Syncs the file or directory and gives it its final name.
+    pub fn publish(self, place: &Path) -> io::Result<()> {
+        files::sync(&self.path)?;
+        uninterrupted(|| fs::rename(&self.path, place))?;
+        files::sync_parent(place)
+    }
+}
+
+impl Drop for Temporary {
+    fn drop(&mut self) {
+        let mut paths = paths();
+        let _ = remove(&self.path);
+        paths.retain(|it| *it != self.path);
+    }
+}
+
+/// Whether a file name is that of a temporary directory.
+pub fn is_temporary(name: &str) -> bool {
+    let id = name.strip_prefix("precinto-").and_then(|it| it.strip_suffix(".unfinished"));
+    id.is_some_and(|it| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit()))
+}
+
+/// Runs a short step that must not follow [`remove_all`], because it would publish a directory or create it again.
+pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
+    let _held = paths();
+    step()
+}
+
+/// Removes all temporary paths of this process, and then calls `exit`. No thread publishes a path meanwhile.
+pub fn remove_all(exit: impl FnOnce()) {
+    let paths = paths();
+    for path in paths.iter() {
+        // Another thread may still be adding files.
+        let _ = (0..ATTEMPTS).any(|_| remove(path).is_ok() && !path.exists());
+    }
+    exit();
+}
+
+fn remove_abandoned(parent: &Path, own: &Path, user: u32) {
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if path != own
+            && entry.file_name().to_str().is_some_and(is_temporary)
+            && entry.metadata().is_ok_and(|it| it.is_dir() && it.uid() == user)
+            && let Ok(directory) = File::open(&path)
+            && directory.try_lock().is_ok()
+            && let Err(error) = remove(&path)
+        {
+            tracing::warn!(%error, path = %path.display(), "failed to remove an abandoned directory");
+        }
+    }
+}
+
+/// Removes a file or a directory, if it exists.
+pub(crate) fn remove(path: &Path) -> io::Result<()> {
+    let removed = fs::symlink_metadata(path)
+        .and_then(|it| if it.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) });
+    match removed {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_abandoned_directories_are_removed() {
+        let root = tempfile::tempdir().unwrap();
+        let used = Temporary::directory_in(root.path()).unwrap();
+        let names = ["precinto-0123456789abcdef.unfinished", "precinto-notes.unfinished"];
+        let [abandoned, foreign] = names.map(|name| root.path().join(name));
+        for path in [&abandoned, &foreign] {
+            fs::create_dir_all(path.join("content")).unwrap();
+        }
+        let dropped = Temporary::directory_in(root.path()).unwrap().path().to_owned();
+        assert!(used.path().exists() && foreign.exists());
+        assert!(!abandoned.exists() && !dropped.exists());
+    }
+}
