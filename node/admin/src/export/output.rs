@@ -42,6 +42,7 @@ pub(super) enum Status {
     NotNotarized,
     Unverified,
     Ambiguous,
+    Duplicate,
 }
 
 impl Status {
@@ -56,6 +57,7 @@ impl Status {
             Status::NotNotarized => "not-notarized",
             Status::Unverified => "unverified",
             Status::Ambiguous => "ambiguous",
+            Status::Duplicate => "duplicate",
         }
     }
 }

@@ -7,7 +7,7 @@ use precinto_protocol::{
     records::{Version, WithdrawalReason},
     tables::{COMMON, TableVersion},
 };
-use precinto_server::node::OfflineLedger;
+use precinto_server::node::{Duplicates, OfflineLedger};
 
 use super::{
     ChannelReport,
@@ -20,6 +20,8 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
     let (member, vault) = (&channel.member, channel.vault.as_ref());
     let ledger = channel.ledger.as_ref().map(|it| &it.0);
     if let Some(ledger) = ledger {
+        let duplicates = vault.map(|it| Duplicates::new(ledger.view(), it)).transpose()?;
+        let vault = vault.zip(duplicates.as_ref());
         // By the ledger, so that a missing record is noticed and damage elsewhere in the vault costs no current record.
         ledger
             .each_record(member, |record_type, it| current(vault, record_type, &it, &mut output))?;
@@ -53,7 +55,7 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
 
 /// Writes the newest version of a record, unless the record is withdrawn.
 fn current(
-    vault: Option<&Vault>,
+    vault: Option<(&Vault, &Duplicates<'_>)>,
     record_type: RecordType,
     newest: &Version<()>,
     output: &mut Output,
@@ -64,10 +66,24 @@ fn current(
     if newest.withdrawn.is_some() {
         return Ok(());
     }
-    let cause = match vault.map(|it| (it, it.get_verified(&newest.commitment))) {
+    let cause = match vault.map(|it| (it, it.0.get_verified(&newest.commitment))) {
         // A member can notarize any commitment, including that of a partner's record.
-        Some((vault, Ok(Some(it)))) if (&it.member, it.id) == (&newest.member, newest.id) => {
-            return output.document(vault, record_type, &it, Some(newest), Status::Current);
+        Some(((vault, duplicates), Ok(Some(it))))
+            if (&it.member, it.id) == (&newest.member, newest.id) =>
+        {
+            let (name, mut status) = (format!("{record_type} {}", it.id), Status::Current);
+            match duplicates.of(record_type, &it) {
+                Ok(None) => {}
+                // An import would turn either record into a correction of the other, or undo an erasure.
+                Ok(Some(other)) => {
+                    status = Status::Duplicate;
+                    output.problem(format!("{name} {other}, and is only in index.jsonl"))?;
+                }
+                Err(error) => {
+                    output.problem(format!("{name}: cannot search for duplicates: {error}"))?
+                }
+            }
+            return output.document(vault, record_type, &it, Some(newest), status);
         }
         Some((_, Err(error))) => error.to_string(),
         _ => "the document is not in the vault".into(),

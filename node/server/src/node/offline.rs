@@ -20,6 +20,11 @@ impl OfflineLedger {
         Ok(OfflineLedger(Notarized::of(view)?))
     }
 
+    /// Returns the view.
+    pub fn view(&self) -> LedgerView {
+        self.0.view().clone()
+    }
+
     /// Passes the newest version of each of a member's records to `see`, one record type after the other.
     pub fn each_record(
         &self,
