@@ -115,6 +115,15 @@ story("members propose, vote and see the change enacted", async ({ open, step })
     await see(uruguay, "Cancelled by the members on");
   });
 
+  await step("the loss of fault tolerance is a warning that needs no override", async () => {
+    await uruguay.goto("/governance/propose");
+    await uruguay.getByLabel("Kind of change").selectOption("remove-member");
+    await uruguay.getByRole("combobox", { name: "Administration" }).selectOption("pe-sunat");
+    await preview(uruguay, "Two voters");
+    await see(uruguay.getByRole("dialog"), "the failure of a single node can interrupt the channel");
+    assert.equal(await uruguay.getByRole("dialog").getByRole("checkbox").count(), 0);
+  });
+
   await step("a proposal of several changes is withdrawn, and the history is filtered", async () => {
     await uruguay.goto("/governance/propose");
     await uruguay.getByLabel("Kind of change").selectOption("remove-member");

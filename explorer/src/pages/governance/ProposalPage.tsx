@@ -65,7 +65,7 @@ function Content({ of }: Props): ReactElement {
     <Columns margin={margin}>
       <Stack>
         <Answer of={of} />
-        <Warnings warnings={of.warnings} />
+        <Warnings warnings={[...of.warnings, ...of.cautions]} />
         <Steps of={of} />
       </Stack>
       <Section title={t("reason")}>

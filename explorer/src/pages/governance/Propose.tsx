@@ -17,7 +17,7 @@ import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { messages } from "./messages";
-import { Command, Notices, Override } from "./parts";
+import { Command, Notices, Override, Warnings } from "./parts";
 import { proposalPath } from "./proposal";
 
 const MAX_ACTIONS = 16;
@@ -140,8 +140,8 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
       </Form>
       <Note>
         <p>{t("needsFiles")}</p>
-        <Command>{PRECINTO} --account admin proposal new --reason TEXT --add REQUEST</Command>
-        <Command>{PRECINTO} --account admin proposal new --reason TEXT --install MODULE.wasm</Command>
+        <Command>{PRECINTO} proposal new --reason TEXT --add REQUEST</Command>
+        <Command>{PRECINTO} proposal new --reason TEXT --install MODULE.wasm</Command>
       </Note>
       {previewed && <Preview {...previewed} onSubmit={submit} onClose={() => setPreviewed(undefined)} />}
     </>
@@ -175,6 +175,7 @@ function Preview(
       <p>
         {t("needed", { needed: preview.needed, total: preview.electorate.length })} {t("notABallot")}
       </p>
+      <Warnings warnings={preview.cautions} />
       <Override warnings={preview.warnings} checked={force} onChange={setForce} />
     </FormDialog>
   );

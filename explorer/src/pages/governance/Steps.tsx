@@ -11,7 +11,7 @@ import { Actions } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { Changes } from "./Changes";
 import { messages } from "./messages";
-import { Override } from "./parts";
+import { Override, Warnings } from "./parts";
 import { mayVote, needsBallot, type Proposal } from "./proposal";
 
 type Step = "yes" | "no" | "withdraw";
@@ -62,6 +62,7 @@ function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose
     >
       <p>{t(`confirm.${step}`, { member: members.name(member) })}</p>
       <Changes changes={of.changes} />
+      {step === "yes" && <Warnings warnings={of.cautions} />}
       {step === "yes" && <Override warnings={of.warnings} checked={force} onChange={setForce} />}
     </FormDialog>
   );

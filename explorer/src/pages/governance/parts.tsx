@@ -23,7 +23,7 @@ export function Notices({ of }: { of: Governance }): ReactElement {
           <p>
             <strong>{t("notEnabled")}</strong> {t("notEnabledHint")}
           </p>
-          <Command>{PRECINTO} --account admin root enable --install governance.wasm --to FILE</Command>
+          <Command>{PRECINTO} root enable --install governance.wasm --to FILE</Command>
         </Note>
       )}
       {of.enabled && of.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}

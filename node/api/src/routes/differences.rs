@@ -70,8 +70,9 @@ pub(crate) async fn list(
     let member = params.member.unwrap_or_else(|| app.node.member());
     let stopping = || ApiError::new(codes::CHANNEL_CLOSED, "channel main has stopped");
     let main = app.siblings.main().ok_or_else(stopping)?;
-    let configuration = main.governance.state().await?.configuration;
-    if configuration.member(&member).is_none() && member != app.node.member() {
+    if member != app.node.member()
+        && main.governance.state().await?.configuration.member(&member).is_none()
+    {
         return Err(ApiError::parameter("member", "is not a member of the network"));
     }
     let channels = app.additional_channels();

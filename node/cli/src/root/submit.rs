@@ -129,7 +129,8 @@ async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> an
     if behind.is_empty() {
         return Ok(());
     }
-    let message = format!("the change is in effect in main, but not in: {}", behind.join(", "));
+    let message =
+        format!("the change is in effect in main, but not confirmed in: {}", behind.join(", "));
     let hint =
         "keep the old key, and run the commands that `precinto status` lists at the member's node";
     Err(Failure::failed(UNFINISHED, message, hint).into())

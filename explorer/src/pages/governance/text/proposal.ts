@@ -114,6 +114,18 @@ export const proposal = {
     "Não se sabe de nenhum nó restante com o histórico completo, necessário para as auditorias. Aguarde até que outro nó o obtenha.",
     "Aucun des nœuds restants n’est connu pour détenir l’historique complet, nécessaire aux audits. Attendez qu’un autre nœud l’ait récupéré.",
   ],
+  "warning.no-fault-tolerance": [
+    "After this change, the failure of a single node can interrupt the channel.",
+    "Tras este cambio, el fallo de un solo nodo puede interrumpir el canal.",
+    "Após esta alteração, a falha de um único nó pode interromper o canal.",
+    "Après cette modification, la panne d’un seul nœud peut interrompre le canal.",
+  ],
+  "warning.stops-channel": [
+    "This change stops another channel until its members recover it.",
+    "Este cambio detiene otro canal hasta que sus miembros lo recuperen.",
+    "Esta alteração interrompe outro canal até que seus membros o recuperem.",
+    "Cette modification arrête un autre canal jusqu’à ce que ses membres le rétablissent.",
+  ],
   override: [
     "Continue despite this warning",
     "Continuar a pesar de esta advertencia",

@@ -220,6 +220,8 @@ class Proposal:
     waiting: str | None
     """What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`."""
     warnings: tuple[ProposalWarning, ...]
+    cautions: tuple[ProposalWarning, ...] = ()
+    """Consequences that do not block the change, such as `no-fault-tolerance`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -239,6 +241,8 @@ class ProposalPreview(Answer):
     needed: int
     required: tuple[str, ...]
     warnings: tuple[ProposalWarning, ...]
+    cautions: tuple[ProposalWarning, ...] = ()
+    """Consequences that do not block the change, such as `no-fault-tolerance`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
