@@ -117,7 +117,9 @@ impl Attestation {
         written(evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes))?;
         if self.keys.contains_key(&from) && theirs.header.origin == self.parts.origin {
             let inquiry = self.inquiries.peers.entry(from).or_default();
-            if inquiry.header.is_none_or(|it| it.header.raft_index <= theirs.header.raft_index) {
+            // A restored node continues at a lower index, in a later term.
+            let position = |it: &SignedHeader| (it.header.term, it.header.raft_index);
+            if inquiry.header.is_none_or(|it| position(&it) <= position(theirs)) {
                 (inquiry.header, inquiry.is_current) = (Some(*theirs), inquiry.reviews >= GRACE);
             }
         }
