@@ -233,12 +233,14 @@ pub struct ExchangeStatus {
     pub erasures: Vec<OutstandingErasures>,
     /// One entry for each owner that has lost a record.
     pub lost: Vec<LostRecords>,
+    /// The own records with a file that is lost, or was never attached.
+    pub lost_files: Option<LostRecords>,
     /// The progress of an unfinished recovery.
     pub recovery: Option<Recovery>,
 }
 
-/// The records of one owner whose newest version no node can deliver. They count neither as pending
-/// nor as missing. A loss ends when the owner files the record again or withdraws it.
+/// The records of one owner whose newest version, or a file of it, no node can deliver. A loss ends when
+/// the owner supplies the content again, or withdraws the record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct LostRecords {
     /// Id of the member that owns the records.

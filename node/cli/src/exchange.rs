@@ -8,6 +8,9 @@ use super::{
     target::Target,
 };
 
+/// The caveat during a recovery of own records.
+pub(crate) const RECOVERING: &str = "This node is still looking for copies of its own records, so holders and erasures may be incomplete";
+
 /// What to ask about the exchange.
 #[derive(Debug, Subcommand)]
 pub enum ExchangeCommand {
@@ -36,19 +39,25 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
 }
 
 fn print_losses(report: &ExchangeReport) {
-    for it in &report.lost {
-        output::line(format_args!("Records that {} has lost: {}", it.member, it.count));
+    let records = report
+        .lost
+        .iter()
+        .map(|it| (it, format!("Records that {} has lost", it.member), "`precinto fsck`"));
+    let files = report
+        .lost_files
+        .iter()
+        .map(|it| (it, "Own records with a lost or never attached file".to_owned(), "the log"));
+    for (it, heading, source) in records.chain(files) {
+        output::line(format_args!("{heading}: {}", it.count));
         for record in &it.records {
             output::line(format_args!("  {} {}", record.record_type, record.id));
         }
         if it.count > it.records.len() as u64 {
-            output::line(format_args!("  ... `precinto fsck` at the owner's node lists more"));
+            output::line(format_args!("  ... {source} at the owner's node lists more"));
         }
     }
     let Some(recovery) = &report.recovery else { return };
-    output::line(format_args!(
-        "This node is still looking for copies of its own records, so holders and erasures may be incomplete"
-    ));
+    output::line(format_args!("{RECOVERING}"));
     if recovery.missing > 0 {
         output::line(format_args!("  Own records that are missing: {}", recovery.missing));
     }

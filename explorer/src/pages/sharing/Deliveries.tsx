@@ -19,11 +19,12 @@ type Count = "given" | "owed" | "held" | "lacking" | "refused";
 export function Deliveries(): ReactElement {
   return (
     <Loaded query={useExchange()}>
-      {({ partners, erasures = [], lost, recovery }) => (
+      {({ partners, erasures = [], lost = [], lost_files, recovery }) => (
         <>
           {recovery && <Recovery {...recovery} />}
-          <Counts partners={partners} />
-          {lost && <Losses of={lost} />}
+          <Counts partners={partners} isWhole={lost.length === 0 && !recovery} />
+          {lost.length > 0 && <Losses of={lost} kind="records" />}
+          {lost_files && <Losses of={[lost_files]} kind="files" />}
           <Erasures of={erasures} />
           <Reports partners={partners} />
         </>
@@ -32,7 +33,7 @@ export function Deliveries(): ReactElement {
   );
 }
 
-function Counts({ partners }: { partners: Partner[] }): ReactElement {
+function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }): ReactElement {
   const [t, c, format] = [useText(messages), useText(common), useFormat()];
   const lines = partners.flatMap(({ member, agreements }) =>
     Object.entries(agreements).map(([agreement, counts]): Line => ({ ...counts, member, agreement })),
@@ -49,7 +50,7 @@ function Counts({ partners }: { partners: Partner[] }): ReactElement {
   const oldest = (it: Line): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
   return (
     <Stack>
-      {lines.length > 0 && <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>}
+      {lines.length > 0 && (outstanding || isWhole) && <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>}
       {total("refused") > 0 && <Note tone="ended">{sentence("refused")}</Note>}
       <Table
         label={t("deliveries")}

@@ -20,14 +20,14 @@ export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): React
   );
 }
 
-export function Losses({ of }: { of: Schemas["LostRecords"][] }): ReactElement {
+export function Losses({ of, kind }: { of: Schemas["LostRecords"][]; kind: "records" | "files" }): ReactElement {
   const [t, words, members, session] = [useText(exchange), useText(terms), useMembers(), useSession()];
   return (
-    <Section title={t("losses")}>
+    <Section title={t(`losses.${kind}`)}>
       {of.map(({ member, count, records }) => (
         <Stack key={member}>
           <Note tone="ended">
-            {t("lost", { owner: members.name(member), count })}{" "}
+            {t(`lost.${kind}`, { owner: members.name(member), count })}{" "}
             {count > records.length && t("someListed", { count: records.length })}
           </Note>
           <ul>

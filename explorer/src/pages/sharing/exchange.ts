@@ -51,8 +51,15 @@ export const exchange = {
     "{partner} ainda não confirmou a eliminação de {count, plural, one {# registro} other {# registros}} que sua administração retirou.",
     "{partner} : l’effacement de {count, plural, one {# enregistrement retiré} other {# enregistrements retirés}} par votre administration n’est pas encore confirmé.",
   ],
-  losses: ["Lost records", "Registros perdidos", "Registros perdidos", "Enregistrements perdus"],
-  lost: [
+  "losses.files": ["Lost files", "Archivos perdidos", "Arquivos perdidos", "Fichiers perdus"],
+  "lost.files": [
+    "Your records with a file that is lost, or was never attached: {count, number}.",
+    "Sus registros con un archivo perdido o nunca adjuntado: {count, number}.",
+    "Seus registros com um arquivo perdido ou nunca anexado: {count, number}.",
+    "Vos enregistrements dont un fichier est perdu ou n’a jamais été joint : {count, number}.",
+  ],
+  "losses.records": ["Lost records", "Registros perdidos", "Registros perdidos", "Enregistrements perdus"],
+  "lost.records": [
     "{owner} has lost {count, plural, one {# record} other {# records}} that no partner could return. Exports and training omit lost records.",
     "{owner} perdió {count, plural, one {# registro} other {# registros}} que ningún socio pudo devolver. Las exportaciones y el entrenamiento omiten los registros perdidos.",
     "{owner} perdeu {count, plural, one {# registro} other {# registros}} que nenhum parceiro pôde devolver. As exportações e o treinamento omitem os registros perdidos.",

@@ -30,9 +30,13 @@ pub(crate) struct ExchangeAnswer {
     /// there is none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     erasures: Vec<OutstandingErasures>,
-    /// One entry for each owner that has lost a record; absent if there is none.
+    /// One entry for each owner that has lost a record; absent if there is none. Lost records count
+    /// neither as pending nor as missing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<LostRecords>,
+    /// The own records with a file that is lost, or was never attached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lost_files: Option<LostRecords>,
     /// Present while the node has not heard from all nodes that may hold its member's records.
     #[serde(skip_serializing_if = "Option::is_none")]
     recovery: Option<Recovery>,
@@ -52,8 +56,9 @@ pub(crate) struct ExchangeAnswer {
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
-    let ExchangeStatus { partners, erasures, lost, recovery } = keeper.partners().await?;
-    Ok(Json(ExchangeAnswer { partners, erasures, lost, recovery }))
+    let ExchangeStatus { partners, erasures, lost, lost_files, recovery } =
+        keeper.partners().await?;
+    Ok(Json(ExchangeAnswer { partners, erasures, lost, lost_files, recovery }))
 }
 
 /// Rotates the key that encrypts this node's private records.

@@ -39,6 +39,9 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
 /// If the node that was asked does not have it.
 pub(super) fn of(record: &KeptRecord, is_lost: bool) -> Result<&str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
+        if record.withdrawn.as_deref() == Some("rights") {
+            return Failure::failed("no-document", format!("record {} was erased", record.id), "an erasure is final");
+        }
         if is_lost {
             let message = format!("{} has lost the document of record {}", record.member, record.id);
             return Failure::failed("no-document", message, "the owner can file the document again, or withdraw the record");

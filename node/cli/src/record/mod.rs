@@ -267,6 +267,10 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Holders { record_type, id } => {
+            // Read first: a recovery that ends between the two requests must not hide a holder.
+            if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
+                output::notice(format_args!("{}", crate::exchange::RECOVERING));
+            }
             let answer = client()?.holders(record_type.name(), &id).await?;
             if json {
                 output::json(&answer)

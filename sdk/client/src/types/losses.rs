@@ -28,6 +28,9 @@ pub struct ExchangeReport {
     /// One entry for each owner that has lost a record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<LostRecords>,
+    /// The own records with a file that is lost, or was never attached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost_files: Option<LostRecords>,
     /// Present while the node has not heard from all nodes that may hold its member's records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<RecordRecovery>,

@@ -127,6 +127,10 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
         status.recovery.filter(|it| it.awaited == [1]).map(|it| (it.missing, status.lost))
     });
     assert_eq!(waiting.await, (3, Vec::new()));
+    let unseen = owner
+        .file_records(TYPE, &[finding("LATE", "Corregido.")], BatchMode::Strict, Some(WAIT))
+        .await;
+    assert!(format!("{unseen:?}").contains("not-caught-up"), "{unseen:?}");
     network.boot(1);
     await_losses(&owner, &lost).await;
     for (version, text) in &shared {
@@ -162,6 +166,7 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
         assert_eq!(shown["lost"], true);
         assert_eq!(read(client, &scan, unviewed).await.unwrap_err().code(), Some("file-lost"));
     }
+    assert_eq!(owner.exchange_report().await.unwrap().lost_files.unwrap().records[0].id, scan);
 
     // Without the vault and the id keys, the node recognizes the references of the records that return.
     let id_keys = fs::read(new.join("keys/record-ids.key")).unwrap();
@@ -200,6 +205,7 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     network.boot(NEW);
     network.ready(&[NEW]).await;
     chief.withdraw_record(TYPE, &second, "mistake", Some(WAIT)).await.unwrap();
+    await_losses(&owner, &lost).await;
     assert_eq!(file(&owner, finding("LOST", "Corrected.")).await, lost);
     let ended = async || partner.exchange_report().await.ok()?.lost.is_empty().then_some(());
     eventually("the end of the loss", PATIENCE, ended).await;

@@ -9,8 +9,8 @@ use std::{
 
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{
-    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Reference, Release,
-    VaultError, Wanted, WantedChunk,
+    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
+    WantedChunk,
 };
 use precinto_network::RequestLane;
 use precinto_protocol::{
@@ -84,8 +84,7 @@ impl Exchange {
             self.note_chunk(release, begins_record, content.len())?;
         }
         let is_lost = |it| {
-            self.lost_files().contains(&(it, asked.record.commitment))
-                && self.stored_bytes(&it).is_none()
+            self.lost_files().contains(&(asked.record, it)) && self.stored_bytes(&it).is_none()
         };
         Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
     }
@@ -216,7 +215,7 @@ impl Exchange {
             }
         }
         if is_lost && self.stored_bytes(&file).is_none() {
-            if is_own && self.lost_files().insert((file, wanted.record.commitment)) {
+            if is_own && self.lost_files().insert((wanted.record, file)) {
                 tracing::warn!(%file, record = %wanted.record.id, "a file of an own record is lost, or was never attached");
             }
             let message = format!("{owner} has lost the file {file}, or never attached it");
@@ -243,7 +242,7 @@ impl Exchange {
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
     }
 
-    fn lost_files(&self) -> MutexGuard<'_, BTreeSet<Reference>> {
+    pub(super) fn lost_files(&self) -> MutexGuard<'_, BTreeSet<(Wanted, Hash)>> {
         self.lost_files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

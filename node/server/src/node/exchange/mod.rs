@@ -66,10 +66,11 @@ use std::{
 
 use precinto_api::{NodeError, Recovery, codes};
 use precinto_core::LedgerCell;
-use precinto_exchange::{Clerk, Confirmed, Reference, Vault, VaultError, Wanted};
+use precinto_exchange::{Clerk, Confirmed, Vault, VaultError, Wanted};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     agreements::RecordRef,
+    hash::Hash,
     identity::{MemberId, NodeId},
 };
 use precinto_records::Checker;
@@ -135,7 +136,7 @@ pub(super) struct Exchange {
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of own records that no other node could return.
-    pub lost_files: std::sync::Mutex<BTreeSet<Reference>>,
+    pub lost_files: std::sync::Mutex<BTreeSet<(Wanted, Hash)>>,
     /// Number of fetched files that were wrong. It selects the node that is asked first.
     pub wrong_files: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.

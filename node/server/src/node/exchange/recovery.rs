@@ -374,6 +374,17 @@ impl Exchange {
         }
     }
 
+    /// Whether the unfinished recovery may still bring an own version that the vault lacks.
+    pub(in crate::node) fn may_return(
+        &self,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> bool {
+        version.recorded_ms < self.started_ms
+            && !self.is_lost(record_type, version)
+            && self.recovery.borrow().as_ref().is_none_or(|it| it.missing > 0)
+    }
+
     /// Whether no node can deliver this version.
     pub(in crate::node) fn is_lost(
         &self,

@@ -62,9 +62,14 @@ impl Status {
 
     /// Returns complete counts or an error: clients wait for `owed` to reach zero.
     pub(in crate::node) async fn current(&self) -> Result<ExchangeStatus, NodeError> {
-        timeout(WAIT, self.read()).await.map_err(|_| {
+        let status = timeout(WAIT, self.read()).await.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "the node is still counting its records").retryable()
-        })?
+        })??;
+        let exchange = self.exchange.clone();
+        Ok(ExchangeStatus {
+            lost_files: owner::blocking(move || exchange.with_lost_files()).await?,
+            ..status
+        })
     }
 
     async fn read(&self) -> Result<ExchangeStatus, NodeError> {
@@ -83,6 +88,7 @@ impl Status {
                 partners,
                 erasures: counters.erasures(),
                 lost: exchange.losses(),
+                lost_files: None,
                 recovery,
             })
         })
@@ -91,6 +97,28 @@ impl Status {
 }
 
 impl Exchange {
+    /// Returns the current own records that lack a lost file, if there are any.
+    fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
+        let (ledger, all) = (Notarized::newest(&self.ledger)?, self.lost_files().clone());
+        let mut found = BTreeSet::new();
+        for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
+            let newest = ledger.version(&self.own(&record))?;
+            if newest.is_some_and(|it| it.commitment == record.commitment && it.withdrawn.is_none())
+            {
+                found.insert(record);
+            }
+        }
+        let listed = found.iter().take(LISTED);
+        let records = listed
+            .map(|it| LostRecord { record_type: it.record_type.name(), id: it.id.to_string() })
+            .collect();
+        Ok((!found.is_empty()).then(|| LostRecords {
+            member: self.member.clone(),
+            count: found.len() as u64,
+            records,
+        }))
+    }
+
     /// Returns the lost records of each owner that has any.
     fn losses(&self) -> Vec<LostRecords> {
         let mut owners: Vec<LostRecords> = Vec::new();

@@ -1,6 +1,6 @@
 //! Compares a submitted document with the versions of its record, for checks, previews and filing alike.
 
-use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled};
+use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled, codes};
 use precinto_exchange::IdKeys;
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
@@ -81,6 +81,17 @@ impl Parts {
             return Ok(plain(RecordVerdict::Unchanged));
         }
         check_follows(submitted.follows, present.number)?;
+        if changes.is_none()
+            && submitted.follows.is_none()
+            && self.exchange.may_return(record.record_type, present)
+        {
+            let message = "this node is still fetching the record's newest version, and cannot compare the document with it";
+            let hint = "`precinto exchange status` shows the progress. To replace that version unseen, name it in `follows`.";
+            return Err(NodeError {
+                hint: Some(hint.into()),
+                ..NodeError::new(codes::NOT_CAUGHT_UP, message).retryable()
+            });
+        }
         let mut changes = changes.unwrap_or_default();
         // A list states only the name, so the other fields do not show whether the list is outdated.
         let name = match (record.record_type, &changes[..]) {
