@@ -50,7 +50,9 @@ function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }
   const oldest = (it: Line): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
   return (
     <Stack>
-      {lines.length > 0 && (outstanding || isWhole) && <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>}
+      {lines.length > 0 && (outstanding || isWhole) && (
+        <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>
+      )}
       {total("refused") > 0 && <Note tone="ended">{sentence("refused")}</Note>}
       <Table
         label={t("deliveries")}

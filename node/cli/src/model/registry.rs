@@ -272,6 +272,12 @@ impl Registered {
 
 pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     let models = all(client).await?;
+    for count in client.coverage_report(MODEL, None).await?.lost.values() {
+        output::notice(format_args!(
+            "Lost models, which are not listed: {count}. `precinto exchange status` has their ids. If one is active, \
+             activate another model before you withdraw it"
+        ));
+    }
     if json {
         output::json(&serde_json::json!({ "models": models }));
         return Ok(());
