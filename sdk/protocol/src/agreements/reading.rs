@@ -90,9 +90,9 @@ impl Reads {
         }
     }
 
-    /// Whether these are [training reads](Reads::training).
+    /// Whether these are [training reads](Reads::training), of any type and content.
     pub fn is_training(&self) -> bool {
-        *self == Reads { count: self.count, ..Reads::training(self.id) }
+        self.roles.is_empty() && self.purposes == [Purpose::RiskModels]
     }
 }
 
