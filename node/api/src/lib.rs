@@ -46,6 +46,7 @@ mod outbound;
 mod pages;
 mod port;
 mod proof;
+mod reader;
 mod reading;
 mod records;
 mod request_id;
@@ -87,14 +88,14 @@ pub use port::{
     ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
 };
 pub use proof::{ProofPort, StateValue};
+pub use reader::Reader;
 pub use records::{
     ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
     Holder, KeptRecord, LabelTable, LostRecord, LostRecords, Opened, OutstandingErasures, Partner,
     Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Recovery,
     Sharing, TableObstacle, TableReceivers, Told, UnerasedRecord, Unfiled,
 };
-pub use routes::no_fault_tolerance;
-pub use routes::{openapi, read_time, router};
+pub use routes::{no_fault_tolerance, openapi, read_time, router, uploads::Upload};
 pub use search::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, NameMatches,
     OperatorDetails, OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline,

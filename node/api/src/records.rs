@@ -6,7 +6,7 @@ use precinto_protocol::{
     agreements::{Purpose, Reading, Reads, RecordRef, ToldList, reading::Content},
     commitment::Disclosure,
     hash::Hash,
-    identity::{MemberId, NodeId, Role},
+    identity::{MemberId, NodeId},
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
     tables::Publish,
@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use utoipa::ToSchema;
 
 use crate::{
+    Reader, Upload,
     port::{BoxFuture, Cursor, EventView, NodeError, PortFuture},
     submission::{Comparison, Submission},
 };
@@ -127,8 +128,13 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// A chunk of a file that is published as a reference table since a ledger time: from here, or else from the owner of a
     /// record that is here and describes it. Empty after the last one.
-    fn published_chunk(&self, file: Hash, published_ms: u64, index: u32)
-    -> PortFuture<'_, Vec<u8>>;
+    fn published_chunk(
+        &self,
+        reader: Reader,
+        file: Hash,
+        published_ms: u64,
+        index: u32,
+    ) -> PortFuture<'_, Vec<u8>>;
 
     /// Returns the other members that can fetch a file as a common table, or as a table of the node's member.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
@@ -140,16 +146,19 @@ pub trait RecordsPort: Send + Sync + 'static {
         version: Publish,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
-    /// Notes that somebody of these roles has read records, each once. Owners other than the node's member are told.
+    /// Notes that somebody has read records, each once. Owners other than the node's member are told.
     fn note_reads(
         &self,
-        roles: Vec<Role>,
+        reader: Reader,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()>;
 
-    /// Notes that control results were read for training, each once. Owners see these reads as such.
-    fn note_training_reads(&self, records: Vec<RecordRef>) -> PortFuture<'_, ()>;
+    /// Returns up to `limit` unfiled uploads after a digest.
+    fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>>;
+
+    /// Erases an unfiled upload.
+    fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()>;
 
     /// Counts the records of a type that the node's member may use, for any purpose or for one.
     fn coverage(

@@ -6,7 +6,7 @@ use reqwest::Method;
 use crate::{
     client::{Client, accepted, answer},
     error::ClientError,
-    types::FileAnswer,
+    types::{FileAnswer, UploadsAnswer},
 };
 
 /// Content of a chunk, in bytes; the last one of a file has what is left.
@@ -36,6 +36,24 @@ impl Client {
         let path = ["v1", "files", &digest.to_hex(), &index.to_string()];
         let request = self.request(Method::PUT, &path).query(&[("bytes", bytes)]).body(content);
         answer(request).await
+    }
+
+    /// Lists the uploads that no record or table names. Needs the role `admin`.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn uploads(&self, cursor: Option<&str>) -> Result<UploadsAnswer, ClientError> {
+        self.get(&["v1", "uploads"], &[("cursor", cursor)]).await
+    }
+
+    /// Erases such an upload. Needs the role `admin`.
+    ///
+    /// # Errors
+    /// `unknown-file` for any other file.
+    pub async fn remove_upload(&self, digest: &Hash) -> Result<(), ClientError> {
+        let response =
+            self.request(Method::DELETE, &["v1", "uploads", &digest.to_hex()]).send().await?;
+        accepted(response).await.map(drop)
     }
 
     /// A chunk of a file that a record of `member` lists. Ask for them in order, and check the whole file against its

@@ -15,6 +15,7 @@ mod records;
 mod search;
 mod tables;
 pub(crate) mod text;
+mod uploads;
 mod users;
 mod webhooks;
 
@@ -69,6 +70,7 @@ pub use search::{
 pub use tables::{
     PublishRequest, Table, TableReceivers, TableVersion, TableVersionsAnswer, TablesAnswer,
 };
+pub use uploads::{UnfiledUpload, UploadsAnswer};
 pub use users::{
     AuditAnswer, AuditEntry, AuditFilter, NewTokenAnswer, SessionAnswer, User, UserToken,
     UsersAnswer, WhoAnswer,

@@ -10,6 +10,7 @@ import { Actions } from "../../ui/layout";
 import { Day, Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
+import { Uncovered } from "../records/Uncovered";
 import css from "./controls.module.css";
 import { messages } from "./messages";
 import { factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
@@ -127,7 +128,16 @@ export function ResultList({
           ),
         },
         { title: t("day"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
-        { title: c("administration"), text: (it) => it.member, cell: (it) => <Member id={it.member} /> },
+        {
+          title: c("administration"),
+          text: (it) => it.member,
+          cell: (it) => (
+            <>
+              <Member id={it.member} />
+              <Uncovered sharing={it.sharing} />
+            </>
+          ),
+        },
         { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
         { title: t("category"), text: categories },
         {

@@ -32,6 +32,12 @@ export const messages = {
     "O titular não compartilha todos os campos deste registro.",
     "Le propriétaire ne partage pas tous les champs de cet enregistrement.",
   ],
+  noAgreementInForce: [
+    "No agreement in force",
+    "Sin acuerdo vigente",
+    "Sem acordo em vigor",
+    "Aucun accord en vigueur",
+  ],
   uncovered: [
     "No agreement in force covers this record any more.",
     "Ningún acuerdo vigente cubre ya este registro.",

@@ -25,6 +25,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::{ApiPath, ApiQuery},
+    reader::Reader,
     reading::Reading,
     state::AppState,
 };
@@ -102,8 +103,7 @@ pub(crate) async fn download(
         }
     };
     reading.record(asked, None, 1)?;
-    let roles = caller.roles().iter().copied().collect();
-    state.records.note_reads(roles, Content::Attachment, vec![record]).await?;
+    state.records.note_reads(Reader::of(&caller), Content::Attachment, vec![record]).await?;
     // A partner chose the content, so a browser must never run it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }

@@ -23,6 +23,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::{ApiBytes, ApiPath, ApiQuery},
+    reader::Reader,
     reading::Reading,
     records::{FileState, RecordsPort},
     state::AppState,
@@ -133,6 +134,18 @@ pub(crate) struct OwnerParams {
     pub(super) member: Option<String>,
 }
 
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ReadParams {
+    /// Id of the member that owns the record. Default: the caller's member.
+    member: Option<String>,
+    /// Whether the file is read for a training set. The owner sees the read as training if the caller has
+    /// the role `analyst`, and an agreement shares the record's files for `risk-model-training`.
+    #[serde(default)]
+    training: bool,
+}
+
 /// Downloads one chunk of a file that a record lists.
 ///
 /// A chunk has 262,144 bytes; the last chunk has the remaining bytes. If the node does not have the
@@ -145,7 +158,7 @@ pub(crate) struct OwnerParams {
         ("id" = String, Path, description = "Id of the record"),
         ("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters"),
         ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
-        OwnerParams,
+        ReadParams,
     ),
     responses(
         (status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream"),
@@ -157,7 +170,7 @@ pub(crate) async fn read(
     caller: Caller,
     reading: Reading,
     ApiPath((record_type, id, sha256, chunk)): ApiPath<(String, String, String, u32)>,
-    ApiQuery(params): ApiQuery<OwnerParams>,
+    ApiQuery(params): ApiQuery<ReadParams>,
 ) -> Result<impl IntoResponse, ApiError> {
     let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
     check_reader(&caller, record_type)?;
@@ -172,8 +185,8 @@ pub(crate) async fn read(
     let read = (caller.name().to_owned(), record.clone(), digest);
     // Whoever wants the file may begin anywhere.
     if chunk == 0 || !state.files_read.is_under_way(&read) {
-        let roles = caller.roles().iter().copied().collect();
-        state.records.note_reads(roles, Content::Attachment, vec![record]).await?;
+        let reader = if params.training { Reader::training(&caller) } else { Reader::of(&caller) };
+        state.records.note_reads(reader, Content::Attachment, vec![record]).await?;
     }
     state.files_read.goes_on(read);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))

@@ -34,6 +34,7 @@ mod tlog;
 mod topics;
 mod transaction_list;
 mod transactions;
+pub(crate) mod uploads;
 mod users;
 mod webhooks;
 
@@ -194,6 +195,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(exchange::rotate_key))
         .routes(routes!(files::show))
         .routes(routes!(files::add))
+        .routes(routes!(uploads::list))
+        .routes(routes!(uploads::remove))
         .routes(routes!(tables::publish, tables::list))
         .routes(routes!(tables::withdraw))
         .routes(routes!(tables::in_force))

@@ -36,6 +36,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
+    reader::Reader,
     reading::Reading,
     records::{KeptRecord, RecordQuestion},
     state::AppState,
@@ -178,7 +179,7 @@ pub(crate) async fn search(
     let names = names.reported(&state, &caller).await;
     for same in records.chunk_by(|a, b| a.0 == b.0) {
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
-        note_reads(&*state.records, &caller, same[0].0, &read).await?;
+        note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
     let removals = filters::removals(&*state.node).await?;
     Ok(Json(SearchAnswer {

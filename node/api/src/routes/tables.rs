@@ -32,6 +32,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall, ProofOf},
     proof::{self, ProofParam},
+    reader::Reader,
     records::RecordsPort,
     routes::read_time,
 };
@@ -281,6 +282,7 @@ pub(crate) async fn in_force(
 pub(crate) async fn read(
     State(node): State<Arc<dyn NodePort>>,
     State(keeper): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
     ApiPath((owner, name, sha256, chunk)): ApiPath<(String, String, String, u32)>,
 ) -> Result<impl IntoResponse, ApiError> {
     /// Tables in which one file may be published: the most that the contract gives at once.
@@ -296,7 +298,7 @@ pub(crate) async fn read(
         return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
     }
     let published_ms = found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX);
-    let content = keeper.published_chunk(digest, published_ms, chunk).await?;
+    let content = keeper.published_chunk(Reader::of(&caller), digest, published_ms, chunk).await?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 

@@ -47,6 +47,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/sso",
     "/v1/status",
     "/v1/trust",
+    "/v1/uploads",
     "/v1/users",
 ];
 

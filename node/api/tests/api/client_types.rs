@@ -109,6 +109,7 @@ fn the_clients_types_are_those_of_the_document() {
             "/v1/aeo/numbers/{member}/{number}/eligibility",
         ),
         check::<SearchAnswer>(&document, "get", "/v1/search"),
+        check::<UploadsAnswer>(&document, "get", "/v1/uploads"),
         check::<ExchangeReport>(&document, "get", "/v1/exchange"),
         check::<AgreementsAnswer>(&document, "get", "/v1/agreements"),
         check::<Agreement>(&document, "get", "/v1/agreements/{id}"),

@@ -15,7 +15,6 @@ use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::{Hash, sha256},
-    identity::Role,
     outcome::Event,
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
@@ -260,7 +259,13 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async move { Ok(vec![index as u8]) })
     }
 
-    fn published_chunk(&self, _: Hash, _: u64, index: u32) -> PortFuture<'_, Vec<u8>> {
+    fn published_chunk(
+        &self,
+        _: precinto_api::Reader,
+        _: Hash,
+        _: u64,
+        index: u32,
+    ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move { Ok(vec![index as u8]) })
     }
 
@@ -278,7 +283,7 @@ impl RecordsPort for FakeKeeper {
 
     fn note_reads(
         &self,
-        _: Vec<Role>,
+        _: precinto_api::Reader,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
@@ -286,7 +291,11 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { Ok(()) })
     }
 
-    fn note_training_reads(&self, _: Vec<RecordRef>) -> PortFuture<'_, ()> {
+    fn uploads(&self, _: Option<Hash>, _: usize) -> PortFuture<'_, Vec<precinto_api::Upload>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn remove_upload(&self, _: Hash) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
     }
 

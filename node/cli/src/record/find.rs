@@ -204,12 +204,14 @@ fn table(found: &[KeptRecord]) -> Table {
         "REPORTING DELAY",
     ]);
     for record in found {
+        let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
         table.row([
             record.member.clone(),
             record.id.clone(),
             reference(record.record.as_deref()),
             record.version.to_string(),
-            facts(&record.public.facts),
+            facts(&record.public.facts)
+                + if is_uncovered { " (no agreement in force)" } else { "" },
             output::time(record.recorded_ms),
             record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
         ]);

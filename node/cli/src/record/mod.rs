@@ -11,6 +11,7 @@ mod find;
 mod history;
 mod holders;
 mod import;
+mod uploads;
 
 pub use file::File;
 pub(super) use file::{batches, is_fit};
@@ -124,11 +125,17 @@ pub enum RecordCommand {
     /// Decline records that you or other people proposed, and discard their documents
     Decline(approval::Decision),
     /// Upload files that your records list, such as X-ray images or tables; partners fetch the files from your node.
-    /// Run the command again to resume an interrupted upload
+    /// Run the command again to resume an interrupted upload. A file that no record lists is erased after seven days
     Attach {
         /// Files to upload
         #[arg(required = true)]
         files: Vec<PathBuf>,
+    },
+    /// List the uploaded files that no record or table names; the node erases them after seven days. Needs the role `admin`
+    Uploads {
+        /// Erase this upload now; may be repeated
+        #[arg(long, value_name = "SHA256")]
+        remove: Vec<precinto_protocol::hash::Hash>,
     },
     /// Download the files that a record lists to a directory, from your node or from the owner's node
     Fetch {
@@ -253,6 +260,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
         RecordCommand::Approve(decision) => decision.approve(&client()?, json).await,
         RecordCommand::Decline(decision) => decision.decline(&client()?, json).await,
         RecordCommand::Attach { files } => files::attach_all(&files, &client()?, json).await,
+        RecordCommand::Uploads { remove } => uploads::run(&client()?, &remove, json).await,
         RecordCommand::Export(export) => export.run(&client()?, json).await,
         RecordCommand::Fetch { record_type, id, member, to } => {
             files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await

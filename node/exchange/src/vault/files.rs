@@ -410,7 +410,7 @@ impl Vault {
         self.key(digest)?.ok_or(VaultError::Damaged(*digest))
     }
 
-    fn path(&self, digest: &Hash) -> PathBuf {
+    pub(super) fn path(&self, digest: &Hash) -> PathBuf {
         self.files.join(digest.to_hex())
     }
 }

@@ -27,6 +27,7 @@ mod search;
 #[cfg(test)]
 mod tests;
 mod trail;
+mod uploads;
 
 use std::{
     collections::{BTreeMap, BTreeSet},

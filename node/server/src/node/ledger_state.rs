@@ -145,6 +145,13 @@ impl Notarized {
         self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
     }
 
+    /// Whether any member ever published a table with this digest.
+    pub(super) fn is_published(&self, file: &Hash) -> Result<bool, NodeError> {
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(false) };
+        Ok(!read(self.state.scan(&key(contract, &[tables::DIGEST, file.as_bytes()]), None, 1))?
+            .is_empty())
+    }
+
     /// Returns the member that published a version of a table.
     pub(super) fn publisher(&self, version: &TableVersion) -> Result<MemberId, NodeError> {
         let (owner, name) = (version.owner.as_bytes(), version.name.as_bytes());

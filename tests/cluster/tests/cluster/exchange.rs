@@ -361,7 +361,28 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
     let partner = network.client(2);
     arrived(&partner, "A-1").await;
 
-    network.node(2).shift_clock(2 * DAY_MS);
+    // Of these five files, a record names two and a table names one.
+    let (admin, contents) = (network.node(2).client("admin"), [1, 2, 3, 4].map(|it| vec![it; 9]));
+    let [filed, _, removed, expiring] = contents.each_ref().map(|it| sha256(&[it]));
+    for content in &contents {
+        partner.add_chunk(&sha256(&[content]), 9, 0, content.clone()).await.unwrap();
+    }
+    file_images(&partner, contents.first_chunk().unwrap()).await;
+    let (table, rows) = (network.root().join("offices.csv"), "code,name\nA,Santos\n");
+    fs::write(&table, rows).unwrap();
+    let publish = format!(
+        "--at 2 --account supervisor table publish {} --name offices --common --kind codes --label 1 --from 2026-01-01",
+        table.display()
+    );
+    crate::commands::json(&network, &publish.split(' ').collect::<Vec<_>>());
+    for named in [filed, sha256(&[rows.as_bytes()])] {
+        assert_eq!(admin.remove_upload(&named).await.unwrap_err().code(), Some("unknown-file"));
+    }
+    admin.remove_upload(&removed).await.unwrap();
+    let uploads = admin.uploads(None).await.unwrap().uploads;
+    assert_eq!(uploads.iter().map(|it| &*it.sha256).collect::<Vec<_>>(), [expiring.to_hex()]);
+
+    network.node(2).shift_clock(8 * DAY_MS);
     let shifted = async || partner.readiness().await.ok()?.clock_off.then_some(());
     eventually("the node uses the shifted clock", PATIENCE, shifted).await;
     // Agreements are looked at again when one of them changes.
@@ -372,5 +393,9 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
         left.record.is_none().then_some(())
     };
     eventually("the end of the copy", PATIENCE, gone).await;
+    let files = network.node(2).directory().join("vault/files");
+    let expired = async || (!files.join(expiring.to_hex()).exists()).then_some(());
+    eventually("the end of the upload", PATIENCE, expired).await;
+    assert_eq!(fs::read_dir(files).unwrap().count(), 3);
     assert!(network.client(1).record(TYPE, &id, None).await.unwrap().record.is_some());
 }

@@ -1,18 +1,21 @@
 //! Purpose limitation, completeness and incremental pulls of partners' control results.
 
+use std::collections::BTreeSet;
+
 use precinto_client::{
     Client,
     types::{
-        BatchMode, KeptRecord, NewAgreement, RecordFilter, RecordScope, ResultsQuery, Share,
+        BatchMode, KeptRecord, NewAgreement, Reads, RecordFilter, RecordScope, ResultsQuery, Share,
         SharingTerms, TrainingResult,
     },
 };
 use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, terms};
+use precinto_protocol::hash::sha256;
 use serde_json::Value;
 
 use crate::{
     commands::run,
-    exchange::{TYPE, arrived, file, finding},
+    exchange::{TYPE, arrived, file, file_images, finding},
     reading::in_time,
 };
 
@@ -136,6 +139,96 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
     let refused =
         network.node(1).client("annotator").training_results(&ResultsQuery::default()).await;
     assert_eq!(refused.unwrap_err().code(), Some("role-required"));
+    every_route_follows_the_agreement_in_force(&network).await;
+}
+
+/// Peru's record and scan reach Uruguay whole, then under a narrower agreement, then under none.
+async fn every_route_follows_the_agreement_in_force(network: &Network) {
+    const SCAN: &str = "reference-data";
+    let (owner, peru) = (network.client(3), Some("pe-sunat"));
+    let at = |account| network.node(1).client(account);
+    let both = |of_results, of_scans| {
+        vec![results(of_results), Share { record_type: SCAN.into(), ..results(of_scans) }]
+    };
+    agree(network, [3, 1], "wide", SharingTerms { shares: both(&[], &[]), ..terms(results(&[])) })
+        .await;
+    let images = [vec![1; 9], vec![2; 9]];
+    let (scan, id) =
+        (file_images(&owner, &images).await, file(&owner, finding("P-1", "Quintanilla.")).await);
+    let digests = images.map(|it| sha256(&[&it]));
+    let chunk = async |account, image: usize| {
+        at(account).chunk(SCAN, &scan, "pe-sunat", (&digests[image], 0)).await
+    };
+    arrived(&at("officer"), "P-1").await;
+    eventually("the image", PATIENCE, async || chunk("officer", 1).await.ok()).await;
+    let query = ResultsQuery { member: peru.map(Into::into), ..Default::default() };
+    at("inspector").training_results(&query).await.unwrap();
+    let token =
+        std::fs::read_to_string(network.node(1).directory().join("tokens/analyst")).unwrap();
+    for path in [
+        "library/training".into(),
+        format!("records/{SCAN}/{scan}/files/{}/0?member=pe-sunat&training=true", digests[0]),
+    ] {
+        let request = reqwest::Client::new().get(format!("{}/v1/{path}", network.node(1).url()));
+        request.bearer_auth(token.trim()).send().await.unwrap().error_for_status().unwrap();
+    }
+    let by_word = RecordFilter { text: Some("quintanilla".into()), ..RecordFilter::default() };
+    assert_eq!(
+        at("officer").find_records(TYPE, &by_word, None, None).await.unwrap().records.len(),
+        1
+    );
+
+    let narrow = SharingTerms {
+        shares: both(&["/author"], &["/images/1"]),
+        purposes: vec!["joint-operation".into()],
+        replaces: Some("wide".into()),
+        ..terms(results(&[]))
+    };
+    agree(network, [3, 1], "narrow", narrow).await;
+    let chief = at("supervisor");
+    for shown in
+        [arrived(&chief, "P-1").await, chief.record_version(TYPE, &id, peru, 1).await.unwrap()]
+    {
+        assert!(shown.partial && !shown.record.unwrap().get().contains("Quintanilla"));
+        assert_eq!(shown.sharing.unwrap().agreements, ["narrow"]);
+    }
+    assert!(
+        chief.record_versions(TYPE, &id, peru, None).await.unwrap().versions[0].author.is_none()
+    );
+    for (purpose, since) in [(None, None), (Some(TRAINING), None), (None, Some("2020-01-01"))] {
+        let scope =
+            RecordScope { purpose: purpose.map(Into::into), changed_since: since.map(Into::into) };
+        let page = chief.find_records_in(TYPE, (&by_word, &scope), None, None).await.unwrap();
+        assert_eq!((page.records.len(), page.excluded), (0, 0), "{scope:?}");
+    }
+    chunk("supervisor", 0).await.unwrap();
+    assert_eq!(chunk("supervisor", 1).await.unwrap_err().code(), Some("unknown-file"));
+
+    chief.change_agreement("narrow", "suspend", Some(WAIT)).await.unwrap();
+    assert!(arrived(&at("auditor"), "P-1").await.sharing.unwrap().agreements.is_empty());
+    let reports = async |record_type, id| -> BTreeSet<String> {
+        let holders = owner.holders(record_type, id).await.unwrap().holders;
+        let reads = holders.into_iter().flat_map(|it| it.readers).map(|it| it.reads);
+        let line = |it: Reads| {
+            let by = if it.training { "training".into() } else { it.roles.join("+") };
+            format!("{by} {}: {}", it.content, it.purposes.join("+"))
+        };
+        reads.map(line).filter(|it| !it.starts_with("officer")).collect()
+    };
+    let last =
+        async || Some(reports(TYPE, &id).await).filter(|it| it.contains("auditor document: "));
+    let expected = [
+        "auditor document: ",
+        "inspector document: risk-model-training",
+        "supervisor document: joint-operation",
+    ];
+    assert_eq!(in_time("the last report", &owner, last).await, expected.map(String::from).into());
+    let expected = [
+        "supervisor file: joint-operation",
+        "training document: risk-model-training",
+        "training file: risk-model-training",
+    ];
+    assert_eq!(reports(SCAN, &scan).await, expected.map(String::from).into());
 }
 
 #[tokio::test]

@@ -9,7 +9,8 @@ use utoipa::ToSchema;
 
 use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
 use crate::{
-    auth::Caller, routes::records::check_reader, search::OperatorDetails, state::AppState,
+    auth::Caller, reader::Reader, routes::records::check_reader, search::OperatorDetails,
+    state::AppState,
 };
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.
@@ -65,9 +66,9 @@ impl Names {
         if self.0.is_empty() {
             return self;
         }
-        let roles = caller.roles().iter().copied().collect();
         let records = self.0.iter().map(OperatorDetails::record).collect();
-        let counted = state.records.note_reads(roles, Content::Document, records).await;
+        let counted =
+            state.records.note_reads(Reader::of(caller), Content::Document, records).await;
         counted.map(|()| self).unwrap_or_default()
     }
 

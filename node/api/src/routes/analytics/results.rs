@@ -13,6 +13,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::ApiQuery,
+    reader::Reader,
     reading::Reading,
     routes::{filters::check_member, records::check_reader},
     state::AppState,
@@ -103,7 +104,8 @@ impl TryFrom<TrainingResult> for ResultAnswer {
 /// Lists the control results that the caller's member may use to train risk models.
 ///
 /// These are the member's own results, and partners' results while an agreement in force names the
-/// purpose `risk-model-training`. Withdrawn results are left out.
+/// purpose `risk-model-training`. Withdrawn results are left out. The owners see the reads as training
+/// only if the caller has the role `analyst`.
 #[utoipa::path(
     get, path = "/v1/analytics/results", operation_id = "list_training_results", tag = "analytics",
     params(ResultsParams),
@@ -133,12 +135,8 @@ pub(crate) async fn list(
     let read = results.iter().filter(|it| it.document.is_some());
     let read = read.map(|it| (it.version.member.clone(), it.version.id));
     let read = read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
-    if export {
-        let roles = caller.roles().iter().copied().collect();
-        state.records.note_reads(roles, Content::Document, read).await?;
-    } else {
-        state.records.note_training_reads(read).await?;
-    }
+    let reader = Reader { trains: !export, ..Reader::training(&caller) };
+    state.records.note_reads(reader, Content::Document, read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))
 }

@@ -28,6 +28,7 @@ use crate::{
     limits::MAX_LIST_CALLS,
     model::{AsOf, ConsistencyParam},
     port::NodePort,
+    reader::Reader,
     reading::Reading,
     records::{RecordQuestion, RecordsPort},
     routes::{
@@ -259,7 +260,7 @@ async fn described(
     question: RecordQuestion,
 ) -> Result<(Vec<Document>, String), ApiError> {
     let found = keeper.find(RecordType::Document, question).await?;
-    note_reads(keeper, caller, RecordType::Document, &found.records).await?;
+    note_reads(keeper, Reader::of(caller), RecordType::Document, &found.records).await?;
     let digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };

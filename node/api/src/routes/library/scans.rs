@@ -13,6 +13,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::{ApiPath, ApiQuery},
+    reader::Reader,
     reading::Reading,
     records::{KeptRecord, RecordQuestion},
     routes::{
@@ -76,7 +77,8 @@ pub(crate) async fn show(
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
-    note_reads(&*state.records, &caller, ReferenceData, std::slice::from_ref(&found)).await?;
+    note_reads(&*state.records, Reader::of(&caller), ReferenceData, std::slice::from_ref(&found))
+        .await?;
     compute(|| reviewed(found)).await.map(Json)
 }
 
@@ -107,7 +109,7 @@ pub(crate) struct TrainingScans {
 /// Lists the reference data that the caller's member owns, or receives for `risk-model-training`.
 ///
 /// Withdrawn records and withheld fields are left out. The client must still select by licence and
-/// review state. The owners see each record as read.
+/// review state. The owners see each record as read; for the role `analyst`, as read for training.
 #[utoipa::path(
     get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
     responses(
@@ -134,7 +136,7 @@ pub(crate) async fn training(
     let mut found = state.records.find(ReferenceData, question).await?;
     found.records.retain(|it| it.version.withdrawn.is_none() && it.document.is_some());
     reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
-    note_reads(&*state.records, &caller, ReferenceData, &found.records).await?;
+    note_reads(&*state.records, Reader::training(&caller), ReferenceData, &found.records).await?;
     let scans = compute(|| found.records.into_iter().map(reviewed).collect()).await?;
     Ok(Json(TrainingScans { scans, next: found.next, excluded: found.excluded }))
 }

@@ -24,6 +24,7 @@ use crate::{
     extract::{ApiPath, ApiQuery},
     port::NodePort,
     proof::{self, ProofParam},
+    reader::Reader,
     reading::Reading,
     records::{ChangedSince, RecordQuestion, RecordsPort},
     routes::{
@@ -153,10 +154,11 @@ pub(crate) async fn find(
         after: params.cursor,
     };
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
+    let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
     let found = keeper.find(record_type, question).await?;
     reading.record(asked, None, found.records.len())?;
     if !params.outline {
-        note_reads(&*keeper, &caller, record_type, &found.records).await?;
+        note_reads(&*keeper, reader, record_type, &found.records).await?;
     }
     let answer = if params.outline { RecordAnswer::outline } else { RecordAnswer::try_from };
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
@@ -363,7 +365,7 @@ pub(crate) async fn show(
     });
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
-    note_reads(&*keeper, &caller, record_type, std::slice::from_ref(&found)).await?;
+    note_reads(&*keeper, Reader::of(&caller), record_type, std::slice::from_ref(&found)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
             return Err(ApiError::parameter("fields", "requires proof=bundle"));

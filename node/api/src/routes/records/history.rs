@@ -18,6 +18,7 @@ use crate::{
     error::{ApiError, Problem},
     extract::{ApiPath, ApiQuery},
     port::NodePort,
+    reader::Reader,
     reading::Reading,
     records::{KeptRecord, RecordsPort},
 };
@@ -160,7 +161,7 @@ pub(crate) async fn versions(
     // One read, however many of the versions have their documents here.
     let read = found.iter().find(|it| it.document.is_some());
     let read = read.map(std::slice::from_ref).unwrap_or_default();
-    note_reads(&*keeper, &caller, record_type, read).await?;
+    note_reads(&*keeper, Reader::of(&caller), record_type, read).await?;
     let (mut versions, mut before) = (Vec::new(), None);
     for kept in found {
         // The vault has nothing but documents that were checked.

@@ -23,6 +23,7 @@ use crate::{
     auth::Caller,
     codes,
     error::ApiError,
+    reader::Reader,
     records::{KeptRecord, RecordsPort},
 };
 
@@ -38,17 +39,16 @@ pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
 /// Tells owners that somebody has read what is here of their records.
 pub(super) async fn note_reads(
     keeper: &dyn RecordsPort,
-    caller: &Caller,
+    reader: Reader,
     record_type: RecordType,
     records: &[KeptRecord],
 ) -> Result<(), ApiError> {
-    let roles = caller.roles().iter().copied().collect();
     let read = records.iter().filter(|it| it.document.is_some()).map(|it| RecordRef {
         owner: it.version.member.clone(),
         record_type,
         id: it.version.id,
     });
-    Ok(keeper.note_reads(roles, Content::Document, read.collect()).await?)
+    Ok(keeper.note_reads(reader, Content::Document, read.collect()).await?)
 }
 
 pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {

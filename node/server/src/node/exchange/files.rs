@@ -248,7 +248,8 @@ impl Exchange {
 
     /// A chunk that is here, or what its owner must be asked for.
     fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
-        let version = Notarized::newest(&self.ledger)?.version(&record)?;
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let version = agreed.ledger.version(&record)?;
         let is_withdrawn = version.as_ref().is_some_and(|it| it.withdrawn.is_some());
         let version = version.filter(|_| !is_withdrawn);
         // The approver of an own record must see the files before the record is on the ledger.
@@ -257,17 +258,27 @@ impl Exchange {
             false => None,
         };
         let proposed = proposal.filter(|it| it.withdrawal.is_none() && !is_withdrawn);
-        let commitments = version.map(|it| it.commitment).into_iter();
+        let commitments = version.iter().map(|it| it.commitment);
         let mut entry = None;
         for commitment in commitments.chain(proposed.map(|it| it.record.commitment)) {
             entry = self.vault.get(&commitment).map_err(vault_error)?;
+            if let Some(version) = &version
+                && let Some(copy) = entry.take()
+            {
+                entry = self
+                    .access(&agreed, (record.record_type, version), copy, None)?
+                    .map(|it| it.entry);
+            }
             entry = entry.filter(|it| it.files.contains(&file) && !it.is_over(wall_clock_ms()));
             if entry.is_some() {
                 break;
             }
         }
         let entry = entry.ok_or_else(|| {
-            let message = format!("this node has no record {} with a file {file}", record.id);
+            let message = format!(
+                "this node has no record {} with a file {file} that it may show",
+                record.id
+            );
             NodeError::new(codes::UNKNOWN_FILE, message)
         })?;
         let RecordRef { record_type, id, .. } = record;

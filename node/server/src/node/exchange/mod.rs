@@ -16,6 +16,7 @@
 //! Nothing is sent unasked, so nothing is lost: whoever was away looks through the ledger and asks. Nodes of one
 //! member give each other everything, also their [`id_keys`]. An owner gets lost records back from its partners ([`recovery`]).
 
+mod access;
 mod agreed;
 mod arrivals;
 mod copying;
@@ -38,8 +39,10 @@ mod returning;
 mod status;
 mod tables;
 mod taker;
+mod uploads;
 mod usage;
 
+pub(super) use access::Access;
 pub(super) use agreed::Agreed;
 pub(super) use details::DetailsIndex;
 pub(super) use events::EventReader;

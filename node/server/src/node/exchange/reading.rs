@@ -10,14 +10,14 @@ use precinto_api::{NodeError, Told};
 use precinto_exchange::{Heard, Teller};
 use precinto_network::RequestLane;
 use precinto_protocol::{
-    agreements::{self, Purpose, Reading, Reads, RecordRef, ToldList, reading::Content},
+    agreements::{self, Reading, ToldList},
     cbor,
-    identity::{MemberId, NodeId, Role},
+    identity::{MemberId, NodeId},
     transaction::TransactionId,
 };
 use tokio::time::interval;
 
-use super::{Exchange, agreed::Agreed, vault_error};
+use super::{Exchange, vault_error};
 use crate::node::{clock::wall_clock_ms, ledger_state::Notarized, messages::PeerRequest, owner};
 
 /// How often it is looked whether a period is over here, and whether somebody has notarized another one.
@@ -175,50 +175,5 @@ impl Exchange {
         let Some(Heard { member, reading, list, .. }) = heard else { return Ok(None) };
         let read = list.open(&self.member, &reading.root);
         Ok(read.map(|read| Told { member, reading, list, reads: read.reads }))
-    }
-
-    /// Notes that somebody of these roles has read records, each once. Their owners are told after this period.
-    pub(in crate::node) fn note_reads(
-        &self,
-        roles: &[Role],
-        content: Content,
-        records: Vec<RecordRef>,
-    ) -> Result<(), NodeError> {
-        let mut others = records.into_iter().filter(|it| it.owner != self.member).peekable();
-        if others.peek().is_none() {
-            return Ok(());
-        }
-        let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
-        for record in others {
-            let purposes = self.purposes(&agreed, &record)?;
-            let RecordRef { owner, record_type, id } = record;
-            let roles = roles.to_vec();
-            read.push((owner, Reads { record_type, id, content, roles, purposes, count: 1 }));
-        }
-        self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
-    }
-
-    /// Notes that control results were read for training, each once.
-    pub(in crate::node) fn note_training_reads(
-        &self,
-        records: Vec<RecordRef>,
-    ) -> Result<(), NodeError> {
-        let others = records.into_iter().filter(|it| it.owner != self.member);
-        let read: Vec<_> = others.map(|it| (it.owner, Reads::training(it.id))).collect();
-        if read.is_empty() {
-            return Ok(());
-        }
-        self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
-    }
-
-    /// For what another member's record that is here may be used now; nothing, if no agreement covers it any more.
-    fn purposes(
-        &self,
-        Agreed { ledger, agreements }: &Agreed,
-        record: &RecordRef,
-    ) -> Result<Vec<Purpose>, NodeError> {
-        let Some(version) = ledger.version(record)? else { return Ok(Vec::new()) };
-        let grant = ledger.grant(agreements, &self.member, record.record_type, &version)?;
-        Ok(grant.ok().map(|it| it.agreement.terms.purposes.clone()).unwrap_or_default())
     }
 }

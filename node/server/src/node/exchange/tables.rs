@@ -157,6 +157,17 @@ impl Exchange {
             && !self.is_private(file, true)?)
     }
 
+    /// Whether a file is here only as part of a partner's record, so that the agreements apply to it.
+    pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
+        let is_description = |it: Result<Hash, VaultError>| {
+            it.and_then(|it| self.vault.get(&it))
+                .is_ok_and(|it| it.is_some_and(|it| it.kind == RecordType::ReferenceTable.name()))
+        };
+        Ok(self.vault.referring(file).any(is_description)
+            && self.is_private(file, true)?
+            && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
+    }
+
     /// Whether a file must not leave this node as a table, because it belongs to a record of another type. A partner's table
     /// must not leave as a `common` one either, unless this member has the same table, or published the file first.
     pub(in crate::node) fn is_private(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {

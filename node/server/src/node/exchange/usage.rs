@@ -1,18 +1,18 @@
 //! Purpose limitation: which records the node's member may use now, and with which fields.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use precinto_api::{Coverage, CoveredRecords, NodeError, Sharing};
+use precinto_api::{Coverage, CoveredRecords, NodeError};
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_protocol::{
     agreements::{Grant, Purpose},
     hash::Hash,
     records::Version,
 };
-use precinto_records::{Facts, RecordType};
+use precinto_records::{Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::{Agreed, Exchange, vault_error};
+use super::{Agreed, Exchange, terms_of, vault_error};
 use crate::node::{clock::wall_clock_ms, port::internal};
 
 /// Commitments of one source that are looked up together: 1 MiB.
@@ -23,6 +23,15 @@ const COUNTED_AT_ONCE: usize = 32_768;
 pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>);
 
 impl<'a> Basis<'a> {
+    /// Selects the agreement that withholds least. For a purpose, one that shares clean results too goes first.
+    pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
+        let serves = |it: &&Grant<'a>| {
+            purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
+        };
+        let bases = grants.iter().filter(serves).map(|grant| Basis(Some(*grant)));
+        bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
+    }
+
     /// Returns the id of the agreement; `None` for an own record.
     pub(in crate::node) fn agreement(self) -> Option<String> {
         self.0.map(|grant| grant.agreement.id.clone())
@@ -43,7 +52,7 @@ impl<'a> Basis<'a> {
         Some(version.recorded_ms + self.0?.agreement.terms.kept_ms()?)
     }
 
-    /// Removes the withheld fields from a copy that came under a wider agreement.
+    /// Removes the withheld fields from a copy that came under a wider agreement, with their files and search terms.
     pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
         let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
         let more: Vec<String> = more.cloned().collect();
@@ -55,6 +64,10 @@ impl<'a> Basis<'a> {
             }
             entry.text = document.to_string();
             entry.withheld.extend(more);
+            let record = Record::stored(entry.schema, &entry.text);
+            (entry.files, entry.time_ms) =
+                record.map(|it| (it.files(), it.time_ms())).unwrap_or_default();
+            entry.terms = terms_of(entry).into_sorted();
         }
         Ok(())
     }
@@ -111,8 +124,6 @@ impl Presence {
 
 impl Exchange {
     /// Returns the basis for using a version now, for one purpose or for any; `None` if there is none.
-    /// Of several agreements, one that shares clean results too goes first, then the one that
-    /// withholds least.
     pub(in crate::node) fn basis<'a>(
         &self,
         agreed: &'a Agreed,
@@ -122,36 +133,9 @@ impl Exchange {
         if version.member == self.member {
             return Ok(Some(Basis(None)));
         }
-        let mut grants =
+        let grants =
             agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
-        grants.retain(|it| {
-            purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
-        });
-        let bases = grants.into_iter().map(|grant| Basis(Some(grant)));
-        Ok(bases.min_by_key(|it| (it.findings_only(), it.withheld().len())))
-    }
-
-    /// Returns the terms of use of a partner's record with the fields that `entry` has.
-    pub(in crate::node) fn sharing(
-        &self,
-        agreed: &Agreed,
-        (record_type, version): (RecordType, &Version<Facts>),
-        entry: &Entry,
-    ) -> Result<Option<Sharing>, NodeError> {
-        if version.member == self.member {
-            return Ok(None);
-        }
-        let mut grants =
-            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
-        grants.retain(|it| it.share.withheld.iter().all(|field| entry.withheld.contains(field)));
-        let purposes: BTreeSet<_> =
-            grants.iter().flat_map(|it| &it.agreement.terms.purposes).collect();
-        let ends = grants.iter().filter_map(|grant| Basis(Some(*grant)).keep_until_ms(version));
-        Ok(Some(Sharing {
-            agreements: grants.iter().map(|it| it.agreement.id.clone()).collect(),
-            purposes: purposes.into_iter().map(|it| it.name()).collect(),
-            keep_until_ms: ends.chain(entry.keep_until_ms).min(),
-        }))
+        Ok(Basis::among(&grants, purpose))
     }
 
     /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it

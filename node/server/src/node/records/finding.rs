@@ -13,7 +13,7 @@ use precinto_records::{Facts, RecordType, Terms};
 use super::Parts;
 use crate::node::{
     cursor::{RecordKey, bad_cursor},
-    exchange::{Agreed, terms_of, usable_entry, vault_error},
+    exchange::{Access, Agreed, terms_of, usable_entry, vault_error},
     ledger_state::Standing,
 };
 
@@ -71,31 +71,24 @@ impl Parts {
         Ok(RecordsFound { records: page.records, next, excluded: page.excluded, resume })
     }
 
-    /// Joins a version with what the vault has of it, unless its owner has erased the record.
+    /// Joins a version with what may be read of its document.
     pub(super) fn kept(
         &self,
-        agreed: &Agreed,
         record_type: RecordType,
         (version, transaction): Standing,
-        entry: Option<Entry>,
-    ) -> Result<KeptRecord, NodeError> {
-        let entry = entry.filter(|_| version.withdrawn != Some(WithdrawalReason::Rights));
-        let entry = match entry {
-            Some(it) if agreed.bars_copy(&self.exchange.member, &version, &it.withheld)? => None,
-            entry => entry,
-        };
+        access: Option<Access>,
+    ) -> KeptRecord {
+        let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_part =
             |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
-        let sharing =
-            entry.as_ref().map(|it| self.exchange.sharing(agreed, (record_type, &version), it));
-        Ok(KeptRecord {
-            sharing: sharing.transpose()?.flatten(),
+        KeptRecord {
+            sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_part),
             lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
             document: entry.map(|entry| entry.text),
             version,
             transaction,
-        })
+        }
     }
 }
 
@@ -208,7 +201,7 @@ impl Page<'_> {
             // The document is on its way, and is listed when it arrives.
             return Ok(());
         }
-        let entry = entry.filter(|it| self.fits(it));
+        let entry = self.matching(version, entry.clone(), None)?.and(entry);
         let is_shown = entry.is_some() && (is_covered || self.purpose.is_none());
         if !is_shown && self.did_fit(version)? {
             self.add(standing, None)
@@ -237,35 +230,39 @@ impl Page<'_> {
         let exchange = &self.parts.exchange;
         let held = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
         for commitment in held.map_err(vault_error)? {
-            if exchange.readable(&commitment)?.is_some_and(|it| self.fits(&it)) {
+            if self.matching(version, exchange.readable(&commitment)?, None)?.is_some() {
                 return Ok(true);
             }
         }
         Ok(false)
     }
 
+    /// Returns what may be read of a copy, if that part fits the search: a match in a withheld field would disclose the field.
+    fn matching(
+        &self,
+        version: &Version<Facts>,
+        entry: Option<Entry>,
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Access>, NodeError> {
+        let Some(entry) = entry else { return Ok(None) };
+        let access = self.parts.exchange.access(
+            &self.agreed,
+            (self.record_type, version),
+            entry,
+            purpose,
+        )?;
+        Ok(access.filter(|it| self.fits(&it.entry)))
+    }
+
     /// Adds a record as far as it is shared for the purpose.
-    fn add(&mut self, standing: Standing, mut entry: Option<Entry>) -> Result<(), NodeError> {
-        if let Some(entry) = &entry
-            && self.agreed.bars_copy(&self.parts.exchange.member, &standing.0, &entry.withheld)?
-        {
-            return Ok(());
+    fn add(&mut self, standing: Standing, entry: Option<Entry>) -> Result<(), NodeError> {
+        let (has_document, copy) = (entry.is_some(), self.purpose.and_then(|_| entry.clone()));
+        let access = self.matching(&standing.0, entry, self.purpose)?;
+        if has_document && access.is_none() {
+            self.excluded += u64::from(self.matching(&standing.0, copy, None)?.is_some());
+        } else {
+            self.records.push(self.parts.kept(self.record_type, standing, access));
         }
-        if let (Some(_), Some(entry)) = (self.purpose, &mut entry) {
-            let record = (self.record_type, &standing.0);
-            let Some(basis) = self.parts.exchange.basis(&self.agreed, record, self.purpose)? else {
-                self.excluded += 1;
-                return Ok(());
-            };
-            let withheld = entry.withheld.len();
-            basis.restrict(entry)?;
-            // A match in a withheld field would disclose that field.
-            if entry.withheld.len() > withheld && !self.wanted.matches(&terms_of(entry)) {
-                self.excluded += 1;
-                return Ok(());
-            }
-        }
-        self.records.push(self.parts.kept(&self.agreed, self.record_type, standing, entry)?);
         Ok(())
     }
 

@@ -19,15 +19,14 @@ use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
     KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
-    Proposed, RecordQuestion, RecordsFound, RecordsPort, Submission, TableReceivers, Told, Unfiled,
-    codes,
+    Proposed, Reader, RecordQuestion, RecordsFound, RecordsPort, Submission, TableReceivers, Told,
+    Unfiled, Upload, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::Hash,
-    identity::Role,
     records::{RecordId, WithdrawalReason},
     statement::OnBehalf,
     tables::Publish,
@@ -254,15 +253,19 @@ impl RecordsPort for Keeper {
 
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         Box::pin(self.read(move |parts| {
-            let shown = parts.version(&record, version)?;
+            let Some((standing, entry)) = parts.version(&record, version)? else { return Ok(None) };
             let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
-            let kept = |(standing, entry)| parts.kept(&agreed, record.record_type, standing, entry);
-            shown.map(kept).transpose()
+            let access = entry.map(|it| {
+                parts.exchange.access(&agreed, (record.record_type, &standing.0), it, None)
+            });
+            Ok(Some(parts.kept(record.record_type, standing, access.transpose()?.flatten())))
         }))
     }
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
         Box::pin(self.blocking(move |parts| {
+            // A client that finds its file here does not upload the file again.
+            parts.exchange.vault.renew_upload(&digest);
             let found = parts.exchange.vault.file(&digest);
             found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))
         }))
@@ -277,6 +280,7 @@ impl RecordsPort for Keeper {
     ) -> PortFuture<'_, FileState> {
         Box::pin(self.blocking(move |parts| {
             parts.exchange.check_room()?;
+            parts.exchange.vault.renew_upload(&digest);
             let added = parts.exchange.vault.add_chunk(&digest, bytes, index, &content);
             added.map(state).map_err(|error| parts.exchange.refused(error))
         }))
@@ -291,6 +295,7 @@ impl RecordsPort for Keeper {
 
     fn published_chunk(
         &self,
+        reader: Reader,
         file: Hash,
         published_ms: u64,
         index: u32,
@@ -306,7 +311,9 @@ impl RecordsPort for Keeper {
                 self.0.exchange.fetch_tables(Some(file)).await?;
             }
             let here = self.file_state(file).await?;
-            if here.is_some_and(|it| it.complete) {
+            if here.is_some_and(|it| it.complete)
+                && !self.blocking(move |it| it.exchange.is_partners_table(&file)).await?
+            {
                 let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
                 let chunk = chunk.map_err(|error| internal(&error.into()))?;
                 return Ok(chunk.unwrap_or_default());
@@ -325,7 +332,10 @@ impl RecordsPort for Keeper {
             let record_type = RecordType::ReferenceTable;
             for KeptRecord { version, .. } in self.find(record_type, question).await?.records {
                 let record = RecordRef { owner: version.member, record_type, id: version.id };
-                if let Ok(chunk) = self.chunk(record, file, index).await {
+                if let Ok(chunk) = self.chunk(record.clone(), file, index).await {
+                    if index == 0 {
+                        self.note_reads(reader, Content::Attachment, vec![record]).await?;
+                    }
                     return Ok(chunk);
                 }
             }
@@ -359,15 +369,19 @@ impl RecordsPort for Keeper {
 
     fn note_reads(
         &self,
-        roles: Vec<Role>,
+        reader: Reader,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
-        Box::pin(self.blocking(move |parts| parts.exchange.note_reads(&roles, content, records)))
+        Box::pin(self.blocking(move |parts| parts.exchange.note_reads(&reader, content, records)))
     }
 
-    fn note_training_reads(&self, records: Vec<RecordRef>) -> PortFuture<'_, ()> {
-        Box::pin(self.blocking(move |parts| parts.exchange.note_training_reads(records)))
+    fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>> {
+        Box::pin(self.read(move |parts| parts.exchange.uploads(after, limit)))
+    }
+
+    fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()> {
+        Box::pin(self.read(move |parts| parts.exchange.remove_upload(&file)))
     }
 
     fn coverage(
@@ -459,7 +473,7 @@ impl Parts {
         let Some(standing) = standing else { return Ok(None) };
         let entry =
             if taken_back { None } else { self.exchange.readable(&standing.0.commitment)? };
-        Ok(Some((standing, entry)))
+        Ok(Some((standing, entry.filter(|it| it.member == record.owner))))
     }
 
     fn opening(&self, record: &RecordRef, version: Option<u32>) -> Result<Opened, NodeError> {

@@ -79,6 +79,7 @@ impl Shared {
         owner::spawn_task("exchange", exchange::take(exchange.clone()));
         owner::spawn_task("recovery", exchange.clone().recover());
         owner::spawn_task("id keys", exchange.clone().share_id_keys());
+        owner::spawn_task("uploads", exchange.clone().expire_uploads());
         owner::spawn_task("destructions", exchange.clone().declare());
         owner::spawn_task("reading", exchange.clone().account_for_reading());
         owner::spawn_task("inventory", exchange.clone().watch_vault());

@@ -63,14 +63,18 @@ class Library:
         """Returns the purposes and withheld fields of an agreement that `Record.sharing` names."""
         return read(AgreedTerms, self._transport.get("v1", "agreements", agreement)["terms"])
 
-    def file_chunks(self, id: str, sha256: str, *, member: str | None = None) -> Iterator[bytes]:
+    def file_chunks(
+        self, id: str, sha256: str, *, member: str | None = None, training: bool = False
+    ) -> Iterator[bytes]:
         """Downloads a file of a scan. Verify the content against `sha256`.
 
+        With `training`, the owner sees an analyst's read as training.
         Raises `file-not-here` without a retry if the owner does not deliver the file.
         """
         path = ("v1", "records", "reference-data", id, "files", sha256)
+        query = {"member": member, "training": "true" if training else None}
         for index in count():
-            chunk = self._transport.get_bytes(*path, str(index), query={"member": member}, repeatable=False)
+            chunk = self._transport.get_bytes(*path, str(index), query=query, repeatable=False)
             yield chunk
             if len(chunk) < CHUNK_BYTES:
                 return

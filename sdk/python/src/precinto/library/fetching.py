@@ -123,7 +123,9 @@ class Fetcher:
     def _copy(self, entry: Entry, view: View, target: Path) -> None:
         digest = hashlib.sha256()
         with target.open("wb") as file:
-            for chunk in self._library.file_chunks(entry.id, view.sha256, member=entry.member):
+            for chunk in self._library.file_chunks(
+                entry.id, view.sha256, member=entry.member, training=True
+            ):
                 if self._stop.is_set():
                     raise LeftOutError(Reason.NOT_DELIVERED, "the build was interrupted")
                 file.write(chunk)

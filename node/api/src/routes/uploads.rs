@@ -1,0 +1,105 @@
+//! Uploaded files that no record or table names.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State, http::StatusCode};
+use precinto_protocol::{hash::Hash, identity::Role};
+use serde::{Deserialize, Serialize, Serializer};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    aeo::fields::{Wrong, hash},
+    files::digest,
+};
+use crate::{
+    auth::Caller,
+    error::{ApiError, Problem},
+    extract::{ApiPath, ApiQuery},
+    records::RecordsPort,
+};
+
+const PAGE: usize = 1000;
+
+/// A file that no record, proposed record or published table names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[schema(as = UnfiledUpload)]
+pub struct Upload {
+    /// SHA-256 of the file.
+    #[serde(serialize_with = "as_hex")]
+    #[schema(value_type = String)]
+    pub sha256: Hash,
+    /// Size of the whole file in bytes.
+    pub bytes: u64,
+    /// Whether all chunks were uploaded.
+    pub complete: bool,
+    /// Time of the last upload or status request, Unix time in milliseconds.
+    pub uploaded_ms: u64,
+    /// Time after which the node erases the file, Unix time in milliseconds.
+    pub expires_ms: u64,
+}
+
+fn as_hex<S: Serializer>(digest: &Hash, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(&digest.to_hex())
+}
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct UploadsParams {
+    /// Pagination cursor: `next` from the previous page.
+    cursor: Option<String>,
+}
+
+/// A page of unfiled uploads.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct UploadsAnswer {
+    /// Up to 1,000 uploads, sorted by digest.
+    uploads: Vec<Upload>,
+    /// Value of `cursor` for the next page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
+/// Lists the uploaded files that no record, proposed record or published table names.
+///
+/// The node erases such a file after seven days. Requires the role `admin`.
+#[utoipa::path(
+    get, path = "/v1/uploads", operation_id = "list_uploads", tag = "records", params(UploadsParams),
+    responses(
+        (status = 200, description = "One page of uploads", body = UploadsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(
+    State(records): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    ApiQuery(params): ApiQuery<UploadsParams>,
+) -> Result<Json<UploadsAnswer>, ApiError> {
+    caller.require(Role::Admin)?;
+    let after =
+        params.cursor.map(|it| hash("cursor", &it).map_err(Wrong::parameter)).transpose()?;
+    let uploads = records.uploads(after, PAGE).await?;
+    let next = uploads.get(PAGE - 1).map(|it| it.sha256.to_hex());
+    Ok(Json(UploadsAnswer { uploads, next }))
+}
+
+/// Erases an unfiled upload.
+///
+/// Any other file is `unknown-file`. Requires the role `admin`.
+#[utoipa::path(
+    delete, path = "/v1/uploads/{sha256}", operation_id = "remove_upload", tag = "records",
+    params(("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters")),
+    responses(
+        (status = 204, description = "The file is deleted, and the node now wipes its key"),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn remove(
+    State(records): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    ApiPath(sha256): ApiPath<String>,
+) -> Result<StatusCode, ApiError> {
+    caller.require(Role::Admin)?;
+    records.remove_upload(digest(&sha256)?).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

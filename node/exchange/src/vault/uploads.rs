@@ -1,0 +1,81 @@
+//! Files that no record names. Their age is the modification time of their content, so a restore starts it again.
+
+use std::{
+    fs::{self, File},
+    sync::PoisonError,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use precinto_protocol::hash::Hash;
+use rocksdb::{Direction, IteratorMode, WriteBatch};
+
+use super::{FILES, KEYS, Synced, Vault, VaultError};
+
+/// In the default table: the time from which uploads expire in this vault.
+const EXPIRING_SINCE: &[u8] = b"uploads-since";
+
+impl Vault {
+    /// Returns the files after a digest that no stored document names, or [`VaultError::Storage`].
+    pub fn unnamed_files(
+        &self,
+        after: Option<Hash>,
+    ) -> impl Iterator<Item = Result<Hash, VaultError>> {
+        let from = after.map_or_else(Vec::new, |it| [&it.0[..], &[0]].concat());
+        let rows =
+            self.db.iterator_cf(self.table(FILES), IteratorMode::From(&from, Direction::Forward));
+        let files = rows.map(|row| {
+            let file = Hash(*row?.0.first_chunk().ok_or(VaultError::Undecodable(FILES))?);
+            Ok((!self.is_referred_to(&file, &[])?).then_some(file))
+        });
+        files.filter_map(Result::transpose)
+    }
+
+    /// Returns the time of a file's last upload, as Unix time in milliseconds; 0 if its content is missing.
+    pub fn uploaded_ms(&self, file: &Hash) -> u64 {
+        let modified =
+            fs::metadata(self.path(file)).and_then(|it| it.modified()).unwrap_or(UNIX_EPOCH);
+        modified.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_millis() as u64)
+    }
+
+    /// Treats a file that no document names as uploaded now.
+    pub fn renew_upload(&self, file: &Hash) {
+        if matches!(self.is_referred_to(file, &[]), Ok(false)) {
+            // The file usually does not exist yet.
+            let _ = File::open(self.path(file)).and_then(|it| it.set_modified(SystemTime::now()));
+        }
+    }
+
+    /// Returns the time of the first call. The uploads of an earlier release get their whole period from then on.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::Full`].
+    pub fn uploads_expire_since(&self, now_ms: u64) -> Result<u64, VaultError> {
+        if let Some(Ok(since)) = self.db.get(EXPIRING_SINCE)?.map(TryInto::try_into) {
+            return Ok(u64::from_be_bytes(since));
+        }
+        self.db.put_opt(EXPIRING_SINCE, now_ms.to_be_bytes(), Synced)?;
+        Ok(now_ms)
+    }
+
+    /// Deletes a file unless a document names it, and returns whether it did. [`Vault::wipe`] then removes the file's key.
+    ///
+    /// # Errors
+    /// [`VaultError::Storage`], [`VaultError::File`].
+    pub fn remove_unnamed(&self, file: &Hash) -> Result<bool, VaultError> {
+        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.is_referred_to(file, &[])? || self.file(file)?.is_none() {
+            return Ok(false);
+        }
+        let mut batch = WriteBatch::default();
+        for table in [FILES, KEYS] {
+            batch.delete_cf(self.table(table), file.as_bytes());
+        }
+        {
+            let _ring = self.ring();
+            self.write_erasure(batch)?;
+        }
+        self.damaged().remove(file);
+        self.remove_content(file)?;
+        Ok(true)
+    }
+}

@@ -1,0 +1,29 @@
+//! Uploaded files that no record or table names.
+
+use serde::{Deserialize, Serialize};
+
+/// A page of unfiled uploads.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UploadsAnswer {
+    /// Sorted by digest.
+    pub uploads: Vec<UnfiledUpload>,
+    /// The cursor of the next page.
+    pub next: Option<String>,
+}
+
+/// A file that no record, proposed record or published table names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UnfiledUpload {
+    /// SHA-256 of the file.
+    pub sha256: String,
+    /// Size of the whole file.
+    pub bytes: u64,
+    /// Whether all chunks were uploaded.
+    pub complete: bool,
+    /// Time of the last upload.
+    pub uploaded_ms: u64,
+    /// Time after which the node erases the file.
+    pub expires_ms: u64,
+}
