@@ -176,8 +176,11 @@ fn a_check_passes_only_if_it_has_read_the_vault() {
     let (keys, ran) = ([[7; 32].into(), right], scene.root.path().join("ran"));
     let settings = text(scene.old.join(NODE_FILE));
     for source in ["variable PRECINTO_UNSET".into(), format!("program touch {}", ran.display())] {
-        fs::write(scene.old.join(NODE_FILE), format!("{settings}\n[vault]\nkey = {source:?}"))
-            .unwrap();
+        fs::write(
+            scene.old.join(NODE_FILE),
+            settings.replace("\n[vault]", &format!("\n[vault]\nkey = {source:?}")),
+        )
+        .unwrap();
         assert!(matches!(verdict(&[]), VaultCheck::NotChecked { .. }) && !ran.exists());
         assert!(matches!(verdict(&keys[..1]), VaultCheck::Unreadable { .. }));
         assert_eq!(verdict(&keys), readable);
