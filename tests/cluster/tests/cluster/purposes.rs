@@ -179,7 +179,7 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     );
 
     let narrow = SharingTerms {
-        shares: both(&["/author"], &["/images/1"]),
+        shares: both(&["/author"], &["/images/*/sha256"]),
         purposes: vec!["joint-operation".into()],
         replaces: Some("wide".into()),
         ..terms(results(&[]))
@@ -201,7 +201,6 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
         let page = chief.find_records_in(TYPE, (&by_word, &scope), None, None).await.unwrap();
         assert_eq!((page.records.len(), page.excluded), (0, 0), "{scope:?}");
     }
-    chunk("supervisor", 0).await.unwrap();
     assert_eq!(chunk("supervisor", 1).await.unwrap_err().code(), Some("unknown-file"));
 
     chief.change_agreement("narrow", "suspend", Some(WAIT)).await.unwrap();
@@ -223,11 +222,7 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
         "supervisor document: joint-operation",
     ];
     assert_eq!(in_time("the last report", &owner, last).await, expected.map(String::from).into());
-    let expected = [
-        "supervisor file: joint-operation",
-        "training document: risk-model-training",
-        "training file: risk-model-training",
-    ];
+    let expected = ["training document: risk-model-training", "training file: risk-model-training"];
     assert_eq!(reports(SCAN, &scan).await, expected.map(String::from).into());
 }
 
