@@ -50,6 +50,7 @@ pub const SETTINGS: &[Setting] = &[
     with_default("sso.scopes", "[\"profile\"]", "Scopes to request in addition to openid."),
     with_default("sso.name_claim", "\"preferred_username\"", "Claim from which a new account takes its name."),
     with_default("sso.groups_claim", "\"groups\"", "Claim that lists a person's groups; dots select a nested claim."),
+    with_default("sso.reauthenticate", "false", "Whether the provider must ask for credentials at every login, also after a logout. Use it for shared desks."),
     with_default("sso.roles", "{}", "Roles of each group, such as { customs-officers = [\"officer\"] }. A person without a role cannot log in."),
     with_default("raft.heartbeat_ms", "100", "Interval between the leader's heartbeats, in milliseconds."),
     with_default("raft.election_timeout_ms", "1000", "Silence from the leader after which a voter starts an election, in milliseconds; each voter draws a value\nof up to twice this. Use at least five round trips of the slowest link, and the same value on all nodes."),

@@ -16,14 +16,16 @@ pub(crate) struct SsoIdentity {
 }
 
 impl Accounts {
-    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called.
-    pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<(), AccountError> {
-        lock(&self.0.throttle).begin_sso(source, Instant::now()).map_err(AccountError::Throttled)
+    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned time.
+    pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
+        let mut throttle = lock(&self.0.throttle);
+        let now = Instant::now();
+        throttle.begin_sso(source, now).map(|()| now).map_err(AccountError::Throttled)
     }
 
     /// Takes back an attempt that the provider has confirmed.
-    pub(crate) fn forgive_sso(&self, source: IpAddr) {
-        lock(&self.0.throttle).forgive_sso(source);
+    pub(crate) fn forgive_sso(&self, source: IpAddr, began: Instant) {
+        lock(&self.0.throttle).forgive_sso(source, began);
     }
 
     /// Returns the account of an identity.

@@ -1,12 +1,13 @@
 //! Throttling of logins, per account and per source address, with delays that double.
 //!
-//! An attempt counts as failed from its beginning on, so that many at once gain nothing, and is
-//! forgiven when it succeeds. Names that no account has are throttled like others: being refused
-//! tells nothing.
+//! An attempt counts as failed from its start, so concurrent attempts gain nothing. A success removes the failures of
+//! its own account only, so the holder of one account cannot reset the delay for guesses at others. Unknown names are
+//! throttled like known ones.
 
 use std::{
     collections::BTreeMap,
     net::{IpAddr, Ipv6Addr},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -20,21 +21,21 @@ const SOURCE: Rule = Rule { free: 20, longest: Duration::from_secs(15 * 60) };
 /// First delay; it doubles with every further failure.
 const FIRST: Duration = Duration::from_secs(1);
 
-/// Failures are forgotten this long after the last one.
+/// How long a failure counts. With the delays, this limits a key to about 70 failures.
 const FORGET: Duration = Duration::from_secs(60 * 60);
 
-/// Accounts and sources remembered, each some hundred bytes. Beyond it, whoever failed longest ago
+/// Accounts and sources remembered, each a few kilobytes at most. Beyond it, whoever failed longest ago
 /// is forgotten.
 const MAX_REMEMBERED: usize = 4_096;
 
 struct Rule {
-    free: u32,
+    free: usize,
     longest: Duration,
 }
 
 impl Rule {
     /// How long to wait after the last of `failures`.
-    fn delay(&self, failures: u32) -> Duration {
+    fn delay(&self, failures: usize) -> Duration {
         let Some(beyond) = failures.checked_sub(self.free) else { return Duration::ZERO };
         // 2^10 seconds are beyond the longest of both rules.
         FIRST.saturating_mul(1 << beyond.min(10)).min(self.longest)
@@ -43,7 +44,7 @@ impl Rule {
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Clone)]
 enum Key {
-    Account(String),
+    Account(Arc<str>),
     Source(IpAddr),
     /// Counted apart from passwords, so that a failing provider does not lock out local accounts.
     Sso(IpAddr),
@@ -58,14 +59,15 @@ impl Key {
     }
 }
 
-struct Failures {
-    count: u32,
-    last: Instant,
+struct Failure {
+    at: Instant,
+    /// `None` for single sign-on, where a failed attempt identifies nobody.
+    account: Option<Arc<str>>,
 }
 
-/// See the module.
+/// The recent failures of each key, oldest first.
 #[derive(Default)]
-pub(super) struct Throttle(BTreeMap<Key, Failures>);
+pub(super) struct Throttle(BTreeMap<Key, Vec<Failure>>);
 
 impl Throttle {
     /// Begins an attempt.
@@ -78,59 +80,65 @@ impl Throttle {
         source: IpAddr,
         now: Instant,
     ) -> Result<(), Duration> {
-        self.count(&keys(account, source), now)
+        self.count(&keys(account, source), Some(&bounded(account)), now)
     }
 
     /// Begins an attempt to finish a single sign-on login.
     pub(super) fn begin_sso(&mut self, source: IpAddr, now: Instant) -> Result<(), Duration> {
-        self.count(&[Key::Sso(network(source))], now)
+        self.count(&[Key::Sso(network(source))], None, now)
     }
 
-    /// Takes back one such attempt.
-    pub(super) fn forgive_sso(&mut self, source: IpAddr) {
-        self.forgive(&Key::Sso(network(source)));
+    /// Removes the single sign-on attempt that began at `began`.
+    pub(super) fn forgive_sso(&mut self, source: IpAddr, began: Instant) {
+        self.forget(&Key::Sso(network(source)), |it| it.at == began);
     }
 
-    fn count(&mut self, keys: &[Key], now: Instant) -> Result<(), Duration> {
-        let wait = keys.iter().map(|key| self.wait(key, now)).max().unwrap_or_default();
+    fn count(
+        &mut self,
+        keys: &[Key],
+        account: Option<&Arc<str>>,
+        now: Instant,
+    ) -> Result<(), Duration> {
+        for key in keys {
+            self.forget(key, |it| now.saturating_duration_since(it.at) >= FORGET);
+        }
+        let wait = keys.iter().filter_map(|key| self.wait(key, now)).max().unwrap_or_default();
         if !wait.is_zero() {
             return Err(wait);
         }
         for key in keys {
-            self.make_room(key, now);
-            let failures = self.0.entry(key.clone()).or_insert(Failures { count: 0, last: now });
-            failures.count = failures.count.saturating_add(1);
-            failures.last = now;
+            self.make_room(key);
+            let failure = Failure { at: now, account: account.cloned() };
+            self.0.entry(key.clone()).or_default().push(failure);
         }
         Ok(())
     }
 
-    /// The attempt was no failure. The account begins anew; the source is forgiven this attempt
-    /// alone, so that who holds one good account cannot guess others without end.
+    /// Removes the account's failures, including this attempt, from the account and from this source.
     pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
-        let [account, source] = keys(account, source);
-        self.0.remove(&account);
-        self.forgive(&source);
-    }
-
-    fn forgive(&mut self, key: &Key) {
-        if let Some(failures) = self.0.get_mut(key) {
-            failures.count = failures.count.saturating_sub(1);
+        let name = Some(bounded(account));
+        for key in keys(account, source) {
+            self.forget(&key, |it| it.account == name);
         }
     }
 
-    fn wait(&self, key: &Key, now: Instant) -> Duration {
-        let Some(failures) = self.0.get(key) else { return Duration::ZERO };
-        let passed = now.saturating_duration_since(failures.last);
-        key.rule().delay(failures.count).saturating_sub(passed)
-    }
-
-    fn make_room(&mut self, key: &Key, now: Instant) {
-        if self.0.get(key).is_some_and(|f| now.saturating_duration_since(f.last) >= FORGET) {
+    fn forget(&mut self, key: &Key, matches: impl Fn(&Failure) -> bool) {
+        let Some(failures) = self.0.get_mut(key) else { return };
+        failures.retain(|it| !matches(it));
+        if failures.is_empty() {
             self.0.remove(key);
         }
+    }
+
+    fn wait(&self, key: &Key, now: Instant) -> Option<Duration> {
+        let failures = self.0.get(key)?;
+        let passed = now.saturating_duration_since(failures.last()?.at);
+        key.rule().delay(failures.len()).checked_sub(passed)
+    }
+
+    fn make_room(&mut self, key: &Key) {
         if self.0.len() >= MAX_REMEMBERED && !self.0.contains_key(key) {
-            let oldest = self.0.iter().min_by_key(|(_, failures)| failures.last);
+            let oldest = self.0.iter().min_by_key(|(_, failures)| failures.last().map(|it| it.at));
             if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
                 self.0.remove(&oldest);
             }
@@ -149,9 +157,12 @@ fn network(source: IpAddr) -> IpAddr {
 }
 
 fn keys(account: &str, source: IpAddr) -> [Key; 2] {
-    // Longer names are nobody's.
-    let account = account.chars().take(super::account::MAX_NAME_BYTES).collect();
-    [Key::Account(account), Key::Source(network(source))]
+    [Key::Account(bounded(account)), Key::Source(network(source))]
+}
+
+/// Truncates a name that is too long for an account.
+fn bounded(account: &str) -> Arc<str> {
+    account.chars().take(super::account::MAX_NAME_BYTES).collect::<String>().into()
 }
 
 #[cfg(test)]
@@ -196,6 +207,57 @@ mod tests {
         assert!(throttle.begin("another", source(1), now).is_err());
         assert!(throttle.begin("another", source(2), now).is_ok());
         assert!(throttle.begin("third", source(1), now + FORGET).is_ok());
+    }
+
+    #[test]
+    fn an_office_with_corrected_typos_and_occasional_wrong_names_never_waits() {
+        let (mut throttle, mut now) = (Throttle::default(), Instant::now());
+        for n in 0..2_000 {
+            let name = format!("desk{n}");
+            if n % 10 == 0 {
+                throttle.begin(&format!("dsek{n}"), source(1), now).unwrap();
+            }
+            throttle.begin(&name, source(1), now).unwrap();
+            throttle.begin(&name, source(1), now).unwrap();
+            throttle.succeeded(&name, source(1));
+            now += 30 * SECOND;
+        }
+    }
+
+    #[test]
+    fn successful_logins_neither_extend_nor_shorten_the_delays_of_guesses() {
+        let guesses = |logins: usize| {
+            let (mut throttle, start) = (Throttle::default(), Instant::now());
+            let mut accepted = Vec::new();
+            for second in 0..3 * 3_600 {
+                let now = start + second * SECOND;
+                for _ in 0..logins {
+                    if throttle.begin("own", source(1), now).is_ok() {
+                        throttle.succeeded("own", source(1));
+                    }
+                }
+                if throttle.begin(&format!("name{second}"), source(1), now).is_ok() {
+                    accepted.push(second);
+                }
+            }
+            accepted
+        };
+        let alone = guesses(0);
+        assert_eq!(alone, guesses(2));
+        assert!(alone.len() <= 3 * 34, "{}", alone.len());
+    }
+
+    #[test]
+    fn a_successful_single_sign_on_leaves_the_delay_unchanged() {
+        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        for _ in 0..SOURCE.free {
+            throttle.begin_sso(source(1), now).unwrap();
+        }
+        let later = now + SECOND;
+        throttle.begin_sso(source(1), later).unwrap();
+        throttle.forgive_sso(source(1), later);
+        throttle.begin_sso(source(1), later).unwrap();
+        assert_eq!(throttle.begin_sso(source(1), later), Err(2 * SECOND));
     }
 
     #[test]

@@ -117,13 +117,13 @@ pub(crate) async fn finish(
     let sso = configured(&state, &parts)?;
     let _permit = sso.permit().ok_or(AccountError::Busy)?;
     let source = source(&state, &parts.extensions, &parts.headers);
-    state.accounts.throttle_sso(source)?;
+    let began = state.accounts.throttle_sso(source)?;
     let asked = json!({ "source": source });
     let mut act = Act { asked, ..anonymous_act(&parts, Kind::Account) };
     let attempt = cookie::attempt(&parts.headers);
     let session = match sso.finish(attempt, &form.code, &form.state, form.iss.as_deref()).await {
         Ok(person) => {
-            state.accounts.forgive_sso(source);
+            state.accounts.forgive_sso(source, began);
             admit(&state, sso, &person, &mut act).await
         }
         Err(failure) => {
@@ -202,6 +202,11 @@ fn no_role(sso: &Sso, person: &Person) -> ApiError {
     let claim = &sso.settings().groups_claim;
     let detail = match person.groups {
         Some(_) => format!("no group in the claim {claim:?} has a role at this node"),
+        None if person.has_overage => format!(
+            "the identity provider omitted the claim {claim:?} because you are in too many groups \
+             (group overage); its administrator must send only the groups assigned to this \
+             application, or use application roles"
+        ),
         None => format!("the identity provider did not send the claim {claim:?}"),
     };
     let groups: Vec<_> = person.groups.iter().flatten().take(LOGGED_GROUPS).collect();

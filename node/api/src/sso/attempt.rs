@@ -1,6 +1,9 @@
 //! A started login. Its secrets are derived from the browser's cookie, so the node stores nothing.
 
+use std::time::Duration;
+
 use openidconnect::{CsrfToken, Nonce, PkceCodeVerifier};
+use serde_json::Value;
 
 use super::keyed_hash;
 use crate::{
@@ -8,10 +11,14 @@ use crate::{
     limits::SSO_ATTEMPT,
 };
 
+/// How long a repeated authentication may precede the start of its login, because clocks differ.
+pub(super) const MAX_AUTHENTICATION_AGE: Duration = Duration::from_secs(60);
+
 pub(super) struct Attempt {
     pub(super) state: CsrfToken,
     pub(super) nonce: Nonce,
     verifier: String,
+    began_ms: u64,
 }
 
 impl Attempt {
@@ -39,11 +46,24 @@ impl Attempt {
                 "the state does not match this browser's latest login, or the node has restarted",
             );
         }
-        let began_ms = cookie.split_once('.').and_then(|(time, _)| time.parse::<u64>().ok());
-        if began_ms.is_none_or(|it| u128::from(now_ms.abs_diff(it)) > SSO_ATTEMPT.as_millis()) {
+        if u128::from(now_ms.abs_diff(attempt.began_ms)) > SSO_ATTEMPT.as_millis() {
             return Err("the login took too long and has expired");
         }
         Ok(attempt)
+    }
+
+    /// Checks that the provider authenticated the person for this login. A user can remove that request from the URL.
+    pub(super) fn check_fresh(&self, auth_time: Option<&Value>) -> Result<(), &'static str> {
+        let time = auth_time.and_then(|it| it.as_f64().or_else(|| it.as_str()?.parse().ok()));
+        let time =
+            time.ok_or("sso.reauthenticate needs the claim \"auth_time\" in the ID token")?;
+        let earliest = Duration::from_millis(self.began_ms).saturating_sub(MAX_AUTHENTICATION_AGE);
+        match time >= earliest.as_secs_f64() {
+            true => Ok(()),
+            false => {
+                Err("the provider reused an earlier session instead of authenticating you again")
+            }
+        }
     }
 
     pub(super) fn verifier(&self) -> PkceCodeVerifier {
@@ -56,6 +76,7 @@ impl Attempt {
             state: CsrfToken::new(secret("state")),
             nonce: Nonce::new(secret("nonce")),
             verifier: secret("verifier"),
+            began_ms: cookie.split_once('.').and_then(|(time, _)| time.parse().ok()).unwrap_or(0),
         }
     }
 }

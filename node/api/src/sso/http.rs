@@ -1,8 +1,9 @@
 //! HTTP requests to the identity provider: HTTPS only, with bounded responses.
 
-use std::{error::Error, net::IpAddr, pin::Pin};
+use std::{error::Error, net::IpAddr, pin::Pin, sync::OnceLock};
 
 use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse, url::Url};
+use serde_json::Value;
 
 use crate::{limits::MAX_SSO_RESPONSE_BYTES, outbound::Outbound};
 
@@ -44,7 +45,49 @@ impl Http {
     }
 }
 
-impl<'c> AsyncHttpClient<'c> for Http {
+/// The fields of the discovery document, the key set and the token response that a login needs.
+const NEEDED: [&str; 13] = [
+    "issuer",
+    "authorization_endpoint",
+    "token_endpoint",
+    "userinfo_endpoint",
+    "jwks_uri",
+    "response_types_supported",
+    "subject_types_supported",
+    "id_token_signing_alg_values_supported",
+    "token_endpoint_auth_methods_supported",
+    "keys",
+    "access_token",
+    "token_type",
+    "error",
+];
+
+/// The library's client for one exchange. Passes on only the [`NEEDED`] fields, so that the others may have any type.
+pub(super) struct Filtered {
+    http: Http,
+    /// The unverified ID token of the response.
+    pub(super) id_token: OnceLock<String>,
+}
+
+impl Filtered {
+    pub(super) fn new(http: Http) -> Filtered {
+        Filtered { http, id_token: OnceLock::new() }
+    }
+
+    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let mut response = self.http.send(request).await?;
+        if let Ok(Value::Object(mut fields)) = serde_json::from_slice(response.body()) {
+            if let Some(Value::String(token)) = fields.remove("id_token") {
+                self.id_token.get_or_init(|| token);
+            }
+            fields.retain(|name, _| NEEDED.contains(&name.as_str()));
+            *response.body_mut() = Value::Object(fields).to_string().into_bytes();
+        }
+        Ok(response)
+    }
+}
+
+impl<'c> AsyncHttpClient<'c> for Filtered {
     type Error = HttpError;
     type Future = Pin<Box<dyn Future<Output = Result<HttpResponse, HttpError>> + Send + 'c>>;
 

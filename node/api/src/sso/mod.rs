@@ -5,6 +5,7 @@
 
 mod attempt;
 mod http;
+mod id_token;
 mod person;
 mod provider;
 
@@ -51,6 +52,8 @@ pub struct SsoSettings {
     pub groups_claim: String,
     /// Roles by group.
     pub roles: BTreeMap<String, BTreeSet<Role>>,
+    /// Whether the provider must authenticate the person again at every login.
+    pub reauthenticate: bool,
     /// URL at which browsers reach the node, without a trailing slash.
     pub public_url: String,
 }
@@ -135,7 +138,7 @@ impl Sso {
     /// Starts a login. Returns the authorization URL and the value of the browser's cookie.
     pub(crate) async fn start(&self) -> Result<(String, String), Failure> {
         let (attempt, cookie) = Attempt::new(&self.0.attempt_key, now_ms());
-        let url = self.0.provider.authorization_url(&attempt, &self.0.settings.scopes).await?;
+        let url = self.0.provider.authorization_url(&attempt, &self.0.settings).await?;
         Ok((url, cookie))
     }
 
@@ -154,9 +157,26 @@ impl Sso {
             return Err(Failure::Refused("the redirect names another issuer".into()));
         }
         let mut grant = provider.redeem(code, &attempt).await?;
-        let wanted = [&settings.name_claim, &settings.groups_claim];
-        if wanted.iter().any(|name| person::claim(&grant.claims, name).is_none()) {
-            provider.add_user_info(&mut grant).await?;
+        if settings.reauthenticate {
+            let time = person::claim(&grant.claims, "auth_time");
+            attempt.check_fresh(time).map_err(|reason| Failure::Refused(reason.into()))?;
+        }
+        let SsoSettings { name_claim, groups_claim, .. } = settings;
+        let [lacks_name, lacks_groups] =
+            [name_claim, groups_claim].map(|name| person::claim(&grant.claims, name).is_none());
+        if lacks_name || lacks_groups {
+            match provider.add_user_info(&mut grant).await {
+                Err(Failure::Unavailable(cause)) => {
+                    let missing = if lacks_groups { groups_claim } else { name_claim };
+                    let cause = format!("the ID token lacks the claim {missing:?}; {cause}");
+                    // An outage must not remove the roles of a person whose groups only UserInfo has.
+                    if lacks_groups && !person::has_overage(&grant.claims, groups_claim) {
+                        return Err(Failure::Unavailable(cause));
+                    }
+                    tracing::warn!(cause, "single sign-on continues without UserInfo");
+                }
+                other => other?,
+            }
         }
         Person::new(settings, &self.0.pseudonym_key, grant.subject, &grant.claims)
     }

@@ -22,6 +22,8 @@ pub(crate) struct Person {
     pub(crate) pseudonym_seed: Hash,
     /// `None` if the provider did not send the groups claim.
     pub(crate) groups: Option<Vec<String>>,
+    /// Whether the provider reports more groups than fit in a token.
+    pub(crate) has_overage: bool,
     pub(crate) roles: BTreeSet<Role>,
 }
 
@@ -49,7 +51,8 @@ impl Person {
         let name = if name.is_empty() { format!("user-{suffix}") } else { name };
         let distinct_name = format!("{name}-{suffix}");
         let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
-        Ok(Person { identity, name, distinct_name, pseudonym_seed, groups, roles })
+        let has_overage = has_overage(claims, &settings.groups_claim);
+        Ok(Person { identity, name, distinct_name, pseudonym_seed, groups, has_overage, roles })
     }
 }
 
@@ -63,6 +66,12 @@ pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option
         });
         value.filter(|value| !value.is_null())
     })
+}
+
+/// Returns whether the provider replaced the groups with a reference to its directory, which the node does not follow.
+pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
+    claim(sources, "_claim_names").is_some_and(|names| names.get(groups_claim).is_some())
+        || (groups_claim == "groups" && claim(sources, "hasgroups") == Some(&Value::Bool(true)))
 }
 
 fn strings(value: &Value) -> Option<Vec<String>> {

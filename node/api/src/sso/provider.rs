@@ -5,15 +5,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use base64ct::{Base64UrlUnpadded, Encoding};
 use openidconnect::{
     AccessToken, AuthType, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret,
-    EndpointMaybeSet, EndpointNotSet, EndpointSet, IssuerUrl, JwsSigningAlgorithm,
-    OAuth2TokenResponse, PkceCodeChallenge, RedirectUrl, RequestTokenError, Scope,
+    EndpointMaybeSet, EndpointNotSet, EndpointSet, IssuerUrl, OAuth2TokenResponse,
+    PkceCodeChallenge, RedirectUrl, RequestTokenError, Scope,
     core::{
-        CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod, CoreErrorResponseType,
-        CoreIdToken, CoreIdTokenVerifier, CoreJwsSigningAlgorithm, CoreProviderMetadata,
-        CoreRequestTokenError,
+        CoreAuthPrompt, CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod,
+        CoreErrorResponseType, CoreProviderMetadata, CoreRequestTokenError,
     },
     http::{Request, header},
 };
@@ -21,9 +19,10 @@ use serde_json::{Map, Value};
 use tokio::sync::Mutex;
 
 use super::{
-    Failure,
-    attempt::Attempt,
-    http::{Http, HttpError, causes, check_url},
+    Failure, SsoSettings,
+    attempt::{Attempt, MAX_AUTHENTICATION_AGE},
+    http::{Filtered, Http, HttpError, causes, check_url},
+    id_token,
 };
 use crate::outbound::Outbound;
 
@@ -32,9 +31,6 @@ const CACHED: Duration = Duration::from_secs(10 * 60);
 
 /// Shortest interval between fetches after a failure, or because of an unknown key.
 const RETRY: Duration = Duration::from_secs(5);
-
-/// Longest subject identifier that OpenID Connect allows, in bytes.
-const MAX_SUBJECT_BYTES: usize = 255;
 
 type Client = CoreClient<
     EndpointSet,
@@ -88,17 +84,21 @@ impl Provider {
     pub(super) async fn authorization_url(
         &self,
         attempt: &Attempt,
-        scopes: &[String],
+        settings: &SsoSettings,
     ) -> Result<String, Failure> {
         let metadata = self.metadata(false).await?;
         let client = self.client(&metadata);
         let (state, nonce) = (attempt.state.clone(), attempt.nonce.clone());
-        let (url, _, _) = client
+        let scopes = settings.scopes.iter().filter(|it| *it != "openid");
+        let mut request = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, move || state, move || nonce)
-            .add_scopes(scopes.iter().filter(|it| *it != "openid").cloned().map(Scope::new))
-            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&attempt.verifier()))
-            .url();
-        Ok(url.into())
+            .add_scopes(scopes.cloned().map(Scope::new))
+            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&attempt.verifier()));
+        if settings.reauthenticate {
+            // `max_age` obliges the provider to state `auth_time`.
+            request = request.add_prompt(CoreAuthPrompt::Login).set_max_age(MAX_AUTHENTICATION_AGE);
+        }
+        Ok(request.url().0.into())
     }
 
     /// Redeems an authorization code and verifies the ID token.
@@ -109,19 +109,19 @@ impl Provider {
             .exchange_code(AuthorizationCode::new(code.to_owned()))
             .map_err(|_| Failure::Unavailable("the provider has no token endpoint".into()))?
             .set_pkce_verifier(attempt.verifier());
-        let tokens = request.request_async(&self.http).await.map_err(token_failure)?;
-        let token = tokens.extra_fields().id_token();
+        let http = Filtered::new(self.http.clone());
+        let tokens = request.request_async(&http).await.map_err(token_failure)?;
+        let token = http.id_token.get();
         let token =
             token.ok_or_else(|| Failure::Unavailable("the provider sent no ID token".into()))?;
-        let mut subject = self.verify(&metadata, token, attempt);
-        if matches!(subject, Err(ClaimsVerificationError::SignatureVerification(_))) {
+        let mut verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
+        if matches!(verified, Err(ClaimsVerificationError::SignatureVerification(_))) {
             // The provider may have rotated its keys.
             metadata = self.metadata(true).await?;
-            subject = self.verify(&metadata, token, attempt);
+            verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
         }
         let refused = |cause: String| Failure::Refused(format!("the ID token is invalid: {cause}"));
-        let subject = subject.map_err(|error| refused(causes(&error)))?;
-        let claims = payload(token).ok_or_else(|| refused("malformed payload".into()))?;
+        let (subject, claims) = verified.map_err(|error| refused(causes(&error)))?;
         let access_token = tokens.access_token().clone();
         Ok(Grant { subject, claims: vec![claims], access_token, metadata })
     }
@@ -146,32 +146,6 @@ impl Provider {
         }
         grant.claims.push(claims);
         Ok(())
-    }
-
-    /// Checks signature, issuer, audience, expiry and nonce, and returns the subject.
-    fn verify(
-        &self,
-        metadata: &CoreProviderMetadata,
-        token: &CoreIdToken,
-        attempt: &Attempt,
-    ) -> Result<String, ClaimsVerificationError> {
-        let algorithms = metadata.id_token_signing_alg_values_supported().iter();
-        let asymmetric = algorithms
-            .filter(|it| !it.uses_shared_secret() && **it != CoreJwsSigningAlgorithm::None);
-        let (client_id, keys) = (self.client_id.clone(), metadata.jwks().clone());
-        let verifier = CoreIdTokenVerifier::new_public_client(client_id, self.issuer.clone(), keys)
-            .set_allowed_algs(asymmetric.cloned());
-        let claims = token.claims(&verifier, &attempt.nonce)?;
-        if claims.authorized_party().is_some_and(|party| *party != self.client_id) {
-            let reason = "the authorized party is another client";
-            return Err(ClaimsVerificationError::InvalidAudience(reason.into()));
-        }
-        let subject = claims.subject().as_str();
-        if !(1..=MAX_SUBJECT_BYTES).contains(&subject.len()) {
-            let reason = format!("must have 1 to {MAX_SUBJECT_BYTES} bytes");
-            return Err(ClaimsVerificationError::InvalidSubject(reason));
-        }
-        Ok(subject.to_owned())
     }
 
     fn client(&self, metadata: &CoreProviderMetadata) -> Client {
@@ -212,7 +186,7 @@ impl Provider {
 }
 
 async fn discover(issuer: IssuerUrl, http: Http) -> Result<Arc<CoreProviderMetadata>, String> {
-    let metadata = CoreProviderMetadata::discover_async(issuer, &http).await;
+    let metadata = CoreProviderMetadata::discover_async(issuer, &Filtered::new(http)).await;
     let metadata = metadata.map_err(|error| causes(&error))?;
     check_url(metadata.authorization_endpoint().url())?;
     check_url(metadata.token_endpoint().ok_or("the provider has no token endpoint")?.url())?;
@@ -233,11 +207,4 @@ fn token_failure(error: CoreRequestTokenError<HttpError>) -> Failure {
         RequestTokenError::Other(cause) => cause,
     };
     Failure::Unavailable(format!("token request: {cause}"))
-}
-
-/// Returns all claims of a token, including those that the library has no field for.
-fn payload(token: &CoreIdToken) -> Option<Map<String, Value>> {
-    let text = token.to_string();
-    let bytes = Base64UrlUnpadded::decode_vec(text.split('.').nth(1)?).ok()?;
-    serde_json::from_slice(&bytes).ok()
 }

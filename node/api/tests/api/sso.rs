@@ -1,6 +1,6 @@
 //! Single sign-on against a scripted provider. The explorer's browser test uses a real one.
 
-use std::{fs, os::unix::fs::PermissionsExt, path::Path};
+use std::{fs, os::unix::fs::PermissionsExt, path::Path, time::UNIX_EPOCH};
 
 use axum::{
     body::Body,
@@ -31,6 +31,7 @@ fn settings(provider: &Provider) -> SsoSettings {
         groups_claim: "groups".into(),
         roles: [("officers".into(), [Role::Officer].into()), ("it".into(), [Role::Admin].into())]
             .into(),
+        reauthenticate: false,
         public_url: "https://ledger.example".into(),
     }
 }
@@ -138,6 +139,10 @@ async fn invalid_id_tokens_are_refused() {
         (json!({ "iss": "https://other.example" }), "issuer"),
         (json!({ "exp": 1000 }), "expired"),
         (json!({ "sub": "" }), "subject"),
+        (json!({ "nonce": null }), "nonce"),
+        (json!({ "exp": null }), "malformed"),
+        (json!({ "iss": null }), "malformed"),
+        (json!({ "aud": [] }), "audience"),
     ] {
         let detail = log_in(&api, &provider, claims).await.problem(401, "sso-failed");
         assert!(detail.contains(cause), "{detail}");
@@ -150,8 +155,49 @@ async fn invalid_id_tokens_are_refused() {
         assert!(detail.contains("Signature"), "{algorithm}: {detail}");
     }
     assert!(provider.script().requests < before + 3 * 3, "keys are not fetched every time");
-    let lines = trail(&api, "accounts", "", 10).await;
+    let lines = trail(&api, "accounts", "", 14).await;
     assert!(lines.iter().all(|it| it["asked"]["refused"] == "sso-failed"), "{lines:?}");
+}
+
+#[tokio::test]
+async fn a_login_does_not_depend_on_unused_parts_of_the_responses() {
+    let (api, provider) = setup().await;
+    provider.script().metadata = json!({ "op_tos_uri": "", "claims_supported": "sub" });
+    provider.script().tokens = json!({ "expires_in": "3599", "scope": ["openid"] });
+    provider.script().refuses_user_info = true;
+    for claims in [
+        json!({ "preferred_username": null, "upn": "ana@customs.example" }),
+        json!({ "amr": "pwd", "acr": 1, "address": "Rambla 25", "email": [], "auth_time": "" }),
+    ] {
+        let answer = log_in(&api, &provider, claims).await.json();
+        assert_eq!(answer["roles"], json!(["officer"]), "{answer}");
+    }
+    log_in(&api, &provider, json!({ "groups": null })).await.problem(503, "sso-unavailable");
+    for claims in [
+        json!({ "groups": null, "_claim_names": { "groups": "src1" } }),
+        json!({ "groups": null, "hasgroups": true }),
+    ] {
+        let detail = log_in(&api, &provider, claims).await.problem(403, "sso-no-role");
+        assert!(detail.contains("overage") && detail.contains("application roles"), "{detail}");
+    }
+}
+
+#[tokio::test]
+async fn a_shared_desk_requests_and_verifies_a_new_authentication() {
+    let (usual, provider) = setup().await;
+    let settings = SsoSettings { reauthenticate: true, ..settings(&provider) };
+    let sso = Sso::new(settings, [7; 32], Outbound::new().unwrap()).unwrap();
+    let api = again_with(unaudited_api(false), Some(sso));
+    for (api, prompts) in [(&usual, false), (&api, true)] {
+        let started = browse(api, START, "", Value::Null).await.json();
+        assert_eq!(started["url"].as_str().unwrap().contains("prompt=login"), prompts);
+    }
+    let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
+    assert_eq!(log_in(&api, &provider, json!({ "auth_time": now })).await.status, StatusCode::OK);
+    for (time, cause) in [(json!(now - 120), "earlier session"), (Value::Null, "auth_time")] {
+        let answer = log_in(&api, &provider, json!({ "auth_time": time })).await;
+        assert!(answer.problem(401, "sso-failed").contains(cause), "{cause}");
+    }
 }
 
 #[tokio::test]

@@ -37,6 +37,9 @@ pub(crate) struct Script {
     pub(crate) algorithm: Option<&'static str>,
     pub(crate) claims: Value,
     pub(crate) user_info: Value,
+    pub(crate) refuses_user_info: bool,
+    /// Fields that replace those of the token response.
+    pub(crate) tokens: Value,
     /// The PKCE challenge of the code that can be redeemed, once.
     pub(crate) challenge: Option<String>,
     pub(crate) requests: usize,
@@ -103,8 +106,10 @@ async fn respond(
             if script.challenge.take() != Some(Base64UrlUnpadded::encode_string(&digest)) {
                 return (StatusCode::BAD_REQUEST, Json(json!({ "error": "invalid_grant" })));
             }
-            json!({ "access_token": "access", "token_type": "Bearer", "id_token": sign(&script) })
+            let tokens = json!({ "access_token": "access", "token_type": "Bearer", "id_token": sign(&script) });
+            merged(tokens, &script.tokens)
         }
+        "/me" if script.refuses_user_info => return (StatusCode::UNAUTHORIZED, Json(Value::Null)),
         "/me" if authorization.as_deref() == Some("Bearer access") => {
             merged(json!({ "sub": script.claims["sub"] }), &script.user_info)
         }

@@ -81,6 +81,7 @@ pub(super) fn sso(
         ["client_id", "name", "name_claim", "groups_claim"].map(&mut required);
     let client_secret_file = file(&mut fields, "client_secret_file", base);
     let scopes = fields.parsed_list("scopes");
+    let reauthenticate = fields.flag("reauthenticate");
     let roles = roles(&mut fields);
     if let Some(issuer) = &issuer {
         if let Err(rule) = protected_url(issuer) {
@@ -103,6 +104,7 @@ pub(super) fn sso(
         name_claim: name_claim?,
         groups_claim: groups_claim?,
         roles,
+        reauthenticate: reauthenticate?,
         public_url: public_url?.to_owned(),
     })
 }
