@@ -110,8 +110,12 @@ fn explain_no_ca(error: BoxError) -> BoxError {
     )
 }
 
-/// Replaces rustls's `UnknownIssuer` with a cause that an operator can act on.
+/// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that an operator can act on.
 fn explain(error: BoxError, cause: &str) -> BoxError {
+    if error.to_string().contains("UnsupportedSignatureAlgorithm") {
+        return format!("the server's TLS certificate {}", crate::tls::UNSUPPORTED_SIGNATURE)
+            .into();
+    }
     if error.to_string().ends_with("UnknownIssuer") {
         return format!("failed to verify the server's TLS certificate: {cause}").into();
     }

@@ -16,6 +16,7 @@ use precinto_protocol::{
     registry::Node,
 };
 use precinto_server::{
+    fields::Problems,
     keyfile,
     logging::LogFormat,
     node,
@@ -46,7 +47,7 @@ pub enum NodeCommand {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
     },
-    /// Print the effective configuration: every setting, its meaning and the source of its value
+    /// Check the configuration and the TLS files, and print every setting, its meaning and the source of its value
     Config {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
@@ -113,10 +114,18 @@ pub async fn run(
     match command {
         NodeCommand::Run { node_dir } => node::run(&node_dir, log_format, crate::pages::file).await,
         NodeCommand::Config { node_dir } => {
-            let explained = node_config::explain(&node_dir.join(NODE_FILE))?;
-            let settings: toml::Table = explained.parse()?;
-            output::result(json, &settings, format_args!("{}", explained.trim_end()));
-            Ok(())
+            let file = node_dir.join(NODE_FILE);
+            let explained = node_config::explain(&file)?;
+            let config = node_config::NodeConfig::read(&file)?;
+            let problems =
+                config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref()));
+            let checked = Problems::check(file, problems.map(|it| it.to_string()).collect());
+            // With --json, the output is one document: the settings or the error.
+            if checked.is_ok() || !json {
+                let settings: toml::Table = explained.parse()?;
+                output::result(json, &settings, format_args!("{}", explained.trim_end()));
+            }
+            Ok(checked?)
         }
         NodeCommand::Show => network::node(&Target::from_args(target)?, json).await,
         NodeCommand::RotateKey => {

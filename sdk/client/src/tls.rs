@@ -52,6 +52,12 @@ pub(crate) fn failure(error: &reqwest::Error) -> Option<String> {
         }
         CertificateError::UnknownIssuer => "its issuer is an unknown CA".into(),
         CertificateError::BadSignature => "its signature is not from the trusted CA".into(),
+        CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+        | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
+            "it is signed with an unsupported algorithm; ask the CA for SHA-256 or SHA-384 with \
+             RSA, P-256 or P-384"
+                .into()
+        }
         // `openssl req -x509` creates such a certificate by default. rustls has no variant for this case.
         other if other.to_string().contains("CaUsedAsEndEntity") => {
             "it is a CA certificate; a server's certificate needs basicConstraints=CA:FALSE".into()

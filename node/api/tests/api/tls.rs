@@ -4,13 +4,14 @@ use std::{
     fs,
     future::pending,
     net::SocketAddr,
-    os::unix::fs::symlink,
+    os::unix::fs::{PermissionsExt, symlink},
     path::PathBuf,
     process::Command,
     time::{Duration, SystemTime},
 };
 
 use axum::{Json, Router};
+use futures::future::join_all;
 use precinto_api::{Outbound, Tls, TlsFiles, serve_with};
 use precinto_client::{Client, ClientError};
 use prometheus::{Registry, TextEncoder};
@@ -24,6 +25,9 @@ use tokio::{
 
 const EXPIRY: &str = "precinto_tls_certificate_expiry_seconds";
 const RELOAD_FAILED: &str = "precinto_tls_reload_failed";
+const PUBLIC_URL: Option<&str> = Some("https://127.0.0.1:8701");
+const NAME: &str = "subjectAltName=IP:127.0.0.1";
+const EXPIRED: &str = "-startdate 20200101000000Z -enddate 20210101000000Z";
 const NEW_KEY: &str = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
 
 /// A directory with `ca.pem`, and `server.pem` with `server.key` for 127.0.0.1.
@@ -45,6 +49,35 @@ impl Authority {
         let mut command = Command::new("openssl");
         let output = command.args(arguments.split(' ')).current_dir(&self.0).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
+
+    /// Returns a certificate for `server.key`, signed by `issuer` with the options of `openssl ca`.
+    fn issue(&self, issuer: &str, extensions: &str, options: &str) -> String {
+        let config = "[ca]\ndatabase=index\nserial=serial\npolicy=any\ndefault_md=sha256\n[any]\nCN=supplied\n";
+        for (name, text) in [("config", config), ("index", ""), ("extensions", extensions)] {
+            fs::write(self.path(name), text).unwrap();
+        }
+        self.openssl("req -new -key server.key -subj /CN=node -out request");
+        self.openssl(&format!(
+            "ca -batch -notext -config config -name ca -rand_serial -outdir . -in request \
+             -cert {issuer}.pem -keyfile {issuer}.key -extfile extensions -out issued {options}"
+        ));
+        fs::read_to_string(self.path("issued")).unwrap()
+    }
+
+    /// Creates the intermediate CA `middle`, and returns its certificate.
+    fn intermediate(&self) -> String {
+        self.openssl(&format!(
+            "{NEW_KEY} -subj /CN=middle -keyout middle.key -out middle.pem -CA ca.pem -CAkey ca.key"
+        ));
+        fs::read_to_string(self.path("middle.pem")).unwrap()
+    }
+
+    /// Replaces `server.pem` in one step.
+    fn install(&self, pem: &str) -> TlsFiles {
+        fs::write(self.path("next"), pem).unwrap();
+        fs::rename(self.path("next"), self.path("server.pem")).unwrap();
+        self.files("server.pem", "server.key")
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -70,7 +103,7 @@ struct Server {
 
 impl Server {
     async fn start(files: Option<TlsFiles>) -> Server {
-        let (tls, registry) = (files.map(|it| Tls::open(it).unwrap()), Registry::new());
+        let (tls, registry) = (files.map(|it| Tls::open(it, PUBLIC_URL).unwrap()), Registry::new());
         if let Some(tls) = &tls {
             tls.register(&registry).unwrap();
         }
@@ -87,8 +120,12 @@ impl Server {
     }
 
     async fn wait_for_reload_failed(&self, value: u64) {
+        self.wait_until(|| self.metric(RELOAD_FAILED) == value).await;
+    }
+
+    async fn wait_until(&self, holds: impl Fn() -> bool) {
         let reached = async {
-            while self.metric(RELOAD_FAILED) != value {
+            while !holds() {
                 sleep(Duration::from_millis(50)).await;
             }
         };
@@ -97,7 +134,7 @@ impl Server {
 
     fn days_to_expiry(&self) -> u64 {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
-        (self.metric(EXPIRY) - now).div_ceil(86_400)
+        self.metric(EXPIRY).saturating_sub(now).div_ceil(86_400)
     }
 }
 
@@ -186,7 +223,64 @@ fn an_unusable_pair_is_refused_with_its_file_and_cause() {
         ("server.pem", "locked.key", "locked.key: the key is encrypted"),
         ("server.pem", "ca.key", "ca.key: the key does not match"),
     ] {
-        let error = Tls::open(own.files(certificate, key)).err().unwrap().to_string();
+        let error = Tls::open(own.files(certificate, key), None).err().unwrap().to_string();
         assert!(error.contains(expected), "{error}");
     }
+}
+
+#[tokio::test]
+async fn a_certificate_that_clients_refuse_replaces_no_working_one_but_prevents_no_start() {
+    let future = "-startdate 20900101000000Z -enddate 20910101000000Z";
+    let for_clients = format!("{NAME}\nextendedKeyUsage=clientAuth");
+    let cases = [
+        ("middle", NAME, EXPIRED, "expired at 2021-01-01"),
+        ("middle", NAME, future, "not valid before 2090-01-01"),
+        ("middle", "subjectAltName=DNS:portal.example", "-days 9", "lacks 127.0.0.1"),
+        ("middle", NAME, "-days 9 -md sha1", "unsupported algorithm"),
+        ("middle", &for_clients, "-days 9", "lacks serverAuth"),
+        ("ca", NAME, "-days 9", "not issued by any certificate that follows"),
+    ];
+    join_all(cases.map(async |(issuer, extensions, options, cause)| {
+        let own = Authority::new("own", 30);
+        let server = Server::start(Some(own.files("server.pem", "server.key"))).await;
+        let middle = own.intermediate();
+        let files = own.install(&(own.issue(issuer, extensions, options) + &middle));
+        let problems = files.problems(PUBLIC_URL);
+        assert!(problems.len() == 1 && problems[0].to_string().contains(cause), "{problems:?}");
+        server.wait_for_reload_failed(1).await;
+        own.request(&server.url).await.unwrap();
+        let restarted = Server::start(Some(files)).await;
+        if options.ends_with("sha1") {
+            assert_refused(own.request(&restarted.url).await, cause);
+            let outbound = Outbound::trusting(Some(&own.path("ca.pem"))).unwrap();
+            let error = outbound.post(&restarted.url).send().await.unwrap_err();
+            assert!(format!("{error:?}").contains(cause), "{error:?}");
+        }
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn a_chain_keeps_its_intermediate_certificate() {
+    let own = Authority::new("own", 30);
+    let (middle, leaf) = (own.intermediate(), own.issue("middle", NAME, "-days 9"));
+    let files = own.install(&format!("\u{feff}{}{middle}", leaf.trim_end()));
+    assert_eq!(files.problems(PUBLIC_URL), []);
+    let server = Server::start(Some(files)).await;
+    own.install(&leaf);
+    server.wait_for_reload_failed(1).await;
+    own.request(&server.url).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_renewal_may_have_a_problem_if_the_pair_in_use_has_expired_or_has_it_too() {
+    let own = Authority::new("own", 30);
+    let files = own.install(&own.issue("ca", NAME, EXPIRED));
+    let server = Server::start(Some(files.clone())).await;
+    fs::set_permissions(&files.key, fs::Permissions::from_mode(0o644)).unwrap();
+    for days in [9, 19] {
+        own.install(&own.issue("ca", NAME, &format!("-days {days}")));
+        server.wait_until(|| server.days_to_expiry() == days).await;
+    }
+    assert!(files.problems(PUBLIC_URL)[0].to_string().contains("chmod 600"));
 }

@@ -199,7 +199,7 @@ pub async fn run(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> any
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
     let registry = prometheus::Registry::new();
-    let tls = node.tls.clone().map(Tls::open).transpose()?;
+    let tls = node.tls.clone().map(|it| Tls::open(it, node.public_url.as_deref())).transpose()?;
     if let Some(tls) = &tls {
         tls.register(&registry)?;
     }

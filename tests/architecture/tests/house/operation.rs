@@ -55,7 +55,7 @@ fn the_table_of_metrics_names_what_the_sources_register() {
         let path = source.path.to_string_lossy();
         path.starts_with("node/server/src/node/metrics")
             || path == "node/api/src/metrics.rs"
-            || path == "node/api/src/tls.rs"
+            || path == "node/api/src/tls/mod.rs"
     });
     let mut registered = BTreeSet::new();
     for source in metrics {

@@ -1,6 +1,6 @@
 //! TLS in a real node and in the CLI, on a system without CA certificates.
 
-use std::{process::Command, time::Duration};
+use std::{fs, os::unix::fs::PermissionsExt, process::Command, time::Duration};
 
 use precinto_cluster_tests::Network;
 use tokio::time::{sleep, timeout};
@@ -19,6 +19,15 @@ async fn nodes_and_the_cli_work_without_the_systems_ca_certificates() {
     assert!(openssl.current_dir(&directory).output().unwrap().status.success());
     let tls = "\n[tls]\ncertificate = \"tls.pem\"\nkey = \"tls.key\"\n";
     network.node(1).configure("\n[tls]\n", tls);
+    // `node config` reports a key that all users can read, but the node starts with it.
+    for (mode, is_valid) in [(0o640, true), (0o644, false)] {
+        fs::set_permissions(directory.join("tls.key"), fs::Permissions::from_mode(mode)).unwrap();
+        let output =
+            network.program().command(["node", "config"]).arg(&directory).output().unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.success(), is_valid, "{errors}");
+        assert_eq!(errors.contains("chmod 600"), !is_valid, "{errors}");
+    }
     network.set_environment(&NO_SYSTEM_CA);
     for id in [1, 2, 3] {
         network.boot(id);

@@ -1,19 +1,23 @@
 //! The HTTP server's certificate and key, which are reloaded while the node runs.
+//!
+//! A node starts with any pair that it can serve, because consensus does not depend on the certificate. A renewal must
+//! not make matters worse for clients ([`Identity::check_renewal`]).
+
+mod chain;
 
 use std::{
+    collections::BTreeMap,
     fmt::Display,
     fs::File,
     io::Read as _,
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
-use der::{
-    AnyRef, Decode, SliceReader, Tag, Tagged,
-    asn1::{GeneralizedTime, UtcTime},
-};
 use prometheus::{IntGauge, Registry};
+use reqwest::Url;
 use rustls::{
     ServerConfig,
     crypto::ring,
@@ -26,6 +30,9 @@ use sha2::{Digest, Sha256};
 use tokio::{task::spawn_blocking, time::sleep};
 use tokio_rustls::TlsAcceptor;
 use zeroize::Zeroizing;
+
+pub(crate) use chain::UNSUPPORTED_SIGNATURE;
+use chain::{Defect, Fields};
 
 use crate::clock::now_ms;
 
@@ -44,9 +51,19 @@ pub struct TlsFiles {
     pub key: PathBuf,
 }
 
+impl TlsFiles {
+    /// Returns every problem of the files: their format, dates, chain, the host of `public_url`, and the key's mode.
+    pub fn problems(&self, public_url: Option<&str>) -> Vec<TlsError> {
+        match Contents::read(self).and_then(|it| it.parse(self, public_url)) {
+            Ok(identity) => identity.defects.into_values().collect(),
+            Err(error) => vec![error],
+        }
+    }
+}
+
 /// A certificate or key file that cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("failed to load the TLS file {}: {cause}", .path.display())]
+#[error("invalid TLS file {}: {cause}", .path.display())]
 pub struct TlsError {
     path: PathBuf,
     cause: String,
@@ -62,18 +79,20 @@ impl TlsError {
 #[derive(Clone)]
 pub struct Tls {
     files: TlsFiles,
+    public_url: Option<String>,
     current: Arc<Mutex<Identity>>,
     expiry: IntGauge,
     reload_failed: IntGauge,
 }
 
 impl Tls {
-    /// Loads the certificate and key.
+    /// Loads the certificate and key, and logs the [problems](TlsFiles::problems) that do not prevent serving them.
     ///
     /// # Errors
     /// If a file is unreadable or invalid, or the key does not match the certificate.
-    pub fn open(files: TlsFiles) -> Result<Tls, TlsError> {
-        let identity = Contents::read(&files)?.parse(&files)?;
+    pub fn open(files: TlsFiles, public_url: Option<&str>) -> Result<Tls, TlsError> {
+        let identity = Contents::read(&files)?.parse(&files, public_url)?;
+        identity.log_defects();
         let gauge = |name: &str, help: &str| IntGauge::new(name, help).expect("the name is valid");
         let expiry = gauge(
             "precinto_tls_certificate_expiry_seconds",
@@ -84,7 +103,14 @@ impl Tls {
             "1 while the TLS certificate and key on disk are unusable.",
         );
         expiry.set(identity.expiry_s);
-        Ok(Tls { files, current: Arc::new(Mutex::new(identity)), expiry, reload_failed })
+        let public_url = public_url.map(str::to_owned);
+        Ok(Tls {
+            files,
+            public_url,
+            current: Arc::new(Mutex::new(identity)),
+            expiry,
+            reload_failed,
+        })
     }
 
     /// Registers the metrics whose names begin with `precinto_tls_`.
@@ -122,7 +148,9 @@ impl Tls {
     fn reload(&self) -> Result<(), TlsError> {
         let contents = Contents::read(&self.files)?;
         if contents.digest() != self.current().digest {
-            let identity = contents.parse(&self.files)?;
+            let identity = contents.parse(&self.files, self.public_url.as_deref())?;
+            self.current().check_renewal(&identity, &self.files)?;
+            identity.log_defects();
             let expiry_s = identity.expiry_s;
             *self.current() = identity;
             self.expiry.set(expiry_s);
@@ -144,6 +172,34 @@ struct Identity {
     digest: [u8; 32],
     /// The certificate's `notAfter`, as Unix time.
     expiry_s: i64,
+    chain: Vec<CertificateDer<'static>>,
+    /// The defects at the time of loading.
+    defects: BTreeMap<Defect, TlsError>,
+}
+
+impl Identity {
+    /// Refuses a pair that is not valid now, or that adds a defect to a pair that has not expired.
+    ///
+    /// A defect of both pairs is tolerated: behind a proxy, for example, no certificate may ever have the public name.
+    fn check_renewal(&self, new: &Identity, files: &TlsFiles) -> Result<(), TlsError> {
+        let is_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
+        for (defect, error) in &new.defects {
+            if *defect == Defect::Dates || (is_valid && !self.defects.contains_key(defect)) {
+                return Err(error.clone());
+            }
+        }
+        if is_valid && chain::drops_intermediate(&self.chain, &new.chain) {
+            let cause = "the issuer's intermediate certificate is missing; append it to the file";
+            return Err(TlsError::new(&files.certificate, cause));
+        }
+        Ok(())
+    }
+
+    fn log_defects(&self) {
+        for error in self.defects.values() {
+            tracing::warn!(%error, "serving TLS despite a problem");
+        }
+    }
 }
 
 /// The bytes of both files.
@@ -164,22 +220,30 @@ impl Contents {
         hasher.finalize().into()
     }
 
-    fn parse(&self, files: &TlsFiles) -> Result<Identity, TlsError> {
+    fn parse(&self, files: &TlsFiles, public_url: Option<&str>) -> Result<Identity, TlsError> {
         let bad_certificate = |cause: &str| TlsError::new(&files.certificate, cause);
         let bad_key = |cause: &str| TlsError::new(&files.key, cause);
         let damaged = "the PEM data is incomplete or damaged";
 
-        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&self.certificate).collect();
-        let chain = chain.map_err(|_| bad_certificate(damaged))?;
+        let parse = |pem: &[u8]| CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
+        let mut defects = BTreeMap::new();
+        let chain = parse(&separated(&self.certificate)).or_else(|_| {
+            // The damage may be confined to a section that does not start on its own line.
+            defects.insert(Defect::Chain, bad_certificate(damaged));
+            parse(&self.certificate).map_err(|_| bad_certificate(damaged))
+        })?;
         let own = chain.first().ok_or_else(|| bad_certificate("it contains no PEM certificate"))?;
-        let expiry = not_after(own)
+        let expiry = Fields::parse(own)
+            .map(|it| it.not_after.unix_duration())
             .map_err(|_| bad_certificate("the first certificate is not X.509 version 3"))?;
 
         let contains = |mark: &[u8]| self.key.windows(mark.len()).any(|it| it == mark);
         if contains(b"BEGIN ENCRYPTED") || contains(b"4,ENCRYPTED") {
             return Err(bad_key("the key is encrypted; decrypt it with `openssl pkey`"));
         }
-        let key = PrivateKeyDer::from_pem_slice(&self.key).map_err(|error| match error {
+        let key = PrivateKeyDer::from_pem_slice(&self.key)
+            .or_else(|_| PrivateKeyDer::from_pem_slice(&separated(&self.key)));
+        let key = key.map_err(|error| match error {
             pem::Error::NoItemsFound => bad_key("it contains no PEM private key"),
             _ => bad_key(damaged),
         })?;
@@ -188,7 +252,7 @@ impl Contents {
             .with_safe_default_protocol_versions()
             .expect("ring supports TLS 1.2 and 1.3")
             .with_no_client_auth()
-            .with_single_cert(chain, key)
+            .with_single_cert(chain.clone(), key)
             .map_err(|error| match error {
                 rustls::Error::InconsistentKeys(_) => bad_key(&format!(
                     "the key does not match the first certificate in {}",
@@ -200,13 +264,25 @@ impl Contents {
                 _ => bad_key("the key is not RSA (2048 to 4096 bits), P-256, P-384 or Ed25519"),
             })?;
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        if expiry.as_secs() < now_ms() / 1000 {
-            tracing::warn!(file = %files.certificate.display(), "the TLS certificate has expired");
+
+        let url = public_url.and_then(|it| Url::parse(it).ok());
+        let host = url.as_ref().and_then(Url::host_str).map(|it| it.trim_matches(['[', ']']));
+        let found = chain::defects(&chain, host, Duration::from_secs(now_ms() / 1000));
+        defects.extend(found.into_iter().map(|(defect, cause)| (defect, bad_certificate(&cause))));
+        // A group may have access, as Debian's `ssl-cert` does.
+        let metadata = files.key.metadata().map_err(|error| TlsError::new(&files.key, error))?;
+        if metadata.permissions().mode() & 0o006 != 0 {
+            defects.insert(
+                Defect::KeyMode,
+                bad_key("all users can access the key; run `chmod 600` on it"),
+            );
         }
         Ok(Identity {
             acceptor: TlsAcceptor::from(Arc::new(config)),
             digest: self.digest(),
             expiry_s: i64::try_from(expiry.as_secs()).unwrap_or(i64::MAX),
+            chain,
+            defects,
         })
     }
 }
@@ -222,20 +298,18 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, TlsError> {
     Ok(bytes)
 }
 
-/// Returns the end of a version 3 certificate's validity (RFC 5280, section 4.1), as Unix time.
-fn not_after(certificate: &[u8]) -> der::Result<Duration> {
-    fn field(sequence: AnyRef<'_>, index: usize) -> der::Result<AnyRef<'_>> {
-        let mut fields = SliceReader::new(sequence.value())?;
-        for _ in 0..index {
-            AnyRef::decode(&mut fields)?;
+/// Starts a new line for each PEM section that follows a byte order mark or another section. The parser would skip it.
+fn separated(pem: &[u8]) -> Zeroizing<Vec<u8>> {
+    // The capacity prevents a reallocation, which would leave a copy of a key in memory.
+    let mut lines = Zeroizing::new(Vec::with_capacity(2 * pem.len()));
+    for (index, byte) in pem.iter().enumerate() {
+        let (before, rest) = pem.split_at(index);
+        if rest.starts_with(b"-----BEGIN ")
+            && (before.ends_with(b"-----") || before.ends_with("\u{feff}".as_bytes()))
+        {
+            lines.push(b'\n');
         }
-        AnyRef::decode(&mut fields)
+        lines.push(*byte);
     }
-    let to_be_signed = field(AnyRef::from_der(certificate)?, 0)?;
-    // Version, serial number, signature algorithm and issuer precede the validity.
-    let time = field(field(to_be_signed, 4)?, 1)?;
-    Ok(match time.tag() {
-        Tag::UtcTime => time.decode_as::<UtcTime>()?.to_unix_duration(),
-        _ => time.decode_as::<GeneralizedTime>()?.to_unix_duration(),
-    })
+    lines
 }
