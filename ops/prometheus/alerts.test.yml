@@ -120,6 +120,20 @@ tests:
           - {labels: '{alertname="PrecintoCertificateUnusable", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoCertificateExpires", instance="a"}', value: 1}
           - {labels: '{alertname="PrecintoSlowDisk", instance="a"}', value: 1}
+  - name: a witness that never cosigned raises an alert, unlike a short outage or no witness
+    interval: 1m
+    input_series:
+      - {series: 'precinto_witnessed_time_seconds{instance="a"}', values: 0x20}
+      - {series: 'precinto_witnesses_missing{instance="a"}', values: 1x20}
+      - {series: 'precinto_witnesses_missing{instance="b"}', values: 1x3 0x8 1x8}
+      - {series: 'precinto_witnessed_time_seconds{instance="c"}', values: 0x20}
+      - {series: 'precinto_witnesses_missing{instance="c"}', values: 0x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="PrecintoWitnessMissing", instance="a"}', value: 1}
   - name: an expired certificate is critical until it is replaced
     interval: 1m
     input_series:

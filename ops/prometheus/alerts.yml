@@ -71,6 +71,11 @@ groups:
         expr: precinto_witnessed_time_seconds > 0 and time() - precinto_witnessed_time_seconds > 900
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }}: no external witness has cosigned for 15 minutes"}
+      - alert: PrecintoWitnessMissing
+        expr: precinto_witnesses_missing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }}: a configured witness does not cosign; see the log"}
       - alert: PrecintoClockOff
         expr: precinto_clock_off == 1
         labels: {severity: critical}

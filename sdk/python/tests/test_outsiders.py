@@ -199,7 +199,8 @@ def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str, t
     config = network.directory / "nodes/1/node.toml"
     text = config.read_text()
     assert "# witnesses = []" in text
-    config.write_text(text.replace("# witnesses = []", f'witnesses = ["{witness}"]'))
+    # The second entry has a wrong URL, so it never cosigns.
+    config.write_text(text.replace("# witnesses = []", f'witnesses = ["{witness}", "{witness}/absent"]'))
     network.start(1)
     quorum = 1 + len(NODES) // 2 + 1
 
@@ -210,6 +211,8 @@ def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str, t
 
     # The node asks its witnesses once a minute.
     text = eventually("a cosigned checkpoint", cosigned, 180)
+    metrics = ask(network, "/metrics").text.splitlines()
+    assert [it.split()[-1] for it in metrics if it.startswith("precinto_witnesses_missing")] == ["1"]
     note = parse_note(text)
     policy = [line.split() for line in ask(network, "/tlog/policy").text.splitlines()]
     (log,) = [key for key in keys_of("log", policy) if key.key_id == note.signatures[0].key_id]

@@ -61,6 +61,8 @@ pub(super) struct Metrics {
     pub seal_stuck: IntGauge,
     /// When an outside witness cosigned last.
     pub witnessed: IntGauge,
+    /// Configured witnesses that did not cosign in the latest round.
+    pub witnesses_missing: IntGauge,
     /// Kinds of misconduct of which a node is convicted, by node and member.
     pub misconduct: IntGaugeVec,
     /// Submissions at this node by what became of them.
@@ -125,6 +127,10 @@ impl Metrics {
             witnessed: to.gauge(
                 "precinto_witnessed_time_seconds",
                 "Time of the last cosignature by an external witness; 0 if none.",
+            )?,
+            witnesses_missing: to.gauge(
+                "precinto_witnesses_missing",
+                "Configured external witnesses that did not cosign in the latest round.",
             )?,
             misconduct: to.gauges(
                 "precinto_misconduct",

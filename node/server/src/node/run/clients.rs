@@ -136,7 +136,8 @@ impl Shared {
             witnessed: watch::Sender::new(Witnessed::recall(config, self.origin.epoch)),
         });
         let (witnessed, outbound) = (self.metrics.witnessed.clone(), self.host.outbound.clone());
-        let rounds = Rounds::new(&tlog, config, witnessed, outbound)?;
+        let missing = self.metrics.witnesses_missing.clone();
+        let rounds = Rounds::new(&tlog, config, witnessed, missing, outbound)?;
         if !config.witnesses.is_empty() {
             tokio::spawn(rounds.run(self.heights.clone()));
         }

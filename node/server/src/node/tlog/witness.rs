@@ -100,6 +100,8 @@ pub(in crate::node) struct Rounds {
     file: PathBuf,
     /// When the last of them cosigned.
     time: IntGauge,
+    /// How many did not cosign in the latest round; all of them before the first.
+    missing: IntGauge,
 }
 
 impl Rounds {
@@ -108,17 +110,20 @@ impl Rounds {
         tlog: &Arc<Tlog>,
         config: &NodeConfig,
         time: IntGauge,
+        missing: IntGauge,
         http: Outbound,
     ) -> anyhow::Result<Rounds> {
         if let Some(witnessed) = &*tlog.witnessed.borrow() {
             time.set(witnessed.time_s as i64);
         }
+        missing.set(config.witnesses.len() as i64);
         Ok(Rounds {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
             http,
             file: config.witnessed.clone(),
             time,
+            missing,
         })
     }
 
@@ -144,6 +149,7 @@ impl Rounds {
         let Noted { checkpoint, mut note } = signed.context("too few members have signed")?;
         let asked = sessions.iter_mut().map(|session| session.ask(self, &checkpoint, &note));
         let lines = join_all(asked).await;
+        self.missing.set(lines.iter().filter(|it| it.is_none()).count() as i64);
         note.signatures.extend(lines.into_iter().flatten());
         let note = note.to_string();
         if let Some(witnessed) = Witnessed::read(&note, &self.witnesses) {
