@@ -27,6 +27,15 @@ install_packages sdk/typescript
 install_packages explorer
 npm --prefix explorer run --silent lint
 
+# The package's licence texts, with one example of each source: a crate, a bundled C library, an npm package, a font.
+"$venv/bin/python" -B scripts/licences.py "$CARGO_TARGET_DIR/licences"
+for expected in 'crate libp2p v' 'jemalloc/COPYING' 'npm react v' 'SIL OPEN FONT LICENSE'; do
+  if ! grep -qF "$expected" "$CARGO_TARGET_DIR/licences/third-party.txt"; then
+    echo "lint: the third-party licence texts lack '$expected'" >&2
+    exit 1
+  fi
+done
+
 scripts/lint-docker.sh
 
 cargo-deny --all-features check licenses bans sources

@@ -50,6 +50,12 @@ install -D -m 644 -t "$share/doc/precinto" docs/*.md CHANGELOG.md ops/debian/cop
 for directory in ops/nginx ops/prometheus ops/grafana network-configs; do
   install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
 done
+# Not in /usr/share/doc, from which minimal systems drop everything but `copyright`.
+# shellcheck source=scripts/npm.sh
+. scripts/npm.sh
+install_packages sdk/typescript
+install_packages explorer
+"$venv/bin/python" -B scripts/licences.py "$share/precinto/licences"
 completions() {
   mkdir -p "$(dirname "$2")"
   "$binary" completions "$1" >"$2"

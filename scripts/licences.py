@@ -1,0 +1,119 @@
+"""Collects the licence texts of the third-party code in the binary: licences.py DIRECTORY
+
+Covers the crates of the node and the contracts, the C libraries that crates bundle, the Rust standard
+library, and the npm packages and fonts of the web pages, which must be installed. Fails if a package has
+no licence text.
+"""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parent.parent
+NOTICE = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.IGNORECASE)
+SOURCE_SUFFIXES = {".rs", ".js", ".ts", ".py", ".sh", ".json"}
+# Directories of a package whose code is not in the binary.
+UNUSED = {".github", "contrib", "examples", "java", "node_modules", "programs", "test", "tests"}
+
+
+class Package(NamedTuple):
+    """A crate or an npm package, with its SPDX licence expression."""
+
+    name: str
+    licence: str
+    authors: str
+    directory: Path
+
+
+def run(command: str, directory: Path = ROOT) -> str:
+    """Returns the output of one of this script's commands."""
+    return subprocess.check_output(command.split(), cwd=directory, text=True).strip()  # noqa: S603
+
+
+def crates(workspace: Path, selection: str, target: str) -> Iterator[Package]:
+    """Yields the third-party crates that the selected packages link."""
+    # Only `cargo tree` resolves features as a build does, and only `cargo metadata` has the paths.
+    options = f"{selection} --target {target} --edges normal,no-proc-macro --prefix none"
+    linked = {
+        " ".join(line.split()[:2]) for line in run(f"cargo tree --locked {options}", workspace).splitlines()
+    }
+    metadata = run(f"cargo metadata --locked --format-version 1 --filter-platform {target}", workspace)
+    for crate in json.loads(metadata)["packages"]:
+        name = f"{crate['name']} v{crate['version']}"
+        if crate["source"] and name in linked:
+            authors = ", ".join(crate["authors"]) or crate["repository"] or ""
+            yield Package(
+                f"crate {name}", crate["license"] or "", authors, Path(crate["manifest_path"]).parent
+            )
+
+
+def npm_packages(project: Path) -> Iterator[Package]:
+    """Yields the runtime dependencies of a project."""
+    for path, entry in json.loads((project / "package-lock.json").read_bytes())["packages"].items():
+        if path and not entry.get("dev"):
+            about = json.loads((project / path / "package.json").read_bytes())
+            yield Package(
+                f"npm {about['name']} v{about['version']}", about.get("license", ""), "", project / path
+            )
+
+
+def texts(package: Package, standard: Path) -> Iterator[tuple[str, str]]:
+    """Yields the origin and the content of each licence text of a package."""
+    has_own = False
+    for file in sorted(package.directory.rglob("*")):
+        path = file.relative_to(package.directory)
+        is_notice = any(map(NOTICE.match, path.parts)) and file.suffix not in SOURCE_SUFFIXES
+        if is_notice and file.is_file() and UNUSED.isdisjoint(path.parts):
+            text = file.read_text("utf-8", "replace").strip()
+            # A single line refers to a licence, as a packaged symbolic link does.
+            has_own |= "\n" in text and path.parts[0].upper().startswith(("LICEN", "UNLICEN", "COPYING"))
+            yield str(path), text
+    if has_own:
+        return
+    if package.licence == "Unlicense":
+        yield "no file", "Dedicated to the public domain, without conditions: https://unlicense.org"
+        return
+    # Only an expression without AND lets us choose its first alternative.
+    chosen = package.licence if " AND " in package.licence else re.split(" OR |/", package.licence)[0]
+    for name in re.split(" (?:AND|OR|WITH) ", chosen):
+        file = standard / f"{name.strip('()')}.txt"
+        if not file.is_file():
+            sys.exit(
+                f"licences: {package.name} has no licence file, and {standard} has no text for {name!r}"
+            )
+        yield f"standard text; authors: {package.authors or 'not stated'}", file.read_text("utf-8").strip()
+
+
+def main(output: Path) -> None:
+    """Writes the texts, each once, to the directory."""
+    rust = Path(run("rustc --print sysroot")) / "share/doc/rust"
+    packages = {
+        *crates(ROOT, "--package precinto", run("rustc --print host-tuple")),
+        *crates(ROOT / "contracts", "--workspace", "wasm32-unknown-unknown"),
+        *npm_packages(ROOT / "explorer"),
+        *npm_packages(ROOT / "sdk/typescript"),
+    }
+    users: dict[str, set[str]] = defaultdict(set)
+    for package in sorted(packages):
+        for origin, text in texts(package, rust / "licenses"):
+            users[text].add(f"{package.name} ({package.licence}): {origin}")
+    lines = [
+        "Third-party software in Precinto. Each text follows the list of the packages that it belongs to."
+    ]
+    for text, names in users.items():
+        lines += ["", "=" * 80, *sorted(names), "-" * 80, text]
+    output.mkdir(parents=True, exist_ok=True)
+    (output / "third-party.txt").write_text("\n".join(lines) + "\n", "utf-8")
+    shutil.copyfile(rust / "COPYRIGHT-library.html", output / "rust-standard-library.html")
+
+
+if __name__ == "__main__":
+    if len(sys.argv[1:]) != 1:
+        sys.exit(__doc__)
+    main(Path(sys.argv[1]))
