@@ -115,6 +115,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const exported = String(await downloaded(brazil, brazil.getByText("Export this row")));
     assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","?8`));
     assert.equal(csv([[goods]]).trim(), `"'${goods.replaceAll('"', '""')}"`, "a spreadsheet gets text, not a formula");
+    assert.equal(csv([["a;=6*7", -1]]).trim(), `"a;'=6*7",-1`, "also if it splits the file at semicolons");
 
     await brazil.getByRole("searchbox").fill(container);
     await brazil.keyboard.press("Enter");

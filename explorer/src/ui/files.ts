@@ -11,11 +11,12 @@ export function download(name: string, content: BlobPart, type = "application/oc
 
 export type Cell = string | number | null | undefined;
 
+/** A position at which a spreadsheet can begin a formula, whichever separator it splits the file at. */
+const FORMULA = /(?<=^|[,;\t\r\n])(?=(?:['"]|[^\S\t\r\n])*[=+\-@\uff1d\uff0b\uff0d\uff20])/g;
+
 /** CSV for spreadsheets: UTF-8 with a byte order mark. Text that looks like a formula gets a leading apostrophe. */
 export function csv(rows: Cell[][]): string {
   const field = (cell: Cell): string =>
-    typeof cell === "string"
-      ? `"${cell.replace(/^(?=\s*[=+\-@]|[\t\r])/, "'").replaceAll('"', '""')}"`
-      : String(cell ?? "");
+    typeof cell === "string" ? `"${cell.replace(FORMULA, "'").replaceAll('"', '""')}"` : String(cell ?? "");
   return `\uFEFF${rows.map((row) => `${row.map(field).join(",")}\r\n`).join("")}`;
 }

@@ -16,6 +16,7 @@ pub mod channel;
 pub mod completions;
 pub mod contract;
 pub mod coverage;
+mod csv_writer;
 pub mod devnet;
 pub mod document;
 pub mod embedded;

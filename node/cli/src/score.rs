@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::{
+    csv_writer::CsvWriter,
     exit::{Failure, Found},
     model::{data, read_model, table},
     output,
@@ -217,7 +218,7 @@ fn conclude(refused: usize) -> anyhow::Result<()> {
 
 async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Result<()> {
     let (member, counts) = (client.status().await?.member, data::counts(client, false).await?);
-    let (mut rows, mut invalid) = (csv::Writer::from_writer(io::stdout()), 0);
+    let (mut rows, mut invalid) = (CsvWriter::new(io::stdout()), 0);
     rows.write_record(["reference", "line"].into_iter().chain(FEATURES.map(|it| it.name)))?;
     for document in documents {
         match read_declaration(document.text.as_bytes()) {
@@ -229,8 +230,7 @@ async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Resu
                 let reference = declaration["reference"].as_str().unwrap_or_default();
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 for (line, features) in counts.features_by_line(&consignment) {
-                    let keys =
-                        [precinto_tabular::harmless(reference).into_owned(), line.to_string()];
+                    let keys = [reference.to_owned(), line.to_string()];
                     rows.write_record(keys.into_iter().chain(table::cells(&features)))?;
                 }
             }

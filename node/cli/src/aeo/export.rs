@@ -16,7 +16,9 @@ use precinto_import::aeo::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH};
 use precinto_server::temporary::Temporary;
 
 use super::list::Pages;
-use crate::{exit::Failure, members::known_member, output, progress::Progress};
+use crate::{
+    csv_writer::CsvWriter, exit::Failure, members::known_member, output, progress::Progress,
+};
 
 /// Authorizations of one page: the most that the interface gives.
 const PAGE: u32 = 100;
@@ -122,9 +124,9 @@ fn unfinished(file: &Path) -> anyhow::Result<PathBuf> {
 }
 
 fn csv_row(out: &mut dyn Write, fields: &[String]) -> anyhow::Result<()> {
-    let mut writer = csv::Writer::from_writer(Vec::new());
-    writer.write_record(fields)?;
-    let row = writer.into_inner().context("cannot write a row")?;
+    let mut row = Vec::new();
+    // Dropping the writer flushes it.
+    CsvWriter::new(&mut row).write_record(fields)?;
     out.write_all(&row).context("cannot write the export")
 }
 
@@ -140,7 +142,7 @@ fn columns(standing: &StandingAuthorization) -> [String; WIDTH + STATUS_COLUMNS.
     [
         scheme,
         identifier,
-        precinto_tabular::harmless(&authorization.number).into_owned(),
+        authorization.number.clone(),
         terms.types.join("+"),
         terms.roles.join("+"),
         authorization.valid_from.clone(),

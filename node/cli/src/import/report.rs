@@ -18,6 +18,7 @@ use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
 
 use super::names::{Names, NotKept, Renaming};
+use crate::csv_writer::CsvWriter;
 use crate::output;
 
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
@@ -275,7 +276,7 @@ pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
         }
         return Ok(());
     }
-    let mut writer = csv::Writer::from_writer(out);
+    let mut writer = CsvWriter::new(out);
     writer.write_record(["line", "field", "value", "reason", "hint"])?;
     for RowError { line, field, value, reason, hint } in errors {
         writer.write_record([&line.to_string(), field, value, reason, hint])?;
@@ -286,6 +287,14 @@ pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_value_that_looks_like_a_formula_stays_text() {
+        let error = RowError { value: "=6*7".into(), ..RowError::of_row(2, "a;@b", "-1.5") };
+        let file = tempfile::NamedTempFile::new().unwrap();
+        write_errors(file.path(), &[error]).unwrap();
+        assert!(std::fs::read_to_string(file).unwrap().ends_with("\n2,,'=6*7,a;'@b,-1.5\n"));
+    }
 
     #[test]
     fn errors_are_written_as_csv_or_json_lines() {

@@ -17,7 +17,9 @@ use super::{
     data::{self, NEEDED},
     write_file,
 };
-use crate::{coverage::describe_missing, exit::Failure, input, output, record::digest};
+use crate::{
+    coverage::describe_missing, csv_writer::CsvWriter, exit::Failure, input, output, record::digest,
+};
 
 const TABLE: &str = "features.csv";
 const LINEAGE: &str = "table.json";
@@ -100,7 +102,7 @@ pub(super) async fn write(
 }
 
 fn write_rows(set: &TrainingSet, path: &Path) -> anyhow::Result<u64> {
-    let (mut table, mut rows) = (csv::Writer::from_path(path)?, 0);
+    let (mut table, mut rows) = (CsvWriter::new(File::create(path)?), 0);
     let keys = ["member", "record", "line", "day", "holdout", "label"];
     table.write_record(keys.into_iter().chain(FEATURES.map(|it| it.name)))?;
     for row in set.rows() {

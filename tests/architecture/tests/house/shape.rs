@@ -32,6 +32,12 @@ fn an_overview_says_what_its_crate_must_never_depend_on() {
     assert!(silent.is_empty(), "not said what it must never depend on: {silent:?}");
 }
 
+#[test]
+fn csv_is_written_only_by_the_writer_that_escapes_formulas() {
+    let writers = paths(|it| it.path.starts_with("node") && it.text.contains("csv::Writer"));
+    assert_eq!(writers, ["node/cli/src/csv_writer.rs"]);
+}
+
 fn paths(concerned: impl Fn(&Source) -> bool) -> Vec<String> {
     let all = sources::all();
     let concerned = all.iter().filter(|source| concerned(source));

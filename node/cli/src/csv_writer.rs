@@ -1,0 +1,27 @@
+//! The only CSV writer: no cell that it writes runs as a formula in a spreadsheet.
+
+use std::io::{self, Write};
+
+use precinto_tabular::harmless;
+
+pub(crate) struct CsvWriter<W: Write>(csv::Writer<W>);
+
+impl<W: Write> CsvWriter<W> {
+    pub(crate) fn new(out: W) -> CsvWriter<W> {
+        CsvWriter(csv::Writer::from_writer(out))
+    }
+
+    pub(crate) fn write_record(
+        &mut self,
+        cells: impl IntoIterator<Item = impl AsRef<str>>,
+    ) -> csv::Result<()> {
+        for cell in cells {
+            self.0.write_field(harmless(cell.as_ref()).as_bytes())?;
+        }
+        self.0.write_record(None::<&[u8]>)
+    }
+
+    pub(crate) fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
