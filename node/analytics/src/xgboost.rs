@@ -18,6 +18,10 @@ const MIN_COVER: f32 = 1e-9;
 /// Largest cover of a node, and largest absolute leaf value.
 const MAX_MAGNITUDE: f32 = 1e12;
 
+/// Most quotes and opening brackets in a file; a tree has about 65. Texts and lists take far more memory than their
+/// JSON. With this limit, only numbers (8 bytes for at least 2) and nodes (72 for at least 16) grow with the file.
+const MAX_DELIMITERS: usize = 200 * MAX_TREES;
+
 /// XGBoost's index for "no child".
 const NO_CHILD: i64 = -1;
 
@@ -75,6 +79,9 @@ fn ensure(holds: bool, problem: impl FnOnce() -> String) -> Result<(), ModelErro
 /// Reads and validates a file.
 pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
     ensure(file.len() <= MAX_MODEL_BYTES, || format!("the file exceeds {MAX_MODEL_BYTES} bytes"))?;
+    ensure(file.iter().filter(|it| matches!(it, b'"' | b'[')).count() <= MAX_DELIMITERS, || {
+        format!("the file has more texts and lists than a model of {MAX_TREES} trees")
+    })?;
     let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
     let File { learner } = serde_json::from_slice(file).map_err(not_xgboost)?;
     if let Some(stated) = learner.attributes.get(CHECKSUM) {

@@ -11,7 +11,7 @@ use precinto_protocol::{
     identity::Role,
     outcome::{Outcome, Status},
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::{
@@ -25,7 +25,7 @@ use crate::{
 pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
 
 /// Why a request failed.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ApiError {
     code: String,
     detail: String,

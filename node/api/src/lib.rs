@@ -20,7 +20,7 @@
 //! * `schemas/openapi.json` is what the code serves; a test compares them.
 //!
 //! # What this crate must never depend on
-//! Any crate of ours that performs I/O or executes contracts: storage, execution and consensus
+//! Any crate of ours that stores data, reaches peers or executes contracts: storage, execution and consensus
 //! are reached through [`NodePort`] alone.
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
@@ -95,6 +95,7 @@ pub use records::{
     Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Recovery,
     Sharing, TableObstacle, TableReceivers, Told, UnerasedRecord, Unfiled,
 };
+pub use routes::imports::ImportJob;
 pub use routes::{no_fault_tolerance, openapi, read_time, router, uploads::Upload};
 pub use search::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, NameMatches,

@@ -11,8 +11,11 @@ pub const MAX_LOGIN_BYTES: usize = 4 * 1024;
 /// A file whose import is previewed, in bytes. The CLI reads larger files.
 pub const MAX_IMPORT_BYTES: usize = 32 * 1024 * 1024;
 
+/// The mapping of a preview, in bytes: parsed JSON can take a hundred times as much.
+pub const MAX_MAPPING_BYTES: usize = 1024 * 1024;
+
 /// The body of a preview, in bytes: the file in base64, and a mapping.
-pub const MAX_IMPORT_BODY_BYTES: usize = MAX_IMPORT_BYTES.div_ceil(3) * 4 + 1024 * 1024;
+pub const MAX_IMPORT_BODY_BYTES: usize = MAX_IMPORT_BYTES.div_ceil(3) * 4 + MAX_MAPPING_BYTES;
 
 /// Rows of a previewed list or table of records: a compressed workbook can hold millions.
 pub const MAX_PREVIEW_ROWS: u64 = 200_000;

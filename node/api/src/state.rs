@@ -3,6 +3,7 @@
 use std::{net::IpAddr, sync::Arc};
 
 use axum::extract::FromRef;
+use precinto_decoder::Decoder;
 use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
@@ -39,6 +40,8 @@ pub struct ApiConfig {
     pub search: Arc<dyn SearchPort>,
     /// Its X-ray library.
     pub library: Arc<dyn LibraryPort>,
+    /// Runs [`crate::ImportJob`] in child processes.
+    pub decoder: &'static Decoder,
     /// Its proposals and root statements.
     pub governance: Arc<dyn GovernancePort>,
     /// Who may use it.
@@ -76,6 +79,7 @@ pub(crate) struct Shared {
     pub(crate) analytics: Arc<dyn AnalyticsPort>,
     pub(crate) search: Arc<dyn SearchPort>,
     pub(crate) library: Arc<dyn LibraryPort>,
+    pub(crate) decoder: &'static Decoder,
     pub(crate) governance: Arc<dyn GovernancePort>,
     pub(crate) accounts: Accounts,
     pub(crate) sso: Option<Sso>,
@@ -104,6 +108,7 @@ impl AppState {
             analytics: config.analytics,
             search: config.search,
             library: config.library,
+            decoder: config.decoder,
             governance: config.governance,
             accounts: config.accounts,
             sso: config.sso,

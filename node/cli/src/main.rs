@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches};
 use precinto_cli::{Cli, exit};
-use precinto_server::node;
+use precinto_server::{decoding, node};
 use tokio::runtime;
 
 /// A node makes and frees millions of small pieces on several threads: with the system's allocator
@@ -27,6 +27,9 @@ static ALLOCATOR_OPTIONS: &u8 =
 const WORKER_THREADS: usize = 2;
 
 fn main() -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|it| it == decoding::ARGUMENT) {
+        decoding::serve();
+    }
     let matches = Cli::command().version(version::text()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     drop(matches);

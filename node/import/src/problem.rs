@@ -1,13 +1,13 @@
 //! Errors of single rows.
 
 use precinto_tabular::Misread;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Characters of a bad value that an error repeats.
 const MAX_VALUE_SHOWN: usize = 60;
 
 /// An error in a row.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowError {
     /// Line of the file, from 1.
     pub line: u64,

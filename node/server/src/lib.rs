@@ -12,6 +12,7 @@
 //! The HTTP client, the administration tools and the CLI.
 #![forbid(unsafe_code)]
 
+pub mod decoding;
 pub mod fields;
 pub mod files;
 pub mod genesis;

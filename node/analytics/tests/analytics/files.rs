@@ -98,3 +98,10 @@ fn no_altered_byte_of_a_file_without_checksum_causes_a_panic() {
     }
     assert!(loaded > 100);
 }
+
+#[test]
+fn a_file_of_empty_texts_is_refused_before_it_is_parsed() {
+    let file = format!(r#"{{"learner":{{"feature_names":[{}""]}}}}"#, r#""","#.repeat(200_000));
+    let error = Model::read(file.as_bytes()).err().unwrap();
+    assert!(error.to_string().contains("more texts and lists"), "{error}");
+}

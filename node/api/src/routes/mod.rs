@@ -19,7 +19,7 @@ mod filters;
 mod governance;
 mod health;
 mod identities;
-mod imports;
+pub(crate) mod imports;
 mod ledger;
 mod library;
 mod network;

@@ -7,7 +7,11 @@ use axum::{
     http::{Method, header},
 };
 use base64ct::{Base64, Encoding};
-use precinto_api::limits::{MAX_BODY_BYTES, MAX_PREVIEW_ROWS, MAX_PREVIEWS};
+use precinto_api::{
+    ImportJob,
+    limits::{MAX_BODY_BYTES, MAX_MAPPING_BYTES, MAX_PREVIEW_ROWS, MAX_PREVIEWS},
+};
+use precinto_decoder::{Decoder, Entry, serve};
 use precinto_protocol::{
     aeo::{Action, StandingAuthorization},
     hash::sha256,
@@ -26,6 +30,15 @@ const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/go
 const RESULTS: &str = "reference;kind;controlled;direction;transport_mode;hs_edition;selection/reason;\
                        controls/0;result;author/method;lines/0/line;lines/0/hs;lines/0/net_mass\n";
 const LIST: &str = "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish";
+
+pub(crate) static DECODER: Decoder =
+    Decoder::new(&["--ignored", "--exact", "imports::decoder_process"], 8);
+
+#[test]
+#[ignore = "the entry point of the other tests' child processes"]
+fn decoder_process() {
+    serve(&[Entry::of::<ImportJob>()]);
+}
 
 fn form(file: &str) -> Value {
     json!({ "file": Base64::encode_string(file.as_bytes()) })
@@ -192,6 +205,23 @@ async fn a_file_may_exceed_other_bodies_but_not_the_limit_of_rows() {
     let refused = preview(&api, "authorizations", form).await;
     refused.problem(413, "too-many-items");
     assert!(refused.json()["hint"].as_str().unwrap().contains("precinto aeo import"));
+}
+
+#[tokio::test]
+async fn a_small_upload_that_expands_is_refused_with_its_limit() {
+    let api = api();
+    // Each of the errors repeats the heading: 1 GB in all.
+    let heading = "h".repeat(100_000);
+    let row = "uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,,yes,no,x\n";
+    let mut form = form(&format!("{LIST},{heading}\n{}", row.repeat(10_000)));
+    form["mapping"] = json!({ "fields": { "name": { "column": heading, "codes": { "a": "b" } } } });
+    let refused = preview(&api, "authorizations", form.clone()).await;
+    refused.problem(413, "too-many-items");
+    assert_eq!(refused.json()["detail"], "decoding the file needs more than 512 MiB of memory");
+
+    form["mapping"] = json!({ "sheet": "s".repeat(MAX_MAPPING_BYTES) });
+    let refused = preview(&api, "authorizations", form).await.json();
+    assert!(refused["detail"].as_str().unwrap().contains("the mapping exceeds 1 MiB"), "{refused}");
 }
 
 #[tokio::test]

@@ -110,6 +110,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let (keeper, webhooks) = (Arc::new(FakeKeeper::new()), directory.path().join("webhooks.json"));
     let governance = Arc::new(FakeGovernance::new());
     let router = router(ApiConfig {
+        decoder: &crate::imports::DECODER,
         webhooks: Webhooks::open(&webhooks, node.clone(), keeper.clone()).unwrap(),
         node: node.clone(),
         tlog: node.clone(),

@@ -1,11 +1,12 @@
 //! The private `aeo` record that holds the name of a listed operator.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::row::Row;
 
 /// The registered address of an operator.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Address {
     /// Name of the city.
     pub city: String,

@@ -12,6 +12,7 @@ mod row;
 mod status;
 #[cfg(test)]
 mod tests;
+mod wire;
 
 pub use columns::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields};
 pub use details::{Address, renamed};

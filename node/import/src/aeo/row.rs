@@ -6,12 +6,14 @@ use precinto_protocol::{
     aeo::{AeoType, Date, Scheme, SupplyChainRole},
     hash::Hash,
 };
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
     details::Address,
     difference::{Recorded, texts},
     status::Status,
+    wire::Wire,
 };
 
 /// The terms of an authorization, as a list states them.
@@ -30,7 +32,8 @@ pub struct ListedTerms {
 }
 
 /// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million rows.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(into = "Wire", try_from = "Wire")]
 pub struct Row {
     /// Line of the file on which the row begins, from 1.
     pub line: u64,

@@ -2,12 +2,13 @@
 
 use precinto_protocol::aeo::{Date, Standing};
 use precinto_tabular::fold;
+use serde::{Deserialize, Serialize};
 
 use super::row::Row;
 use crate::RowError;
 
 /// The status that a row states.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Listed {
     /// Granted, and neither suspended nor ended; its dates say whether it is in force.
     Valid,
@@ -20,7 +21,7 @@ pub enum Listed {
 }
 
 /// A status as a row writes it.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Status {
     /// Heading of its column.
     pub column: String,

@@ -9,6 +9,7 @@ mod tree;
 mod value;
 
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     io::{Read, Seek},
     sync::Arc,
@@ -17,6 +18,7 @@ use std::{
 use precinto_protocol::hash::sha256;
 use precinto_records::RecordType;
 use precinto_tabular::{Error, Head, Row};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::{layout::Layout, merging::Group, shape::Shape, tree::Tree};
@@ -34,14 +36,42 @@ pub struct Record {
 }
 
 impl Record {
-    /// Returns the line and the column of a JSON pointer into the document. For a field that has no cell, the column
-    /// is the field's name.
+    /// Returns the cells from which the document's values come.
+    pub fn origins(&self) -> Origins {
+        let mut cells = Vec::new();
+        self.tree.each_origin(String::new(), &mut |pointer, origin| {
+            cells.push((pointer, origin.line, self.columns[origin.field].clone()));
+        });
+        Origins { first_line: self.lines[0], cells }
+    }
+
+    /// Returns the result of [`Origins::locate`].
     pub fn locate(&self, pointer: &str) -> (u64, String) {
-        match self.tree.nearest(pointer) {
-            Tree::Leaf(_, origin) => (origin.line, self.columns[origin.field].clone()),
-            branch => {
-                let line = branch.origin().map_or(self.lines[0], |it| it.line);
-                (line, pointer.trim_start_matches('/').into())
+        self.origins().locate(pointer)
+    }
+}
+
+/// The cells from which the values of a document come.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Origins {
+    first_line: u64,
+    /// JSON pointer, line and column of each value.
+    cells: Vec<(String, u64, String)>,
+}
+
+impl Origins {
+    /// Returns the line and the column of a JSON pointer into the document. For a field that has no cell, the line is
+    /// the first of its nearest values, and the column is the field's name.
+    pub fn locate(&self, pointer: &str) -> (u64, String) {
+        let shared = |other: &str| {
+            other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
+        };
+        match self.cells.iter().min_by_key(|(at, line, _)| (Reverse(shared(at)), *line)) {
+            Some((at, line, column)) if shared(at) == at.split('/').count() => {
+                (*line, column.clone())
+            }
+            nearest => {
+                (nearest.map_or(self.first_line, |it| it.1), pointer.trim_start_matches('/').into())
             }
         }
     }

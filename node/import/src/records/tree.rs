@@ -43,11 +43,6 @@ impl Tree {
         }
     }
 
-    pub(super) fn field(&self, name: &str) -> Option<&Tree> {
-        let Tree::Branch(below) = self else { return None };
-        below.get(&Step::Name(name.into()))
-    }
-
     /// Returns the entries of a list that is a field of this object.
     pub(super) fn entries(&mut self, name: &str) -> impl Iterator<Item = &mut Tree> {
         let list = match self {
@@ -123,17 +118,19 @@ impl Tree {
         }
     }
 
-    /// Follows a JSON pointer as far as the document has it.
-    pub(super) fn nearest(&self, pointer: &str) -> &Tree {
-        let mut at = self;
-        for word in pointer.split('/').skip(1) {
-            let next = match (at, word.parse()) {
-                (Tree::Branch(entries), Ok(number)) => entries.values().nth(number),
-                _ => at.field(word),
-            };
-            let Some(next) = next else { break };
-            at = next;
+    /// Passes the JSON pointer and the origin of each value below `pointer` to `see`.
+    pub(super) fn each_origin(&self, pointer: String, see: &mut impl FnMut(String, Origin)) {
+        match self {
+            Tree::Leaf(_, origin) => see(pointer, *origin),
+            Tree::Branch(below) => {
+                for (at, (step, tree)) in below.iter().enumerate() {
+                    let pointer = match step {
+                        Step::Name(name) => format!("{pointer}/{name}"),
+                        Step::Entry(_) => format!("{pointer}/{at}"),
+                    };
+                    tree.each_origin(pointer, see);
+                }
+            }
         }
-        at
     }
 }

@@ -2,6 +2,7 @@
 
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Error, Misread, fold};
+use serde::{Deserialize, Serialize};
 
 use super::{find_column, hs};
 
@@ -9,7 +10,7 @@ use super::{find_column, hs};
 pub(super) const HEADINGS: [&str; 2] = ["code", "codigo"];
 
 /// The codes of records that a table checks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum List {
     /// ISO 3166-1 alpha-2.
     Countries,

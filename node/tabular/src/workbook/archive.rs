@@ -53,8 +53,9 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     }
 }
 
-/// Refuses a workbook beyond the limits. Every part is inflated, because its declared size may be false.
-pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(), Error> {
+/// Refuses a workbook beyond the limits, or returns its inflated size. Every part is inflated, because its
+/// declared size may be false.
+pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<u64, Error> {
     let mut zip = ZipArchive::new(input).map_err(damaged)?;
     let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };
     let mut left = limit;
@@ -105,7 +106,7 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<()
             ods::check(BufReader::new(zip.by_index(index).map_err(damaged)?))?;
         }
     }
-    Ok(())
+    Ok(limit - left)
 }
 
 /// Measures of an inflated part.

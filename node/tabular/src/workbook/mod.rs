@@ -13,12 +13,17 @@ pub(crate) use archive::kind;
 use calamine::{DataRef, Ods, Reader, Sheet, SheetType, SheetVisible, Xlsx};
 
 use crate::{
-    Cell, Error, Format, Head, MAX_COLUMNS, MAX_ROW_BYTES, Options, Row, fold,
+    Cell, Error, Format, Head, MAX_COLUMNS, MAX_FILE_BYTES, MAX_ROW_BYTES,
+    MAX_SHARED_STRINGS_BYTES, Options, Row, fold,
     grid::{Headings, Line, Sample},
 };
 
 /// Most sheets among which the table is sought.
 const MAX_SHEETS: usize = 256;
+
+/// Bytes of shared text that cells may repeat for each inflated byte, beyond [`MAX_SHARED_STRINGS_BYTES`]. A cell takes
+/// about 35 bytes, so a table of any length can average 140 bytes in each cell.
+const MAX_EXPANSION: u64 = 4;
 
 pub(crate) fn read<S, E: From<Error>>(
     mut input: impl Read + Seek,
@@ -28,11 +33,12 @@ pub(crate) fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    archive::check(&mut input, format)?;
+    let inflated = archive::check(&mut input, format)?;
+    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
     input.rewind().map_err(Error::io)?;
     let mut book = match format {
         Format::Ods => Book::Ods(Box::new(Ods::new(input).map_err(damaged)?)),
-        _ => Book::Xlsx(Box::new(Xlsx::new(input).map_err(damaged)?)),
+        _ => Book::Xlsx(Box::new(Xlsx::new(input).map_err(damaged)?), max_text),
     };
     let (sheet, Headings { line, names, .. }) = book.choose(options, is_known)?;
     let head =
@@ -49,6 +55,14 @@ pub(crate) fn read<S, E: From<Error>>(
     Ok(state)
 }
 
+fn expanded(limit: u64) -> Error {
+    let message = format!(
+        "the cells repeat more than {} MiB of text, the limit for a workbook of this size",
+        limit >> 20
+    );
+    Error::new("too-large", message, "shorten or remove the long text that is filled down a column")
+}
+
 fn damaged(error: impl Display) -> Error {
     // A library's message can quote the file.
     let cause: String =
@@ -58,7 +72,8 @@ fn damaged(error: impl Display) -> Error {
 }
 
 enum Book<R> {
-    Xlsx(Box<Xlsx<R>>),
+    /// A workbook, and the most bytes of shared text in the cells of a sheet.
+    Xlsx(Box<Xlsx<R>>, u64),
     Ods(Box<Ods<R>>),
 }
 
@@ -70,7 +85,7 @@ impl<R: Read + Seek> Book<R> {
         is_known: &dyn Fn(&str) -> bool,
     ) -> Result<(String, Headings), Error> {
         let mut sheets: Vec<Sheet> = match self {
-            Book::Xlsx(book) => book.sheets_metadata().to_vec(),
+            Book::Xlsx(book, _) => book.sheets_metadata().to_vec(),
             Book::Ods(book) => book.sheets_metadata().to_vec(),
         };
         sheets.retain(|it| it.typ == SheetType::WorkSheet);
@@ -127,12 +142,19 @@ impl<R: Read + Seek> Book<R> {
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
         match self {
-            Book::Xlsx(book) => {
+            Book::Xlsx(book, max_text) => {
+                let mut text = 0;
                 let mut reader = book.worksheet_cells_reader(sheet).map_err(damaged)?;
                 let cells =
                     std::iter::from_fn(|| reader.next_cell_with_formula_metadata().transpose());
                 let cells = cells.map(|found| {
                     let found = found.map_err(damaged)?;
+                    if let DataRef::SharedString(shared) = found.value {
+                        text += shared.len() as u64;
+                        if text > *max_text {
+                            return Err(expanded(*max_text).at(u64::from(found.pos.0) + 1));
+                        }
+                    }
                     let cell = match found.value {
                         DataRef::Empty if found.formula.is_some() => {
                             Cell::Error("a formula without a result; open and save the workbook to calculate it".into())

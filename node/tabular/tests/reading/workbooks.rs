@@ -17,6 +17,7 @@ pub(crate) fn zip(parts: &[(&str, &str)]) -> Vec<u8> {
 }
 
 /// Builds a workbook from each sheet's attributes and rows. Style 1 is a date, and style 2 is a duration.
+/// Shared text 1 has 32 KiB.
 pub(crate) fn xlsx(is_1904: bool, sheets: &[(&str, &str)]) -> Vec<u8> {
     let (mut listed, mut links, mut parts) = (String::new(), String::new(), Vec::new());
     for (at, (attributes, rows)) in sheets.iter().enumerate() {
@@ -37,12 +38,13 @@ pub(crate) fn xlsx(is_1904: bool, sheets: &[(&str, &str)]) -> Vec<u8> {
     );
     let links = format!("<Relationships>{links}</Relationships>");
     let styles = r#"<styleSheet><cellXfs><xf/><xf numFmtId="22"/><xf numFmtId="46"/></cellXfs></styleSheet>"#;
+    let shared = format!("<sst><si><t>Peña</t></si><si><t>{}</t></si></sst>", "x".repeat(1 << 15));
     let mut all = vec![
         ("_rels/.rels", root.as_str()),
         ("xl/workbook.xml", &book),
         ("xl/_rels/workbook.xml.rels", &links),
         ("xl/styles.xml", styles),
-        ("xl/sharedStrings.xml", "<sst><si><t>Peña</t></si></sst>"),
+        ("xl/sharedStrings.xml", &shared),
     ];
     all.extend(parts.iter().map(|it| (it.0.as_str(), it.1.as_str())));
     zip(&all)
@@ -163,7 +165,9 @@ fn ods_repeats_keep_the_row_numbers() {
 #[test]
 fn workbooks_that_expand_beyond_the_limits_are_refused() {
     let one = ods_text("x", 1);
+    let filled_down = r#"<row><c t="s"><v>1</v></c></row>"#.repeat(5000);
     for (book, cause) in [
+        (xlsx(false, &[(r#"name="A""#, &filled_down)]), "repeat more than 128 MiB of text"),
         (ods(&[(1_000_000, &ods_text("x", 1000))]), "cells"),
         (ods(&[(1, &ods_text("x", 20_000))]), "columns"),
         (ods(&[(1, &one), (1_048_575, "<table:table-cell/>"), (1, &one)]), "rows"),

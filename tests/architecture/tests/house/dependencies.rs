@@ -28,6 +28,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
         Some(&[PROTOCOL, "precinto-consensus", "precinto-execution", "precinto-storage"]),
     ),
     ("precinto-records", Some(&[PROTOCOL])),
+    ("precinto-decoder", Some(&[])),
     ("precinto-tabular", Some(&[])),
     ("precinto-import", Some(&[PROTOCOL, "precinto-records", "precinto-tabular"])),
     ("precinto-analytics", Some(&[PROTOCOL, "precinto-records"])),
@@ -39,6 +40,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
         "precinto-api",
         Some(&[
             PROTOCOL,
+            "precinto-decoder",
             "precinto-import",
             "precinto-library",
             "precinto-records",
@@ -54,6 +56,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
             "precinto-core",
             "precinto-exchange",
             "precinto-execution",
+            "precinto-decoder",
             "precinto-import",
             "precinto-library",
             "precinto-network",

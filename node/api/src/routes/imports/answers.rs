@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 
 use precinto_import::{Error, RowError};
 use precinto_tabular::Head;
-use serde::Serialize;
-use serde_json::{
-    Value,
-    value::{RawValue, to_raw_value},
-};
+use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
+use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
 use crate::{
@@ -23,7 +20,7 @@ pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import
 const ERROR_FRAME: usize = 64;
 
 /// A table as the node understood it.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportPreviewAnswer {
     /// Format of the file, for people.
     #[schema(example = "CSV (semicolons)")]
@@ -46,6 +43,7 @@ pub(crate) struct ImportPreviewAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
     /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad rows.
+    #[serde(deserialize_with = "no_rows")]
     pub(super) rows: Vec<ImportRowAnswer>,
     /// Number of rows in the file.
     pub(super) total_rows: u64,
@@ -54,8 +52,13 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) digest: Option<String>,
 }
 
+/// Reads the empty list of a decoder process, which sends the rows separately.
+fn no_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D::Error> {
+    IgnoredAny::deserialize(list).map(|_| Vec::new())
+}
+
 /// A column of the file.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportColumnAnswer {
     /// Heading of the column.
     pub(super) heading: String,
@@ -64,7 +67,7 @@ pub(crate) struct ImportColumnAnswer {
 }
 
 /// A field that a column can fill.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportFieldAnswer {
     /// Name of the field, as a mapping writes it.
     name: String,
@@ -76,11 +79,11 @@ pub(crate) struct ImportFieldAnswer {
 }
 
 /// The reason why the columns do not fit.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportProblemAnswer {
     /// Machine-readable error code.
     #[schema(example = "bad-columns")]
-    code: &'static str,
+    code: String,
     /// All problems with the columns.
     detail: String,
     /// Suggested action.
@@ -170,7 +173,7 @@ impl ImportPreviewAnswer {
 
 impl From<Error> for ImportProblemAnswer {
     fn from(error: Error) -> ImportProblemAnswer {
-        ImportProblemAnswer { code: error.code, detail: error.message, hint: error.hint }
+        ImportProblemAnswer { code: error.code.into(), detail: error.message, hint: error.hint }
     }
 }
 
@@ -178,12 +181,6 @@ impl ImportRowAnswer {
     pub(super) fn refused(lines: Vec<u64>, errors: Vec<RowError>) -> ImportRowAnswer {
         let errors = errors.into_iter().map(ImportErrorAnswer::from).collect();
         ImportRowAnswer { lines, errors, ..ImportRowAnswer::default() }
-    }
-
-    /// Returns one row for each line of errors that are sorted by line.
-    pub(super) fn of_errors(errors: &[RowError]) -> impl Iterator<Item = ImportRowAnswer> {
-        let rows = errors.chunk_by(|one, next| one.line == next.line);
-        rows.map(|errors| ImportRowAnswer::refused(vec![errors[0].line], errors.to_vec()))
     }
 
     /// Adds an error, after which the row cannot be imported.
@@ -199,7 +196,12 @@ impl ImportRowAnswer {
             ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len()
         });
         let comparison = self.comparison.iter().flat_map(serde_json::to_vec).map(|it| it.len());
-        documents.chain(comparison).chain(understood).chain(errors).sum()
+        documents
+            .chain(comparison)
+            .chain(understood)
+            .chain(errors)
+            .chain(self.change.as_ref().map(String::len))
+            .sum()
     }
 }
 
@@ -231,14 +233,13 @@ pub(super) struct Rows {
 impl Rows {
     pub(super) fn push(&mut self, row: ImportRowAnswer) -> Result<(), ApiError> {
         self.bytes += row.bytes();
-        if self.bytes > MAX_PREVIEW_BYTES {
-            return Err(too_much(&format!(
-                "{} MiB of records and errors",
-                MAX_PREVIEW_BYTES >> 20
-            )));
-        }
+        check_size(self.bytes)?;
         self.rows.push(row);
         Ok(())
+    }
+
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut ImportRowAnswer> {
+        self.rows.iter_mut()
     }
 
     pub(super) fn into_sorted(mut self) -> Vec<ImportRowAnswer> {
@@ -247,12 +248,20 @@ impl Rows {
     }
 }
 
+/// Refuses a preview whose rows take this many bytes, if that exceeds the limit.
+pub(super) fn check_size(bytes: usize) -> Result<(), ApiError> {
+    if bytes > MAX_PREVIEW_BYTES {
+        return Err(too_much(&format!("{} MiB of records and errors", MAX_PREVIEW_BYTES >> 20)));
+    }
+    Ok(())
+}
+
 pub(super) fn too_much(limit: &str) -> ApiError {
     let detail = format!("a node reads at most {limit}");
     ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI)
 }
 
 /// Returns a value as JSON text, which takes far less memory.
-pub(super) fn raw(value: &Value) -> Box<RawValue> {
+pub(super) fn raw(value: &impl Serialize) -> Box<RawValue> {
     to_raw_value(value).expect("a JSON value can be encoded")
 }

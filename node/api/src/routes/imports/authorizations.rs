@@ -2,6 +2,7 @@
 
 use std::io::Cursor;
 
+use precinto_decoder::Output;
 use precinto_import::{
     Mapping, RowError,
     aeo::{self, Ledger, List, Recorded, Row, Verdict, disagreement},
@@ -10,8 +11,8 @@ use precinto_protocol::aeo::{Date, StandingAuthorization, query::NumberQuery};
 use tokio::task::yield_now;
 
 use super::{
-    Slot,
     answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    decoding::{Message, send_errors},
     names::Names,
     survey::Survey,
 };
@@ -23,15 +24,12 @@ use crate::{
     state::AppState,
 };
 
-pub(super) async fn preview(
+/// Compares the valid rows with the ledger, and adds the results to `rows`.
+pub(super) async fn compare_all(
     state: &AppState,
-    slot: &Slot,
-    file: Vec<u8>,
-    mapping: Mapping,
-    accept_irregular_rfc: bool,
-) -> Result<ImportPreviewAnswer, ApiError> {
-    let (mut answer, good, mut rows) =
-        slot.run(move || read(&file, &mapping, accept_irregular_rfc)).await?;
+    good: Vec<Row>,
+    rows: &mut Rows,
+) -> Result<(), ApiError> {
     let names = match good.iter().any(|row| row.name.is_some()) {
         true => Some(Names::read(state).await?),
         false => None,
@@ -48,29 +46,27 @@ pub(super) async fn preview(
         // Queries run on this thread, which also serves other requests.
         yield_now().await;
     }
-    answer.rows = rows.into_sorted();
-    Ok(answer)
+    Ok(())
 }
 
-/// Returns the preview without rows, the valid rows, and the responses for the invalid rows.
-fn read(
+/// Sends the rows of a list, and returns the preview without rows.
+pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
     accept_irregular_rfc: bool,
-) -> Result<(ImportPreviewAnswer, Vec<Row>, Rows), ApiError> {
-    let (survey, mut bad) = (Survey::read(file, mapping, aeo::field)?, Rows::default());
+    output: &mut Output,
+) -> Result<ImportPreviewAnswer, ApiError> {
+    let survey = Survey::read(file, mapping, aeo::field)?;
     let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
         Ok(list) => list,
-        Err(error) => {
-            let answer = survey.refused(error, mapping, aeo::fields(), aeo::field)?;
-            return Ok((answer, Vec::new(), bad));
-        }
+        Err(error) => return survey.refused(error, mapping, aeo::fields(), aeo::field),
     };
     let mut answer = survey.answer(&list.head);
     answer.set_fields(aeo::fields(), list.columns);
     answer.unread = list.unread;
-    ImportRowAnswer::of_errors(&list.errors).try_for_each(|row| bad.push(row))?;
-    Ok((answer, list.rows, bad))
+    send_errors(&list.errors, output);
+    list.rows.into_iter().for_each(|row| output.message(&Message::Authorization(row)));
+    Ok(answer)
 }
 
 async fn compare(

@@ -2,6 +2,7 @@
 
 mod answers;
 mod authorizations;
+mod decoding;
 mod names;
 mod records;
 mod survey;
@@ -18,19 +19,20 @@ use base64ct::{Base64, Encoding};
 use precinto_import::{Error, Mapping};
 use precinto_protocol::identity::Role;
 use precinto_records::{FILED, RecordType};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Deserializer, de};
+use serde_json::{json, value::RawValue};
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
 use utoipa::ToSchema;
 
-use self::{answers::ImportPreviewAnswer, table::ImportTableForm};
+pub use self::decoding::ImportJob;
+use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
 use super::records::authors;
 use crate::{
     auth::Caller,
     codes,
     error::{ApiError, Problem},
     extract::{ApiJson, ApiPath},
-    limits::{MAX_IMPORT_BYTES, PREVIEW_WAIT},
+    limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_WAIT},
     reading::Reading,
     state::AppState,
 };
@@ -45,12 +47,24 @@ pub(crate) struct ImportForm {
     /// Reading options and the source of each field, with the keys of a mapping file (docs/IMPORT.md).
     /// A reference table takes no mapping.
     #[schema(value_type = Option<Object>)]
+    #[serde(default, deserialize_with = "bounded_mapping")]
     mapping: Option<Mapping>,
     /// For `authorizations`: accept Mexican RFCs whose check digit does not fit.
     #[serde(default)]
     accept_irregular_rfc: bool,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
+}
+
+fn bounded_mapping<'de, D: Deserializer<'de>>(mapping: D) -> Result<Option<Mapping>, D::Error> {
+    let text = Box::<RawValue>::deserialize(mapping)?;
+    if text.get().len() > MAX_MAPPING_BYTES {
+        return Err(de::Error::custom(format!(
+            "the mapping exceeds {} MiB",
+            MAX_MAPPING_BYTES >> 20
+        )));
+    }
+    serde_json::from_str(text.get()).map_err(de::Error::custom)
 }
 
 #[derive(Clone, Copy)]
@@ -112,11 +126,7 @@ impl Slot {
             let _held = permit;
             work()
         });
-        // The parsers of workbooks are libraries, which may panic on a damaged file.
-        done.await.unwrap_or_else(|error| {
-            tracing::error!(%error, "failed to read an uploaded file");
-            Err(ApiError::new(codes::BAD_FILE, "failed to read the file, which may be damaged"))
-        })
+        done.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
     }
 }
 
@@ -131,7 +141,7 @@ impl From<Error> for ApiError {
 /// The request changes nothing. To import, send each row's `request` to the batch of authorizations, and
 /// file each `document`; control results are filed with `complete=true`. The caller needs the role that
 /// the import needs. An unreadable file is refused with `bad-file`, and a file with more than 200,000
-/// rows or 128 MiB of results with `too-many-items`.
+/// rows or 128 MiB of results, or that needs too much memory or time, with `too-many-items`.
 #[utoipa::path(
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
     params(("kind" = String, Path, description = "`authorizations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
@@ -157,15 +167,17 @@ pub(crate) async fn preview(
     let mapping = mapping.unwrap_or_default();
     let file = slot.run(move || decode(&file)).await?;
     let asked = json!({ "kind": name, "bytes": file.len() });
-    let answer = match kind {
-        Kind::Authorizations => {
-            authorizations::preview(&state, &slot, file, mapping, accept_irregular_rfc).await?
-        }
-        Kind::Records(record_type) => {
-            records::preview(&state, &slot, file, mapping, record_type).await?
-        }
-        Kind::Table => slot.run(move || table::preview(&file, &mapping, table)).await?,
+    let checker = match kind {
+        Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
+        _ => None,
     };
+    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, table };
+    let (mut answer, mut rows, listed) =
+        state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
+    authorizations::compare_all(&state, listed, &mut rows).await?;
+    if answer.problem.is_none() {
+        answer.rows = rows.into_sorted();
+    }
     reading.record(asked, None, answer.rows.len())?;
     let encode = move || Ok(serde_json::to_vec(&answer).expect("a preview has only text as keys"));
     let body = slot.run(encode).await?;

@@ -1,18 +1,26 @@
 //! Previews of tables whose rows are records.
 
-use std::{collections::BTreeMap, io::Cursor, mem::take, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::Cursor,
+    mem::take,
+    sync::Arc,
+};
 
+use precinto_decoder::{Failure, Output};
 use precinto_import::{
     Error, Mapping, RowError,
-    records::{self, Record, Refused},
+    records::{self, Origins, Record, Refused},
 };
 use precinto_records::RecordType;
 use precinto_tabular::fold;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use tokio::runtime::Handle;
 
 use super::{
-    Slot,
     answers::{ImportErrorAnswer, ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    decoding::Message,
     survey::Survey,
 };
 use crate::{
@@ -26,109 +34,122 @@ use crate::{
 /// Records that are validated together. Few, because their parsed form is large.
 const BATCH: usize = 100;
 
+/// Size at which fewer records are validated together, in bytes.
+const BATCH_BYTES: usize = 1 << 20;
+
 /// Stands for the author's pseudonym during validation.
 const PSEUDONYM: &str = "00000000000000000000000000000000";
 
-/// The reason why reading ended early.
-enum Stop {
-    File(Error),
-    Limit(ApiError),
+/// A record that is not validated yet.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Unchecked {
+    lines: Vec<u64>,
+    document: Box<RawValue>,
+    /// The [`Origins`], which are parsed only for an invalid record.
+    origins: Box<RawValue>,
 }
 
-impl From<Error> for Stop {
-    fn from(error: Error) -> Stop {
-        Stop::File(error)
-    }
-}
-
-pub(super) async fn preview(
-    state: &AppState,
-    slot: &Slot,
-    file: Vec<u8>,
-    mapping: Mapping,
-    record_type: RecordType,
-) -> Result<ImportPreviewAnswer, ApiError> {
-    let (keeper, runtime) = (state.records.clone(), Handle::current());
-    let checker = Checker { keeper, runtime, record_type, open: Vec::new(), rows: Rows::default() };
-    slot.run(move || read(&file, &mapping, checker)).await
-}
-
-fn read(
+/// Sends the records of a table, and returns the preview without rows.
+pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
-    mut checker: Checker,
+    record_type: RecordType,
+    output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
-    let record_type = checker.record_type;
     let known = records::fields(record_type);
     let names: BTreeMap<_, _> = known.iter().map(|(name, _)| (fold(name), name.clone())).collect();
     let field = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field)?;
-    let see = |record: Result<Record, Refused>| checker.add(record).map_err(Stop::Limit);
+    let see = |record: Result<Record, Refused>| {
+        output.message(&match record {
+            Ok(record) => {
+                let (document, origins) = (raw(&record.document), raw(&record.origins()));
+                Message::Record(Unchecked { lines: record.lines, document, origins })
+            }
+            Err(refused) => Message::Refused(refused.lines, refused.errors),
+        });
+        Ok::<(), Error>(())
+    };
     let summary = match records::read(Cursor::new(file), record_type, mapping, see) {
         Ok(summary) => summary,
-        Err(Stop::File(error)) => return survey.refused(error, mapping, known, field),
-        Err(Stop::Limit(error)) => return Err(error),
+        Err(error) => return survey.refused(error, mapping, known, field),
     };
-    checker.check_open()?;
+    output.message(&Message::Spoiled(summary.spoiled));
     let mut answer = survey.answer(&summary.head);
     answer.set_fields(known, summary.columns);
     (answer.unread, answer.total_rows) = (summary.unread, summary.rows);
-    answer.rows = checker.rows.into_sorted();
-    for row in &mut answer.rows {
-        if let Some(line) = row.lines.first().copied().filter(|it| summary.spoiled.contains(it)) {
-            let reason = "the record's reference appears again further down";
-            let hint = "sort the table by reference: only adjacent rows are merged into one record";
-            row.refuse(RowError::of_row(line, reason, hint));
-        }
-    }
     Ok(answer)
 }
 
-/// Validates records as filing would, from the blocking thread that reads them.
-struct Checker {
+/// Validates records as filing would, from the blocking thread that receives them.
+pub(super) struct Checker {
     keeper: Arc<dyn RecordsPort>,
     runtime: Handle,
     record_type: RecordType,
-    /// Records that are not validated yet.
-    open: Vec<Record>,
-    rows: Rows,
+    open: Vec<Unchecked>,
+    open_bytes: usize,
 }
 
 impl Checker {
-    fn add(&mut self, record: Result<Record, Refused>) -> Result<(), ApiError> {
-        match record {
-            Ok(record) => self.open.push(record),
-            Err(refused) => {
-                self.rows.push(ImportRowAnswer::refused(refused.lines, refused.errors))?
-            }
-        }
-        if self.open.len() < BATCH { Ok(()) } else { self.check_open() }
+    pub(super) fn new(state: &AppState, record_type: RecordType) -> Checker {
+        let (keeper, runtime) = (state.records.clone(), Handle::current());
+        Checker { keeper, runtime, record_type, open: Vec::new(), open_bytes: 0 }
     }
 
-    fn check_open(&mut self) -> Result<(), ApiError> {
+    pub(super) fn add(&mut self, record: Unchecked, rows: &mut Rows) -> Result<(), ApiError> {
+        self.open_bytes += record.document.get().len() + record.origins.get().len();
+        self.open.push(record);
+        if self.open.len() < BATCH && self.open_bytes < BATCH_BYTES {
+            Ok(())
+        } else {
+            self.check_open(rows)
+        }
+    }
+
+    /// Validates the last records, and refuses those that begin on a `spoiled` line.
+    pub(super) fn finish(
+        mut self,
+        spoiled: &BTreeSet<u64>,
+        rows: &mut Rows,
+    ) -> Result<(), ApiError> {
+        self.check_open(rows)?;
+        for row in rows.iter_mut() {
+            if let Some(line) = row.lines.first().copied().filter(|it| spoiled.contains(it)) {
+                let reason = "the record's reference appears again further down";
+                let hint =
+                    "sort the table by reference: only adjacent rows are merged into one record";
+                row.refuse(RowError::of_row(line, reason, hint));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_open(&mut self, rows: &mut Rows) -> Result<(), ApiError> {
         let open = take(&mut self.open);
-        let documents: Vec<_> = open.iter().map(|it| raw(&it.document)).collect();
+        self.open_bytes = 0;
         let (now, record_type) = (now_rfc3339(), self.record_type);
         let completion = Some((now.as_str(), PSEUDONYM));
         let submitted =
-            documents.iter().map(|it| Submission::new(record_type, it.get(), completion, None));
+            open.iter().map(|it| Submission::new(record_type, it.document.get(), completion, None));
         let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
-        for ((record, document), checked) in open.into_iter().zip(documents).zip(checked) {
-            let (lines, document) = (record.lines.clone(), Some(document));
+        for (record, checked) in open.into_iter().zip(checked) {
+            let (lines, document) = (record.lines, Some(record.document));
             let mut row = ImportRowAnswer { lines, document, ..ImportRowAnswer::default() };
             match checked {
                 Ok(comparison) => row.comparison = Some(comparison.into()),
                 Err(Unfiled::Invalid(faults)) => {
+                    let origins: Origins =
+                        serde_json::from_str(record.origins.get()).map_err(|_| Failure::Crashed)?;
                     for fault in faults {
                         row.refuse(ImportErrorAnswer::of_fault(
-                            record.locate(&fault.pointer),
+                            origins.locate(&fault.pointer),
                             fault,
                         ));
                     }
                 }
                 Err(other) => return Err(other.into()),
             }
-            self.rows.push(row)?;
+            rows.push(row)?;
         }
         Ok(())
     }

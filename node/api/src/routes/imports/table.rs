@@ -1,19 +1,23 @@
 //! Previews of the files of reference tables.
 
+use precinto_decoder::Output;
 use precinto_import::{Mapping, tables};
 use precinto_protocol::{hash::sha256, tables::TableKind};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::answers::{ImportPreviewAnswer, ImportRowAnswer};
+use super::{
+    answers::ImportPreviewAnswer,
+    decoding::{Message, send_errors},
+};
 use crate::{
     error::ApiError,
     routes::aeo::fields::{bounded, named},
 };
 
 /// The table version as which a file would be published.
-#[derive(Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ImportTableForm {
     /// Kind of table, as in `POST /v1/tables`.
@@ -27,10 +31,12 @@ pub(crate) struct ImportTableForm {
     label: String,
 }
 
-pub(super) fn preview(
+/// Sends the first codes and the bad rows of a table, and returns the preview without rows.
+pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
     form: Option<ImportTableForm>,
+    output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let form = form.ok_or_else(|| ApiError::field("table", "is required for a reference table"))?;
     if json!(mapping) != json!(Mapping::default()) {
@@ -47,11 +53,9 @@ pub(super) fn preview(
             true => table.columns.iter().cloned().zip(codes.iter().cloned()).collect(),
             false => [(table.columns.join(", "), codes.join(", "))].into(),
         };
-        let (lines, understood) = (vec![*line], Some(understood));
-        answer.rows.push(ImportRowAnswer { lines, understood, ..ImportRowAnswer::default() });
+        output.message(&Message::Codes(*line, understood));
     }
-    answer.rows.extend(ImportRowAnswer::of_errors(&table.errors));
-    answer.rows.sort_by_key(|row| row.lines.first().copied());
+    send_errors(&table.errors, output);
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
     Ok(answer)

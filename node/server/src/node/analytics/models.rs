@@ -14,6 +14,7 @@ use precinto_protocol::{
     records::RecordId,
 };
 use precinto_records::RecordType;
+use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
 
 use crate::node::{exchange::Exchange, ledger_state::Notarized, owner};
 
@@ -32,11 +33,13 @@ pub(super) struct Models {
     exchange: Arc<Exchange>,
     /// The most recently loaded model first.
     cache: Mutex<VecDeque<Arc<Loaded>>>,
+    /// Held while a file is read, so that concurrent requests do not multiply the memory.
+    turn: Arc<Turn<()>>,
 }
 
 impl Models {
     pub(super) fn new(exchange: Arc<Exchange>) -> Models {
-        Models { exchange, cache: Mutex::default() }
+        Models { exchange, cache: Mutex::default(), turn: Arc::default() }
     }
 
     /// Returns a model of the member that is not withdrawn. Errors call it `name`.
@@ -48,17 +51,27 @@ impl Models {
             let message = format!("{} has no model {name:?}, or has withdrawn it", record.owner);
             NodeError::new(codes::UNKNOWN_MODEL, message)
         })?;
-        if let Some(loaded) = self.cache().iter().find(|it| it.card == version.commitment) {
-            return Ok(loaded.clone());
+        let cached = || self.cache().iter().find(|it| it.card == version.commitment).cloned();
+        if let Some(loaded) = cached() {
+            return Ok(loaded);
         }
-        let loaded = Arc::new(self.read(record, version.commitment).await?);
+        let turn = Arc::new(self.turn.clone().lock_owned().await);
+        if let Some(loaded) = cached() {
+            return Ok(loaded);
+        }
+        let loaded = Arc::new(self.read(record, version.commitment, turn.clone()).await?);
         let mut cache = self.cache();
         cache.push_front(loaded.clone());
         cache.truncate(CACHED);
         Ok(loaded)
     }
 
-    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
+    async fn read(
+        &self,
+        record: RecordRef,
+        commitment: Hash,
+        turn: Arc<OwnedMutexGuard<()>>,
+    ) -> Result<Loaded, NodeError> {
         let invalid = |problem: &dyn std::fmt::Display| {
             let message = format!("failed to load model {}: {problem}", record.id);
             NodeError::new(codes::INVALID_MODEL, message)
@@ -100,7 +113,11 @@ impl Models {
         if sha256(&[&file]) != digest {
             return Err(invalid(&"the model file does not match the digest on its card"));
         }
-        let model = owner::blocking(move || Model::read(&file)).await;
+        let model = owner::blocking(move || {
+            let _turn = turn;
+            Model::read(&file)
+        })
+        .await;
         Ok(Loaded {
             card: commitment,
             name: card.reference,

@@ -2,14 +2,13 @@
 
 use std::{
     collections::VecDeque,
-    panic::catch_unwind,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
-use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize, preview};
+use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
 use precinto_records::RecordType::ReferenceData;
 use tokio::time::{sleep, timeout};
@@ -155,7 +154,7 @@ impl Library {
         size: PreviewSize,
     ) -> Result<Vec<u8>, NodeError> {
         let chunks = self.fetch(record, file).await?;
-        let Ok(Ok(permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
+        let Ok(Ok(_permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
         else {
             return Err(
                 NodeError::new(codes::OVERLOADED, "too many concurrent previews").retryable()
@@ -165,15 +164,7 @@ impl Library {
         for index in 0..chunks {
             content.extend(self.exchange.chunk(record.clone(), file, index).await?);
         }
-        owner::blocking(move || {
-            let _permit = permit;
-            // A partner chose the file: a fault in a decoder must not end the node.
-            let rendered = catch_unwind(|| preview(&content, size));
-            rendered
-                .map_err(|_| no_preview(&"the image decoder failed"))?
-                .map_err(|it| no_preview(&it))
-        })
-        .await
+        crate::decoding::render(content, size).await
     }
 
     /// Completes the file in the vault, so that a slow partner does not hold up other renders. Returns the
@@ -187,7 +178,7 @@ impl Library {
             NodeError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"))
         })?;
         if state.bytes > MAX_FILE_BYTES {
-            return Err(no_preview(&PreviewError::TooLarge));
+            return Err(NodeError::new(codes::NO_PREVIEW, PreviewError::TooLarge.to_string()));
         }
         let chunks = state.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
         for index in state.chunks..chunks {
@@ -195,8 +186,4 @@ impl Library {
         }
         Ok(chunks)
     }
-}
-
-fn no_preview(cause: &dyn std::fmt::Display) -> NodeError {
-    NodeError::new(codes::NO_PREVIEW, cause.to_string())
 }

@@ -357,7 +357,7 @@ impl RecordsPort for Keeper {
         version: Publish,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
         Box::pin(async move {
-            let document = self.blocking(move |parts| parts.table_description(&version)).await?;
+            let document = self.0.table_description(&version).await?;
             let record_type = RecordType::ReferenceTable;
             let new = Submission::new(record_type, &document, None, Some(0));
             self.file(officer, record_type, vec![new], true)

@@ -11,7 +11,10 @@ use precinto_protocol::{
 use precinto_records::RecordType;
 
 use super::{Parts, internal};
-use crate::node::exchange::Agreed;
+use crate::{
+    decoding,
+    node::{exchange::Agreed, owner},
+};
 
 /// Size of the largest file whose headings are read for its description: the limit of an import preview.
 const MAX_READ_BYTES: u64 = 32 << 20;
@@ -63,11 +66,13 @@ impl Parts {
     }
 
     /// Returns the document that describes a version whose file this node has.
-    pub(super) fn table_description(&self, publish: &Publish) -> Result<String, NodeError> {
-        let file = &publish.edition.digest;
-        let bytes = self.exchange.stored_bytes(file).unwrap_or(0);
-        let read = || super::tables::read(&self.exchange.vault, file).map_err(|it| internal(&it));
-        let content = (bytes <= MAX_READ_BYTES).then(read).transpose()?;
-        Ok(tables::describe(publish, bytes, content.as_deref()).to_string())
+    pub(super) async fn table_description(&self, publish: &Publish) -> Result<String, NodeError> {
+        let (file, exchange) = (publish.edition.digest, self.exchange.clone());
+        let bytes = exchange.stored_bytes(&file).unwrap_or(0);
+        if bytes > MAX_READ_BYTES {
+            return Ok(tables::describe(publish, bytes, None).to_string());
+        }
+        let content = owner::blocking(move || super::tables::read(&exchange.vault, &file)).await;
+        decoding::describe(publish, content.map_err(|it| internal(&it))?).await
     }
 }

@@ -2,14 +2,16 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    mem::take,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread::sleep,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use precinto_api::{LabelTable, NodeError};
+use precinto_decoder::Failure;
 use precinto_exchange::{Entry, Vault, VaultError};
-use precinto_import::tables::{self, Loaded};
+use precinto_import::tables;
 use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,
@@ -19,6 +21,7 @@ use precinto_protocol::{
 use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
 
 use super::Parts;
+use crate::decoding::{self, Codes};
 use crate::node::{
     clock::wall_clock_ms, exchange::Exchange, ledger_state::Notarized, port::internal,
 };
@@ -31,6 +34,24 @@ const MAX_TAXONOMY_VERSIONS: usize = 100;
 
 /// Time after a publication during which a check waits for the table's file, in milliseconds.
 const ARRIVES_WITHIN_MS: u64 = 5_000;
+
+/// Pause before a table is read again after the host could not run its decoder.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// The result of reading a version's file.
+enum Content {
+    Codes(Codes),
+    /// Records cannot be checked by the file, on any node.
+    Unusable,
+    /// Other nodes may check records by the file, so this node refuses the codes. Has the time of the next attempt.
+    Unknown(Option<Instant>),
+}
+
+impl Content {
+    fn is_due(&self) -> bool {
+        matches!(self, Content::Unknown(Some(at)) if *at <= Instant::now())
+    }
+}
 
 /// A version of a list of codes. Of editions and taxonomies a record says which one it means, whatever is in force.
 #[derive(PartialEq, Eq, Debug)]
@@ -67,6 +88,8 @@ pub(super) struct Published(Mutex<Known>);
 /// What is known of them.
 struct Known {
     sources: Vec<Source>,
+    /// The content of each source, so that a file is decoded once.
+    contents: Vec<Content>,
     /// Checks by these sources.
     checker: Arc<Checker>,
     /// By the table of a schema, the last one in force that this program does not know.
@@ -79,6 +102,7 @@ impl Published {
         let checker = Arc::new(Checker::new(Tables::default()));
         Published(Mutex::new(Known {
             sources: Vec::new(),
+            contents: Vec::new(),
             checker,
             unknown_schemas: BTreeMap::new(),
         }))
@@ -107,23 +131,18 @@ impl Published {
             source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
         }
         let mut known = self.known();
-        if known.sources != sources {
+        if known.sources != sources || known.contents.iter().any(Content::is_due) {
+            let mut before: Vec<_> =
+                take(&mut known.sources).into_iter().zip(take(&mut known.contents)).collect();
+            let content = |source: &Source| {
+                let at = before.iter().position(|it| it.0 == *source && !it.1.is_due());
+                at.map_or_else(|| source.load(vault), |at| before.swap_remove(at).1)
+            };
+            known.contents = sources.iter().map(content).collect();
             // Oldest first: of two labels that name one HS edition, the newer version counts.
-            let tables = sources.iter().rev().fold(Tables::default(), |tables, source| {
-                if source.missing {
-                    return source.add_missing(tables);
-                }
-                match (&source.list, source.load(vault)) {
-                    (List::Labels(name, version), loaded) => {
-                        tables.with_taxonomy(name, version, loaded.map(|it| it.codes))
-                    }
-                    (List::Codes(name, from), Some(it)) => tables.with(name, *from, it.codes),
-                    (List::Edition(_), Some(Loaded { codes, edition: Some(year), .. })) => {
-                        tables.with(&format!("hs-{year}"), ALWAYS, codes)
-                    }
-                    _ => tables,
-                }
-            });
+            let versions = sources.iter().zip(&known.contents).rev();
+            let tables = versions
+                .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
             known.checker = Arc::new(known.checker.with(tables));
             known.sources = sources;
         }
@@ -209,6 +228,24 @@ impl Parts {
 }
 
 impl Source {
+    fn add(&self, content: &Content, known: Tables) -> Tables {
+        let codes = match content {
+            Content::Codes(codes) => Some(codes),
+            Content::Unusable => None,
+            Content::Unknown(_) => return self.add_missing(known),
+        };
+        match (&self.list, codes) {
+            (List::Labels(name, version), codes) => {
+                known.with_taxonomy(name, version, codes.map(Codes::iter))
+            }
+            (List::Codes(name, from), Some(codes)) => known.with(name, *from, codes.iter()),
+            (List::Edition(_), Some(codes @ Codes { edition: Some(year), .. })) => {
+                known.with(&format!("hs-{year}"), ALWAYS, codes.iter())
+            }
+            _ => known,
+        }
+    }
+
     /// Adds this version as one whose codes are unknown.
     fn add_missing(&self, known: Tables) -> Tables {
         match &self.list {
@@ -221,19 +258,37 @@ impl Source {
         }
     }
 
-    /// Reads the codes; `None` if this node lacks the file or cannot check records by it.
-    fn load(&self, vault: &Vault) -> Option<Loaded> {
-        let Source { list, checks, file, here, .. } = self;
-        let label = if let List::Edition(label) = list { label.as_str() } else { "" };
-        let load = || anyhow::Ok(tables::load(&read(vault, file)?, *checks, label)?);
-        let warn = |error: &anyhow::Error| {
-            tracing::warn!(?list, %file, %error, "failed to read the codes of a published table");
-        };
-        let loaded = here.then(load)?.inspect_err(warn).ok()?;
-        if let Some(error) = &loaded.warning {
-            tracing::warn!(?list, %file, %error, "using a published table that has errors");
+    /// Reads the codes in a decoder process.
+    fn load(&self, vault: &Vault) -> Content {
+        let Source { list, checks, file, .. } = self;
+        if self.missing {
+            return Content::Unknown(None);
         }
-        Some(loaded)
+        if !self.here {
+            return Content::Unusable;
+        }
+        let label = if let List::Edition(label) = list { label.as_str() } else { "" };
+        let loaded = match read(vault, file) {
+            Ok(bytes) => decoding::load_codes(bytes, *checks, label),
+            Err(error) => Err(std::io::Error::other(error).into()),
+        };
+        match loaded {
+            Ok(Ok(codes)) => {
+                if let Some(error) = &codes.warning {
+                    tracing::warn!(?list, %file, %error, "using a published table that has errors");
+                }
+                Content::Codes(codes)
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(?list, %file, %error, "failed to read the codes of a published table");
+                Content::Unusable
+            }
+            Err(error) => {
+                tracing::error!(?list, %file, %error, "failed to decode a published table; refusing its codes");
+                let may_pass = matches!(error, Failure::Unavailable(_));
+                Content::Unknown(may_pass.then(|| Instant::now() + RETRY_AFTER))
+            }
+        }
     }
 }
 

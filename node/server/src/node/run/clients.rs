@@ -84,6 +84,7 @@ impl Shared {
         let library = Library::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
+            decoder: &crate::decoding::UPLOADS,
             webhooks: Webhooks::open_with(
                 &config.webhooks,
                 node.clone(),

@@ -1,0 +1,107 @@
+//! The part of a preview that runs in a decoder process: everything that reads the file or applies the mapping.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_decoder::{Child, Failure, Job, Limits, Output};
+use precinto_import::{Mapping, RowError, aeo};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Kind,
+    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI, check_size},
+    authorizations,
+    records::{self, Checker, Unchecked},
+    table::{self, ImportTableForm},
+};
+use crate::{codes, error::ApiError, limits::REQUEST_TIMEOUT};
+
+/// The job that reads the file of an import preview.
+#[derive(Serialize, Deserialize)]
+pub struct ImportJob {
+    pub(super) kind: String,
+    pub(super) mapping: Mapping,
+    pub(super) accept_irregular_rfc: bool,
+    pub(super) table: Option<ImportTableForm>,
+}
+
+/// A message of the decoder process.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Message {
+    /// Lines with their errors.
+    Refused(Vec<u64>, Vec<RowError>),
+    /// A line of a reference table, with its codes by column.
+    Codes(u64, BTreeMap<String, String>),
+    Authorization(aeo::Row),
+    Record(Unchecked),
+    /// First lines of the records whose reference appears again further down.
+    Spoiled(BTreeSet<u64>),
+    /// The last message: the preview without its rows.
+    End(Result<ImportPreviewAnswer, ApiError>),
+}
+
+impl Job for ImportJob {
+    // The time limit comes before the request's, so that the refusal names the cause.
+    const LIMITS: Limits =
+        Limits { memory_mib: 512, seconds: REQUEST_TIMEOUT.as_secs() - 5, message_mib: 16 };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let ImportJob { kind, mapping, accept_irregular_rfc, table } = self;
+        let answer = Kind::read(&kind).and_then(|kind| match kind {
+            Kind::Authorizations => {
+                authorizations::read(file, &mapping, accept_irregular_rfc, output)
+            }
+            Kind::Records(record_type) => records::read(file, &mapping, record_type, output),
+            Kind::Table => table::read(file, &mapping, table, output),
+        });
+        output.message(&Message::End(answer));
+    }
+}
+
+/// Sends one message for each line of errors that are sorted by line.
+pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
+    for errors in errors.chunk_by(|one, next| one.line == next.line) {
+        output.message(&Message::Refused(vec![errors[0].line], errors.to_vec()));
+    }
+}
+
+/// Returns the preview without rows, its finished rows, and the authorizations to compare with the ledger.
+/// A table of records needs a `checker`.
+pub(super) fn receive(
+    child: &mut Child,
+    mut checker: Option<Checker>,
+) -> Result<(ImportPreviewAnswer, Rows, Vec<aeo::Row>), ApiError> {
+    let (mut rows, mut listed) = (Rows::default(), Vec::new());
+    loop {
+        match child.message()? {
+            Message::Refused(lines, errors) => {
+                rows.push(ImportRowAnswer::refused(lines, errors))?
+            }
+            Message::Codes(line, codes) => {
+                let (lines, understood) = (vec![line], Some(codes));
+                rows.push(ImportRowAnswer { lines, understood, ..ImportRowAnswer::default() })?;
+            }
+            Message::Authorization(row) => {
+                check_size(child.received())?;
+                listed.push(row);
+            }
+            Message::Record(record) => {
+                checker.as_mut().ok_or(Failure::Crashed)?.add(record, &mut rows)?
+            }
+            Message::Spoiled(lines) => {
+                checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
+            }
+            Message::End(answer) => return Ok((answer?, rows, listed)),
+        }
+    }
+}
+
+impl From<Failure> for ApiError {
+    fn from(failure: Failure) -> ApiError {
+        let detail = failure.to_string();
+        match failure {
+            Failure::Unavailable(_) => ApiError::new(codes::OVERLOADED, detail).retryable(),
+            Failure::Crashed => ApiError::new(codes::BAD_FILE, detail),
+            _ => ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI),
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The child's side: applies the limits, and runs one job.
+
+use std::{
+    any::type_name,
+    io::{self, BufWriter, Write},
+    os::{fd::AsFd, unix::net::UnixStream},
+    process::exit,
+};
+
+use rustix::process::{self, Resource, Rlimit};
+use serde::Serialize;
+
+use crate::{Job, Limits, read_frame, write_frame};
+
+/// Longest name of a job, in bytes.
+const MAX_NAME_BYTES: u64 = 1024;
+
+/// A kind of job that [`serve`] accepts.
+pub struct Entry {
+    name: &'static str,
+    run: fn(UnixStream) -> io::Result<()>,
+}
+
+impl Entry {
+    /// Returns the entry of `J`. The type's name identifies the job, because both processes run the same binary.
+    pub fn of<J: Job>() -> Entry {
+        Entry { name: type_name::<J>(), run: run::<J> }
+    }
+}
+
+/// The child's messages to the parent. The process ends if the parent no longer reads them.
+pub struct Output(BufWriter<UnixStream>);
+
+impl Output {
+    /// Sends a message for [`Child::message`](crate::Child::message).
+    pub fn message(&mut self, message: &impl Serialize) {
+        self.bytes(&serde_json::to_vec(message).expect("a message has only text as keys"));
+    }
+
+    /// Sends a message for [`Child::bytes`](crate::Child::bytes).
+    pub fn bytes(&mut self, bytes: &[u8]) {
+        if write_frame(&mut self.0, bytes).is_err() {
+            exit(1);
+        }
+    }
+}
+
+/// Runs the job that arrives on the standard input, which is a socket, and ends the process.
+pub fn serve(entries: &[Entry]) -> ! {
+    let serve = || {
+        let mut socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
+        let name = read_frame(&mut socket, MAX_NAME_BYTES)?;
+        let entry = entries.iter().find(|it| it.name.as_bytes() == name);
+        (entry.ok_or(io::ErrorKind::Unsupported)?.run)(socket)
+    };
+    exit(serve().is_err().into())
+}
+
+fn run<J: Job>(mut socket: UnixStream) -> io::Result<()> {
+    restrict(J::LIMITS)?;
+    let mut frame = || read_frame(&mut socket, J::LIMITS.memory_mib << 20);
+    let (job, file) = (serde_json::from_slice::<J>(&frame()?)?, frame()?);
+    let mut output = Output(BufWriter::with_capacity(64 << 10, socket));
+    job.run(&file, &mut output);
+    output.0.flush()
+}
+
+fn restrict(limits: Limits) -> io::Result<()> {
+    for (resource, limit) in [
+        (Resource::Data, limits.memory_mib << 20),
+        (Resource::Cpu, limits.seconds),
+        (Resource::Core, 0),
+    ] {
+        let inherited = process::getrlimit(resource);
+        let current = Some(limit.min(inherited.current.unwrap_or(u64::MAX)));
+        process::setrlimit(resource, Rlimit { current, ..inherited })?;
+    }
+    #[cfg(target_os = "linux")]
+    {
+        // A host without free memory then kills this process first. Some containers forbid the write.
+        let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+        // A core handler such as systemd-coredump is started regardless of the limit.
+        process::set_dumpable_behavior(process::DumpableBehavior::NotDumpable)?;
+        process::set_parent_process_death_signal(Some(process::Signal::KILL))?;
+    }
+    Ok(())
+}

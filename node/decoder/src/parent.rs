@@ -1,0 +1,170 @@
+//! The parent's side: starts a child, reads its messages, and ends it.
+
+use std::{
+    any::type_name,
+    env,
+    io::{self, BufReader},
+    net::Shutdown,
+    os::{
+        fd::OwnedFd,
+        unix::{
+            net::UnixStream,
+            process::{CommandExt, ExitStatusExt},
+        },
+    },
+    process::{self, Command, Stdio},
+    time::Duration,
+};
+
+use rustix::process::Signal;
+use serde::de::DeserializeOwned;
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+use crate::{Failure, Job, Limits, read_frame, write_frame};
+
+/// Longest wait for a child that gets no processor time.
+const SILENCE: Duration = Duration::from_secs(120);
+
+/// Exit code of a Rust process after a panic.
+const PANICKED: i32 = 101;
+
+/// Starts child processes.
+pub struct Decoder {
+    arguments: &'static [&'static str],
+    slots: Semaphore,
+}
+
+impl Decoder {
+    /// Creates a decoder that runs `slots` jobs at a time. With `arguments`, the running binary must call
+    /// [`serve`](crate::serve).
+    pub const fn new(arguments: &'static [&'static str], slots: usize) -> Decoder {
+        Decoder { arguments, slots: Semaphore::const_new(slots) }
+    }
+
+    /// Waits for a slot, starts a job, and calls `read` on a blocking thread. Dropping the future ends the child.
+    ///
+    /// # Errors
+    /// If the child cannot be started, or `read` fails.
+    pub async fn run<T: Send + 'static, E: From<Failure> + Send + 'static>(
+        &'static self,
+        job: impl Job,
+        file: Vec<u8>,
+        read: impl FnOnce(&mut Child) -> Result<T, E> + Send + 'static,
+    ) -> Result<T, E> {
+        let slot = self.slots.acquire().await.expect("the semaphore is never closed");
+        let sockets = UnixStream::pair().map_err(Failure::from)?;
+        let _hangup = Hangup(sockets.0.try_clone().map_err(Failure::from)?);
+        let done = spawn_blocking(move || {
+            let _slot = slot;
+            read(&mut Child::on(sockets, self.arguments, &job, file)?)
+        });
+        done.await.map_err(|error| Failure::from(io::Error::other(error)))?
+    }
+}
+
+/// Wakes the thread that waits for a child, which then ends the child.
+struct Hangup(UnixStream);
+
+impl Drop for Hangup {
+    fn drop(&mut self) {
+        let _ = self.0.shutdown(Shutdown::Both);
+    }
+}
+
+/// A running job. Its methods block, and dropping it ends the process.
+pub struct Child {
+    process: process::Child,
+    socket: BufReader<UnixStream>,
+    limits: Limits,
+    received: usize,
+}
+
+impl Child {
+    /// Starts a job outside a [`Decoder`], for a caller that blocks and bounds its own concurrency.
+    ///
+    /// # Errors
+    /// If the child cannot be started.
+    pub fn start(arguments: &[&str], job: &impl Job, file: Vec<u8>) -> Result<Child, Failure> {
+        Child::on(UnixStream::pair()?, arguments, job, file)
+    }
+
+    fn on<J: Job>(
+        (ours, theirs): (UnixStream, UnixStream),
+        arguments: &[&str],
+        job: &J,
+        file: Vec<u8>,
+    ) -> Result<Child, Failure> {
+        ours.set_read_timeout(Some(SILENCE))?;
+        ours.set_write_timeout(Some(SILENCE))?;
+        // The link leads to the running binary even after an upgrade has replaced its file.
+        let binary =
+            if cfg!(target_os = "linux") { "/proc/self/exe".into() } else { env::current_exe()? };
+        let process = Command::new(binary)
+            .arg0("precinto")
+            .args(arguments)
+            .env_clear()
+            .envs(env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"))
+            // Address space that jemalloc retains would count against the limit.
+            .env("MALLOC_CONF", "retain:false,background_thread:false")
+            .stdin(OwnedFd::from(theirs))
+            .stdout(Stdio::null())
+            // The message of a panic can quote the file.
+            .stderr(Stdio::null())
+            .spawn()?;
+        let mut child =
+            Child { process, socket: BufReader::new(ours), limits: J::LIMITS, received: 0 };
+        let job = serde_json::to_vec(job).map_err(io::Error::from)?;
+        for frame in [type_name::<J>().as_bytes(), &job, &file] {
+            write_frame(child.socket.get_mut(), frame).map_err(|it| child.failure(it))?;
+        }
+        Ok(child)
+    }
+
+    /// Returns the next message, which [`Output::message`](crate::Output::message) sent.
+    ///
+    /// # Errors
+    /// If the child has ended without the message, or the message is too large.
+    pub fn message<T: DeserializeOwned>(&mut self) -> Result<T, Failure> {
+        serde_json::from_slice(&self.bytes()?).map_err(|_| Failure::Crashed)
+    }
+
+    /// Returns the next message, which [`Output::bytes`](crate::Output::bytes) sent.
+    ///
+    /// # Errors
+    /// As for [`Child::message`].
+    pub fn bytes(&mut self) -> Result<Vec<u8>, Failure> {
+        let frame = read_frame(&mut self.socket, self.limits.message_mib << 20);
+        frame.map_err(|it| self.failure(it)).inspect(|it| self.received += it.len())
+    }
+
+    /// Returns the size of all messages so far, in bytes.
+    pub fn received(&self) -> usize {
+        self.received
+    }
+
+    fn failure(&mut self, error: io::Error) -> Failure {
+        if error.kind() == io::ErrorKind::FileTooLarge {
+            return Failure::Output(self.limits.message_mib);
+        }
+        // The child's standard input stays open until its exit status is fixed, so the kill does not hide a cause.
+        let Ok(status) = self.end() else { return error.into() };
+        match status.signal().and_then(Signal::from_named_raw) {
+            Some(Signal::ABORT) => Failure::Memory(self.limits.memory_mib),
+            Some(Signal::XCPU) => Failure::Time(self.limits.seconds),
+            Some(Signal::SEGV) => Failure::Crashed,
+            _ if status.code() == Some(PANICKED) => Failure::Crashed,
+            _ => io::Error::other(format!("{error} ({status})")).into(),
+        }
+    }
+
+    fn end(&mut self) -> io::Result<process::ExitStatus> {
+        self.process.kill()?;
+        self.process.wait()
+    }
+}
+
+impl Drop for Child {
+    fn drop(&mut self) {
+        let _ = self.end();
+    }
+}

@@ -1,0 +1,133 @@
+//! The node's decoder processes, which read tables and images. All channels share the limits on their number.
+
+use std::sync::{Mutex, PoisonError};
+
+use precinto_api::{ImportJob, NodeError, codes};
+use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
+use precinto_import::tables::{self, List};
+use precinto_library::{PreviewSize, preview};
+use precinto_protocol::tables::Publish;
+use serde::{Deserialize, Serialize};
+
+/// The first argument with which the binary must call [`serve`].
+pub const ARGUMENT: &str = "internal-decoder";
+
+/// Reads the tables that users upload.
+pub(crate) static UPLOADS: Decoder = Decoder::new(&[ARGUMENT], 2);
+
+static IMAGES: Decoder = Decoder::new(&[ARGUMENT], 2);
+
+/// Held while a published table is read. Filing waits for those tables, so they do not queue behind uploads.
+static PUBLISHED: Mutex<()> = Mutex::new(());
+
+/// The codes of UN/LOCODE, the largest public list, take less than 1 MiB.
+const TABLE: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 4 };
+
+/// Runs one job as a decoder process, and exits.
+pub fn serve() -> ! {
+    precinto_decoder::serve(&[
+        Entry::of::<ImportJob>(),
+        Entry::of::<Render>(),
+        Entry::of::<Describe>(),
+        Entry::of::<LoadCodes>(),
+    ])
+}
+
+#[derive(Serialize, Deserialize)]
+struct Render {
+    width: u32,
+    deep: bool,
+}
+
+impl Job for Render {
+    const LIMITS: Limits = Limits { memory_mib: 1024, seconds: 30, message_mib: 256 };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let png = preview(file, PreviewSize { width: self.width, deep: self.deep });
+        output.message(&png.as_ref().err().map(ToString::to_string));
+        output.bytes(&png.unwrap_or_default());
+    }
+}
+
+/// Returns the PNG preview of an image.
+pub(crate) async fn render(file: Vec<u8>, size: PreviewSize) -> Result<Vec<u8>, NodeError> {
+    let job = Render { width: size.width, deep: size.deep };
+    let read = |child: &mut Child| Ok((child.message::<Option<String>>()?, child.bytes()?));
+    match IMAGES.run(job, file, read).await {
+        Ok((None, png)) => Ok(png),
+        Ok((Some(refusal), _)) => Err(NodeError::new(codes::NO_PREVIEW, refusal)),
+        Err(failure @ Failure::Unavailable(_)) => Err(unavailable(&failure)),
+        Err(failure) => Err(NodeError::new(codes::NO_PREVIEW, failure.to_string())),
+    }
+}
+
+/// An encoded [`Publish`].
+#[derive(Serialize, Deserialize)]
+struct Describe(Vec<u8>);
+
+impl Job for Describe {
+    const LIMITS: Limits = TABLE;
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let publish = minicbor::decode(&self.0).expect("the node encoded the publication");
+        output.message(&tables::describe(&publish, file.len() as u64, Some(file)).to_string());
+    }
+}
+
+/// Returns the document that describes a published table. A file beyond the limits is described without its columns.
+pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String, NodeError> {
+    let job = Describe(minicbor::to_vec(publish).expect("writing to memory cannot fail"));
+    let bytes = file.len() as u64;
+    UPLOADS.run(job, file, Child::message).await.or_else(|failure| match failure {
+        Failure::Unavailable(_) => Err(unavailable(&failure)),
+        _ => {
+            tracing::warn!(table = %publish.name, %failure, "describing a table without its columns");
+            Ok(tables::describe(publish, bytes, None).to_string())
+        }
+    })
+}
+
+#[derive(Serialize, Deserialize)]
+struct LoadCodes(List, String);
+
+/// The content of [`tables::Loaded`], in a form that is cheap to retain.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Codes {
+    /// The codes, separated by spaces, which no code contains.
+    codes: String,
+    pub(crate) edition: Option<String>,
+    pub(crate) warning: Option<String>,
+}
+
+impl Codes {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = String> {
+        self.codes.split(' ').map(str::to_owned)
+    }
+}
+
+impl Job for LoadCodes {
+    const LIMITS: Limits = TABLE;
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let codes = tables::load(file, self.0, &self.1).map(|it| Codes {
+            codes: Vec::from_iter(it.codes).join(" "),
+            edition: it.edition,
+            warning: it.warning.map(|it| it.to_string()),
+        });
+        output.message(&codes.map_err(|it| it.to_string()));
+    }
+}
+
+/// Returns the codes of a published table, or the reason why records cannot be checked by it. Blocks.
+pub(crate) fn load_codes(
+    file: Vec<u8>,
+    list: List,
+    label: &str,
+) -> Result<Result<Codes, String>, Failure> {
+    let _turn = PUBLISHED.lock().unwrap_or_else(PoisonError::into_inner);
+    Child::start(&[ARGUMENT], &LoadCodes(list, label.into()), file)?.message()
+}
+
+fn unavailable(failure: &Failure) -> NodeError {
+    NodeError::new(codes::OVERLOADED, failure.to_string()).retryable()
+}
