@@ -7,6 +7,8 @@ import pathlib
 import random
 import re
 
+import seed_files
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 VECTORS = ROOT / "schemas" / "vectors"
 CORPUS = ROOT / "fuzz" / "corpus"
@@ -60,6 +62,7 @@ def formats():
         file = base64.b64decode(item["bundle"])
         write("proof", f"file-{number}", file)
         write("proof", f"bundle-{number}", file[21:-34])
+        write("introduction", f"bundle-{number}", file[21:-34])
     encoded("contract_messages", "transition", [item["transition"] for item in aeo["history"]])
     encoded("contract_messages", "value", [aeo[key] for key in ("alias", "pending", "mra")])
     encoded("contract_messages", "time-line", [aeo["time_line"]])
@@ -69,10 +72,18 @@ def formats():
     encoded("contract_messages", "answer", [item["answer"] for item in aeo["benefits"][:3]])
 
 
+class Encoded(bytes):
+    """A value that is CBOR already."""
+
+
 def cbor(value):
     """The encoding of numbers, bytes, texts, lists and nothing."""
     if value is None:
         return b"\xf6"
+    if isinstance(value, Encoded):
+        return value
+    if isinstance(value, bool):
+        return b"\xf5" if value else b"\xf4"
     major, length, content = {
         int: lambda: (0, value, b""),
         bytes: lambda: (2, len(value), value),
@@ -100,6 +111,39 @@ def exchange():
     write("exchange_messages", "whole", whole)
     write("exchange_messages", "part", part)
     write("exchange_messages", "answer", b"\x84" + whole + part + nothing + in_chunks)
+
+
+def peers():
+    """Each request in the order of its variant, gossip, and replies."""
+    digest, wanted = bytes(32), [1, bytes(16), bytes(32)]
+    chunk, keys = [wanted, digest, 1], [[2, 5, digest], [1, 9, b"k" * 32]]
+    requests = [[[b"call"]], [[7, [b"call"]]], [], [[[wanted], [], 7]], [chunk], [1000], [digest], [digest], []]
+    requests += [[digest, True, 0], [], [keys], [[[wanted, True]]], [chunk]]
+    for variant, fields in enumerate(requests):
+        write("peer_messages", f"request-{variant}", cbor([variant, fields]))
+    signed = [[digest, 0, 5, digest], 1, 9, bytes(64)]
+    others = {
+        "checkpoint": [0, [signed]],
+        "nodes": [1, [[Encoded(bytes.fromhex(load("genesis")["retired_node"]["encoded"]))]]],
+        "header": [2, [[[[digest, 0], 2, 3, digest, digest, digest], bytes(64)]]],
+        "differs": [3, [[0, [signed, 3, [digest], True]]]],
+        "signed": [3, [[1, [signed]]]],
+        "blocks": [[bytes.fromhex(load("block")["blocks"][0]["encoded"]), digest]],
+        "statement": Encoded(bytes.fromhex(load("receipt")["statement"])),
+        "snapshot-chunk": [0, [9, 1]],
+        "snapshot-blocks": [1, [9, 65536]],
+        "returned": [[0, []], [1, []], [2, [[0, ["{}", digest]]]]],
+        "refused": [[1, ["refused", "no"]]],
+    }
+    for name, value in others.items():
+        write("peer_messages", name, cbor(value))
+
+
+def files():
+    for seed in (*seed_files.tables(), *seed_files.models(ROOT), *seed_files.backups()):
+        write(*seed)
+    genesis = Encoded(bytes.fromhex(load("genesis")["encoded"]))
+    write("backup", "first", cbor([1, 1, genesis, "node = 1", bytes(32), [], [["tokens/admin", b"x"]]]))
 
 
 def frames():
@@ -178,3 +222,5 @@ if __name__ == "__main__":
     agreement()
     models()
     modules()
+    peers()
+    files()

@@ -11,7 +11,7 @@ use precinto_protocol::{
 use serde_json::Value;
 
 /// What the seeds are made for.
-static TRUST: LazyLock<Trust> = LazyLock::new(|| {
+pub(crate) static TRUST: LazyLock<Trust> = LazyLock::new(|| {
     let vectors = include_str!("../../../schemas/vectors/proof.json");
     let vectors: Value = serde_json::from_str(vectors).expect("the vectors are JSON");
     let trust = &vectors["accepted"][0]["trust"];

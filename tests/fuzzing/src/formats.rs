@@ -27,7 +27,7 @@ use precinto_protocol::{
 };
 
 /// The value in `bytes`, if they are the one encoding of it.
-fn decoded<T>(bytes: &[u8]) -> Option<T>
+pub(crate) fn decoded<T>(bytes: &[u8]) -> Option<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {

@@ -13,6 +13,7 @@
 mod bundles;
 mod config;
 mod contracts;
+mod files;
 mod formats;
 mod modules;
 mod peers;
@@ -46,6 +47,13 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("governance", contracts::governance),
     ("probe", contracts::probe),
     ("records", contracts::records),
+    ("table", files::table),
+    ("workbook", files::workbook),
+    ("mapping", files::mapping),
+    ("model", files::model),
+    ("backup", files::backup),
+    ("peer_messages", peers::peer_messages),
+    ("introduction", peers::introduction),
 ];
 
 /// Runs the target of this name.

@@ -1,8 +1,21 @@
-//! What other nodes send: Raft messages to a live replica, and streams of frames.
+//! What other nodes send: Raft messages to a live replica, streams of frames, requests, gossip and introductions.
 
 mod replica;
 
+use precinto_core::{intake::ForwardAnswer, introduction};
+use precinto_exchange::{IdKeys, Returned};
 use precinto_network::Lane;
+use precinto_protocol::{
+    agreements::ToldList,
+    block::{Block, ExecutedBlock, Origin},
+    cbor,
+    proof::ProofBundle,
+    receipt::TransparentStatement,
+    registry::RegistryKey,
+};
+use precinto_server::node::messages::{EndorseAnswer, Gossip, PeerRequest, SnapshotRequest};
+
+use crate::{bundles::TRUST, formats::decoded, snapshot::ledger_with};
 
 pub(crate) use replica::raft_message;
 
@@ -16,4 +29,35 @@ pub(crate) fn frames(bytes: &[u8]) {
     for body in delivered {
         assert!(body.is_empty() || stream.windows(body.len()).any(|part| *part == body));
     }
+}
+
+/// Decodes requests, their replies, and gossip. Merging a peer's id keys a second time changes nothing.
+pub(crate) fn peer_messages(bytes: &[u8]) {
+    if let Some(PeerRequest::IdKeys(keys)) = decoded(bytes) {
+        let merged = IdKeys::default().merged(&keys);
+        assert_eq!(merged.merged(&keys), merged);
+    }
+    decoded::<SnapshotRequest>(bytes);
+    decoded::<Gossip>(bytes);
+    decoded::<ForwardAnswer>(bytes);
+    decoded::<Vec<EndorseAnswer>>(bytes);
+    decoded::<Vec<Returned>>(bytes);
+    decoded::<Option<ToldList>>(bytes);
+    for executed in decoded::<Vec<ExecutedBlock>>(bytes).unwrap_or_default() {
+        let _ = Block::decode(&executed.block);
+    }
+    let _ = TransparentStatement::decode(bytes);
+}
+
+/// The signed states of the seeds have no nodes, so no input may introduce one. The input is also wrapped as a file,
+/// to pass the file's checksum.
+pub(crate) fn introduction(bytes: &[u8]) {
+    let ledger = ledger_with(&RegistryKey::signer_set(), cbor::encode(&TRUST.signers));
+    let (file, epoch) = match cbor::decode::<ProofBundle>(bytes) {
+        Ok(bundle) => (bundle.encode(), bundle.head.block.epoch),
+        Err(_) => (bytes.to_vec(), 0),
+    };
+    let nodes =
+        introduction::verify(&file, Origin { channel: TRUST.channel, epoch }, &ledger.view());
+    assert!(nodes.unwrap_or_default().is_empty(), "a forged node was accepted");
 }

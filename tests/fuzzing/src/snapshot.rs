@@ -55,6 +55,14 @@ pub(crate) fn snapshot(bytes: &[u8]) {
     assert_eq!(items(&rebuilt), items(&chunks));
 }
 
+/// Returns a ledger whose state is one record.
+pub(crate) fn ledger_with(key: &StateKey, value: Vec<u8>) -> Ledger {
+    let item: Item = (0, key.as_bytes().to_vec().into(), value.into());
+    let chunks = [cbor::encode(&vec![item])];
+    let disk = load(manifest(&chunks), &chunks).expect("the snapshot is valid");
+    Ledger::open_in_memory(&disk, &IDENTITY).expect("a finished ledger opens")
+}
+
 fn load(manifest: Manifest, chunks: &[Vec<u8>]) -> Result<MemoryDisk, StorageError> {
     let (old, new) = (MemoryDisk::new(), MemoryDisk::new());
     let old = Ledger::create_in_memory(&old, IDENTITY)?;

@@ -1,5 +1,5 @@
 //! What nodes ask each other, as deterministic CBOR. Raft messages are not among them: consensus
-//! encodes its own.
+//! encodes its own. The types are public for the fuzz targets.
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;
@@ -15,14 +15,14 @@ use precinto_protocol::{
 
 /// A request on the request lane.
 #[derive(Debug, Encode, Decode)]
-pub(super) enum PeerRequest {
+pub enum PeerRequest {
     /// Order these encoded transactions, if you lead. The answer is a [`ForwardAnswer`](precinto_core::intake::ForwardAnswer).
     #[n(0)]
     Submit(#[n(0)] Vec<ByteVec>),
     /// Endorse these transactions. The answer is an array of [`EndorseAnswer`], in their order.
     #[n(1)]
     Endorse(#[n(0)] EndorseRequest),
-    /// What time is it? The answer is a [`super::clock::ClockAnswer`].
+    /// What time is it? The answer is a `ClockAnswer`.
     #[n(2)]
     Clock,
     /// Give me these records. The answer is an array of [`precinto_exchange::Given`], in their order.
@@ -74,7 +74,7 @@ pub(super) enum PeerRequest {
 
 /// Transactions to be endorsed.
 #[derive(Debug, Encode, Decode)]
-pub(super) struct EndorseRequest {
+pub struct EndorseRequest {
     /// What the asker has executed: judge on a state that is not older.
     #[n(0)]
     pub height: u64,
@@ -85,7 +85,7 @@ pub(super) struct EndorseRequest {
 
 /// What an endorser says to one transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub(super) enum EndorseAnswer {
+pub enum EndorseAnswer {
     /// Its member agrees.
     #[n(0)]
     Endorsed(#[n(0)] Endorsement),
@@ -121,7 +121,7 @@ pub(super) fn readable(code: &str, message: &str) -> (String, String) {
 
 /// A request on the snapshot lane.
 #[derive(Debug, Encode, Decode)]
-pub(super) enum SnapshotRequest {
+pub enum SnapshotRequest {
     /// The chunk with this number of the snapshot at this raft index. The answer is the chunk; an
     /// empty one says that the snapshot is gone.
     #[n(0)]
@@ -147,7 +147,7 @@ pub(super) enum SnapshotRequest {
 
 /// A frame on the gossip lane.
 #[derive(Debug, Encode, Decode)]
-pub(super) enum Gossip {
+pub enum Gossip {
     /// The sender's newest checkpoint.
     #[n(0)]
     Checkpoint(#[n(0)] SignedCheckpoint),

@@ -30,7 +30,8 @@ mod introducer;
 mod ledger_state;
 mod library;
 mod log_writer;
-mod messages;
+#[doc(hidden)]
+pub mod messages;
 mod metrics;
 mod modules;
 mod offline;
