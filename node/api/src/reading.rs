@@ -75,7 +75,8 @@ pub(crate) struct Reading {
 
 impl Reading {
     /// Notes what was asked, at which height, and how many records the answer has. Operators are
-    /// named by lookup tag: the trail must not become a list of identifiers.
+    /// named by lookup tag: no erasure reaches the trail. For the same reason, a search for text, a
+    /// reference or a consignment passes the ids of its matches instead of its input.
     ///
     /// # Errors
     /// `audit-unavailable`: then nothing may be answered.

@@ -51,7 +51,8 @@ pub struct Act {
     /// HTTP method and path template.
     #[schema(example = "GET /v1/aeo/operators/{scheme}/{identifier}")]
     pub route: String,
-    /// Parameters of the request. Operators appear by lookup tag, never by identifier.
+    /// Parameters of the request. Operators appear by lookup tag, never by identifier. A search for text
+    /// appears as the ids of its matches.
     #[schema(value_type = Object)]
     pub asked: Value,
     /// Height of the state that was read.

@@ -31,6 +31,9 @@ const QUEUE: usize = 8_192;
 /// Texts of what is asked are clipped to this many characters, so that no line grows beyond what is read back.
 const MAX_ASKED_CHARS: usize = 256;
 
+/// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
+const MAX_LIST_BYTES: usize = 3_500;
+
 /// The trail cannot take an act: what it tells of must not happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the audit trail is temporarily not writable")]
@@ -123,9 +126,13 @@ fn clipped(asked: Value) -> Value {
         Value::String(text) if text.len() > MAX_ASKED_CHARS => {
             Value::String(text.chars().take(MAX_ASKED_CHARS).collect())
         }
-        // A long list is clipped as the text that it is in JSON.
-        Value::Array(_) if asked.to_string().len() > MAX_ASKED_CHARS => {
-            clipped(Value::String(asked.to_string()))
+        Value::Array(items) => {
+            let mut bytes = 0;
+            let fits = |item: &Value| {
+                bytes += item.to_string().len() + 1;
+                bytes <= MAX_LIST_BYTES
+            };
+            items.into_iter().map(clipped).take_while(fits).collect()
         }
         Value::Object(fields) => {
             Value::Object(fields.into_iter().map(|(name, value)| (name, clipped(value))).collect())

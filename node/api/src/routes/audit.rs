@@ -98,8 +98,9 @@ async fn search(
     caller.require(Role::Auditor)?;
     let after = params.after.as_deref().map(str::parse).transpose();
     let after = after.map_err(|rule| ApiError::parameter("after", rule))?.unwrap_or_default();
+    let known = params.account.as_ref().filter(|it| state.accounts.exists(it));
     let asked = json!({
-        "account": params.account, "from_ms": params.from_ms, "to_ms": params.to_ms,
+        "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
     });
     let search = Search {

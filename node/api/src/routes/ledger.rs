@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use minicbor::{Decoder, data::Type};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -10,6 +11,7 @@ use utoipa::ToSchema;
 use crate::{
     error::{ApiError, Problem},
     extract::ApiJson,
+    limits::MAX_PAGE,
     model::{AsOf, ConsistencyParam},
     port::{NodePort, QueryCall},
     reading::Reading,
@@ -59,11 +61,27 @@ pub(crate) async fn query(
 ) -> Result<Json<QueryResult>, ApiError> {
     let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
     let call = QueryCall { contract: form.contract, method: form.method, args };
-    // The node's contracts know operators by lookup tag, so arguments hold no identifier.
-    let asked = json!({ "contract": call.contract, "method": call.method, "args": form.args });
+    let asked =
+        json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;
     reading.record(asked, answer.height, None)?;
     Ok(Json(QueryResult { result: hex::encode(&answer.result), as_of: AsOf::from(&answer) }))
+}
+
+/// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. Other arguments may name a person.
+fn hashes(args: &[u8]) -> Vec<String> {
+    let (mut decoder, mut found) = (Decoder::new(args), Vec::new());
+    while found.len() < MAX_PAGE as usize {
+        let read = match decoder.datatype() {
+            Ok(Type::Array) => decoder.array().map(|_| None),
+            Ok(Type::Map) => decoder.map().map(|_| None),
+            Ok(Type::Bytes) => decoder.bytes().map(Some),
+            _ => decoder.skip().map(|()| None),
+        };
+        let Ok(bytes) = read else { break };
+        found.extend(bytes.filter(|it| it.len() == 32).map(hex::encode));
+    }
+    found
 }
 
 /// The active contracts.

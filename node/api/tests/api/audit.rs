@@ -108,6 +108,18 @@ async fn a_search_leaves_a_line_that_can_be_read_back_without_the_identifier() {
 }
 
 #[tokio::test]
+async fn a_contract_query_leaves_its_hashes_and_no_text() {
+    let api = api();
+    api.node.answer("find", &nothing_found());
+    let tag = lookup_tag(&LOOKUP_KEY, Scheme::UyRut, "214033020011");
+    let args = hex::encode(precinto_protocol::cbor::encode(&("Quintanilla", 7, vec![tag; 500])));
+    api.post("/v1/query", json!({ "contract": "aeo", "method": "find", "args": args })).await;
+    let line = &trail(&api, "reads", "account=olga", 1).await[0];
+    let clipped = vec![tag.to_hex(); 52];
+    assert_eq!(line["asked"], json!({ "contract": "aeo", "method": "find", "hashes": clipped }));
+}
+
+#[tokio::test]
 async fn pages_follow_each_other_to_the_end() {
     let api = api();
     let path = format!("/v1/transactions/{}", unknown_id());

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const SHIPPED: &str = include_str!("../../../../ops/nginx/precinto.conf");
 
 /// What Debian's `nginx.conf` would supply, for one unprivileged process.
-const MAIN: &str = "daemon off; master_process off; pid nginx.pid; events {} http { \
+const MAIN: &str = "daemon off; master_process off; pid nginx.pid; error_log error.log info; events {} http { \
     access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; \
     uwsgi_temp_path t; scgi_temp_path t; include precinto.conf; }";
 
@@ -130,4 +130,9 @@ async fn nginx_separates_clients_hides_metrics_and_passes_streams_and_imports() 
     let import = import.header("content-type", "application/json").body(body);
     let problem: Value = import.send().await.unwrap().json().await.unwrap();
     assert_eq!(problem["code"], "malformed-body", "{problem}");
+
+    network.kill(1);
+    assert_eq!(status(ana.get(format!("{url}/v1/search?q=Quintanilla"))).await, 502);
+    let log = fs::read_to_string(network.root().join("error.log")).unwrap();
+    assert!(!log.contains("Quintanilla"), "{log}");
 }

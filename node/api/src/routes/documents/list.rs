@@ -104,8 +104,8 @@ pub(crate) async fn list(
 ) -> Result<Json<DocumentsAnswer>, ApiError> {
     let (limit, filter) = (read_limit(params.limit)? as usize, Filter::read(&params)?);
     check_range(("from", filter.from_ms), ("until", filter.until_ms))?;
-    let asked = json!({
-        "issuer": params.issuer, "holder": params.holder, "text": params.text, "kind": params.kind,
+    let mut asked = json!({
+        "issuer": params.issuer, "holder": params.holder, "kind": params.kind,
         "standing": params.standing, "from_ms": filter.from_ms, "until_ms": filter.until_ms,
     });
     check_member(&*node, "issuer", filter.issuer.as_deref()).await?;
@@ -142,6 +142,9 @@ pub(crate) async fn list(
         if after.is_empty() || documents.len() >= limit {
             break;
         }
+    }
+    if params.text.is_some() {
+        asked["documents"] = documents.iter().map(|it| it.document.as_str()).collect();
     }
     reading.record(asked, as_of.height, documents.len())?;
     let next = Some(after).filter(|it| !it.is_empty());

@@ -60,7 +60,7 @@ pub(crate) struct DocumentParams {
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DocumentView {
     /// SHA-256 of the file. A file with this hash is unchanged.
-    document: String,
+    pub(super) document: String,
     /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or
     /// `other`.
     kind: &'static str,

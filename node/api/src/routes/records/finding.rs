@@ -132,15 +132,13 @@ pub(crate) async fn find(
         params.reference = normal.or(params.reference);
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
-    let mut terms = params.terms()?;
+    let mut terms = params.coded_terms()?;
+    let mut asked = json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
+    params.add_texts(&mut terms)?;
     let operators = params.identifiers(&mut terms)?;
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
-    let tag = tags.reduce(|all, next| format!("{all},{next}"));
-    let asked = json!({
-        "type": record_type.name(), "terms": terms.clone().into_sorted(), "operator": tag,
-        "words": terms.unindexed(),
-    });
+    asked["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
@@ -156,6 +154,9 @@ pub(crate) async fn find(
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
     let found = keeper.find(record_type, question).await?;
+    if params.text.is_some() || params.reference.is_some() || params.identifier.is_some() {
+        asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
+    }
     reading.record(asked, None, found.records.len())?;
     if !params.outline {
         note_reads(&*keeper, reader, record_type, &found.records).await?;
@@ -221,7 +222,7 @@ impl FindParams {
         Ok(())
     }
 
-    /// Reads `identifier`. Adds a consignment to the terms, and returns the operators, which the audit trail must not name.
+    /// Reads `identifier`. Adds a consignment to the terms, and returns the operators.
     fn identifiers(&self, terms: &mut Terms) -> Result<Vec<(Scheme, String)>, ApiError> {
         let all: Vec<&str> = self.identifier.iter().flat_map(|it| it.split(',')).collect();
         let wrong = |error| ApiError::parameter("identifier", error);
@@ -253,17 +254,25 @@ impl FindParams {
         Ok(operators)
     }
 
-    /// All that is looked for but the identifiers.
-    fn terms(&self) -> Result<Terms, ApiError> {
-        let mut terms = Terms::default();
-        if let Some(member) = &self.member {
-            terms.member(member);
-        }
+    /// Adds the reference and the words, which may name a person.
+    fn add_texts(&self, terms: &mut Terms) -> Result<(), ApiError> {
         if let Some(reference) = &self.reference {
             if reference.is_empty() {
                 return Err(ApiError::parameter("reference", "must not be empty"));
             }
             terms.reference(reference);
+        }
+        let text = self.text.as_deref().unwrap_or_default();
+        check_words(text)?;
+        terms.words(text);
+        Ok(())
+    }
+
+    /// Returns the filters whose values come from fixed lists. The audit trail records only these.
+    fn coded_terms(&self) -> Result<Terms, ApiError> {
+        let mut terms = Terms::default();
+        if let Some(member) = &self.member {
+            terms.member(member);
         }
         if let Some(code) = &self.hs {
             if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
@@ -292,9 +301,6 @@ impl FindParams {
             check_known("irregularity", code, &what, &codes)?;
             terms.irregularity(code);
         }
-        let text = self.text.as_deref().unwrap_or_default();
-        check_words(text)?;
-        terms.words(text);
         Ok(terms)
     }
 }
