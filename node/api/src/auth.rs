@@ -17,6 +17,7 @@ use crate::{
     accounts::{Credential, Login},
     codes, cookie,
     error::ApiError,
+    restore_scope,
     state::AppState,
 };
 
@@ -75,6 +76,11 @@ impl Caller {
         &self.0.roles
     }
 
+    /// Whether the request has a restore token: the only valid token without roles.
+    pub(crate) fn has_restore_token(&self) -> bool {
+        self.0.roles.is_empty() && matches!(self.0.by, Credential::Token(_))
+    }
+
     /// The account in use.
     pub(crate) fn login(&self) -> &Login {
         &self.0
@@ -93,6 +99,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 /// Adds the [`Caller`] to a request whose token is an account's, and refuses any other request.
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = log_in(state, request)?;
+    restore_scope::check_route(&caller, request)?;
     request.extensions_mut().insert(caller);
     Ok(())
 }

@@ -50,6 +50,7 @@ mod reader;
 mod reading;
 mod records;
 mod request_id;
+mod restore_scope;
 mod routes;
 mod search;
 mod serve;

@@ -70,9 +70,12 @@ pub enum TokenCommand {
         /// Name of the token
         name: String,
         /// Roles of the token, separated by commas; must be among the account's roles
-        #[arg(long, value_delimiter = ',', required = true)]
+        #[arg(long, value_delimiter = ',', required_unless_present = "restore")]
         roles: Vec<String>,
-        /// Number of days for which the token is valid; default: no expiry
+        /// Create a token for a partner's `node replace` and `node promote`, without roles or access to data
+        #[arg(long, conflicts_with = "roles")]
+        restore: bool,
+        /// Number of days for which the token is valid; default: no expiry, or 1 with --restore
         #[arg(long)]
         days: Option<u32>,
     },
@@ -123,8 +126,11 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
             return Ok(());
         }
-        UserCommand::Token(TokenCommand::Add { user, name, roles, days }) => {
-            let made = client.add_user_token(&user, &name, &roles, days).await?;
+        UserCommand::Token(TokenCommand::Add { user, name, roles, restore, days }) => {
+            let made = match restore {
+                true => client.add_restore_token(&user, &name, days.unwrap_or(1)).await?,
+                false => client.add_user_token(&user, &name, &roles, days).await?,
+            };
             if json {
                 output::json(&made);
             } else {

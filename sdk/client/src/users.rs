@@ -161,6 +161,20 @@ impl Client {
         self.post(&["v1", "users", account, "tokens"], None, &Form { name, roles, days }).await
     }
 
+    /// Creates a restore token, with which a partner replaces and promotes its own node. The token has no access to data.
+    ///
+    /// # Errors
+    /// `unknown-user`, `invalid-field`; `malformed-body` from a node whose release has no restore tokens.
+    pub async fn add_restore_token(
+        &self,
+        account: &str,
+        name: &str,
+        days: u32,
+    ) -> Result<NewTokenAnswer, ClientError> {
+        let form = serde_json::json!({ "name": name, "roles": [], "days": days, "restore": true });
+        self.post(&["v1", "users", account, "tokens"], None, &form).await
+    }
+
     /// Revokes a token of an account.
     ///
     /// # Errors

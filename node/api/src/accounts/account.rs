@@ -64,7 +64,7 @@ pub struct ApiToken {
     pub(crate) name: String,
     #[serde(with = "hash_text")]
     pub(super) sha256: Hash,
-    /// What the token may do: of the account's roles.
+    /// What the token may do: of the account's roles. Empty for a restore token.
     #[serde(with = "role_names")]
     pub(crate) roles: BTreeSet<Role>,
     /// When it was made, milliseconds since 1970.
@@ -193,8 +193,10 @@ impl Account {
         }
         for token in &self.tokens {
             check_name(&token.name)?;
-            check_roles(&token.roles)
-                .or_else(|rule| invalid(format!("token {}: {rule}", token.name)))?;
+            if !token.is_for_restore() {
+                check_roles(&token.roles)
+                    .or_else(|rule| invalid(format!("token {}: {rule}", token.name)))?;
+            }
         }
         Ok(())
     }
@@ -217,6 +219,11 @@ impl ApiToken {
             expires_ms: lives_ms.map(|lives| now_ms.saturating_add(lives)),
         };
         (token, kept)
+    }
+
+    /// Whether this is a restore token, which has no roles and always expires.
+    pub(crate) fn is_for_restore(&self) -> bool {
+        self.roles.is_empty() && self.expires_ms.is_some()
     }
 }
 

@@ -213,7 +213,11 @@ impl Accounts {
         }
         let roles: BTreeSet<_> = token.roles.intersection(&account.roles).copied().collect();
         let by = Credential::Token(digest);
-        (!roles.is_empty()).then(|| Login { account: account.clone(), roles, by })
+        (token.is_for_restore() || !roles.is_empty()).then(|| Login {
+            account: account.clone(),
+            roles,
+            by,
+        })
     }
 
     /// Begins a session.

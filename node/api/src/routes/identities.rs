@@ -8,7 +8,7 @@ use precinto_protocol::{
     cbor,
     genesis::Genesis,
     governance::{CONTRACT, IdentitiesQuery, IdentityPage},
-    identity::KeyId,
+    identity::{KeyId, Role},
     registry::{Identity, IdentityStatus},
 };
 use serde::Serialize;
@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 
 use super::{aeo::queries::ask_contract, receipts::SealsParams};
 use crate::{
+    auth::Caller,
     codes,
     error::{ApiError, Problem},
     extract::ApiQuery,
@@ -28,6 +29,9 @@ use crate::{
 
 /// Maximum number of identities in a response.
 const MAX_IDENTITIES: usize = 10_000;
+
+/// Roles that manage, approve or audit the work of colleagues, and therefore resolve their pseudonyms.
+const OVERSEERS: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
 
 /// Returns the channel's trust file, for verifying proofs offline.
 ///
@@ -57,7 +61,7 @@ pub(crate) async fn trust(
 /// The pseudonyms of a node's accounts.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct PseudonymsAnswer {
-    /// All accounts, including disabled ones, sorted by name.
+    /// The accounts that the caller may resolve, including disabled ones, sorted by name.
     accounts: Vec<PseudonymAnswer>,
 }
 
@@ -71,6 +75,8 @@ struct PseudonymAnswer {
 }
 
 /// Lists the pseudonyms of this node's accounts.
+///
+/// The roles `admin`, `supervisor` and `auditor` get all accounts. Other roles get only their own account.
 #[utoipa::path(
     get, path = "/v1/pseudonyms", operation_id = "list_pseudonyms", tag = "session",
     responses(
@@ -78,9 +84,16 @@ struct PseudonymAnswer {
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
-pub(crate) async fn pseudonyms(State(state): State<AppState>) -> Json<PseudonymsAnswer> {
+pub(crate) async fn pseudonyms(
+    State(state): State<AppState>,
+    caller: Caller,
+) -> Json<PseudonymsAnswer> {
     let channel = state.node.channel();
-    let accounts = state.accounts.list().into_iter().map(|account| PseudonymAnswer {
+    let accounts = match OVERSEERS.iter().any(|role| caller.roles().contains(role)) {
+        true => state.accounts.list(),
+        false => vec![caller.login().account.clone()],
+    };
+    let accounts = accounts.into_iter().map(|account| PseudonymAnswer {
         name: account.name().to_owned(),
         pseudonym: hex::encode(account.pseudonym(&channel)),
     });

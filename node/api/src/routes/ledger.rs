@@ -9,12 +9,14 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
+    auth::Caller,
     error::{ApiError, Problem},
     extract::ApiJson,
     limits::MAX_PAGE,
     model::{AsOf, ConsistencyParam},
     port::{NodePort, QueryCall},
     reading::Reading,
+    restore_scope,
 };
 
 /// A query of a contract.
@@ -56,11 +58,13 @@ pub(crate) struct QueryResult {
 )]
 pub(crate) async fn query(
     State(node): State<Arc<dyn NodePort>>,
+    caller: Caller,
     reading: Reading,
     ApiJson(form): ApiJson<QueryForm>,
 ) -> Result<Json<QueryResult>, ApiError> {
     let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
     let call = QueryCall { contract: form.contract, method: form.method, args };
+    restore_scope::check_query(&caller, &call)?;
     let asked =
         json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;

@@ -20,6 +20,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
+    auth::Caller,
     codes,
     error::{ApiError, Problem},
     extract::{ApiBytes, ApiPath, ApiQuery},
@@ -28,6 +29,7 @@ use crate::{
     port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
     proof::{self, ProofParam},
     reading::Reading,
+    restore_scope,
     routes::EventData,
 };
 
@@ -162,6 +164,7 @@ enum Submission {
 )]
 pub(crate) async fn submit(
     State(node): State<Arc<dyn NodePort>>,
+    caller: Caller,
     ApiQuery(params): ApiQuery<SubmitParams>,
     headers: HeaderMap,
     ApiBytes(body): ApiBytes,
@@ -169,12 +172,13 @@ pub(crate) async fn submit(
     params.limit()?;
     match read_submission(&headers, &body)? {
         Submission::One(transaction) => {
-            let mut results = submit_and_settle(&*node, vec![transaction], &params).await?;
+            let mut results =
+                submit_and_settle(&*node, &caller, vec![transaction], &params).await?;
             let answer = results.pop().unwrap_or_else(|| Err(miscounted()))?;
             Ok(SubmitAnswer::One(Box::new(answer)))
         }
         Submission::Many(transactions) => {
-            let results = submit_and_settle(&*node, transactions, &params).await?;
+            let results = submit_and_settle(&*node, &caller, transactions, &params).await?;
             let results = results.into_iter().map(ItemAnswer::from).collect();
             Ok(SubmitAnswer::Many(SubmitManyAnswer { results }))
         }
@@ -252,9 +256,11 @@ type Answers = Vec<Result<TransactionAnswer, ApiError>>;
 
 async fn submit_and_settle(
     node: &dyn NodePort,
+    caller: &Caller,
     transactions: Vec<Vec<u8>>,
     params: &SubmitParams,
 ) -> Result<Answers, ApiError> {
+    transactions.iter().try_for_each(|it| restore_scope::check_transaction(caller, it))?;
     let limit = params.limit()?;
     let count = transactions.len();
     let complete = match params.endorse {

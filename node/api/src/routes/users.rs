@@ -51,7 +51,7 @@ pub(crate) struct UserAnswer {
 pub(crate) struct TokenAnswer {
     /// Name of the token, unique within the account.
     name: String,
-    /// Roles of the token. A role applies only while the account also has that role.
+    /// Roles of the token. A role applies only while the account also has that role. Empty for a restore token.
     roles: Vec<String>,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
@@ -308,12 +308,16 @@ pub(crate) struct NewTokenForm {
     /// Name of the token: 1 to 64 letters, digits, dots, hyphens and underscores.
     #[schema(example = "risk-engine")]
     name: String,
-    /// Roles of the token: a subset of the account's roles.
+    /// Roles of the token: a subset of the account's roles. Empty with `restore`.
     #[schema(example = json!(["officer"]))]
     roles: Vec<String>,
     /// Lifetime in days, 1 to 3650. If absent, the token does not expire.
     #[schema(minimum = 1, maximum = 3650)]
     days: Option<u32>,
+    /// `true`: create a restore token, with which a partner replaces and promotes its own node through this
+    /// node. The token has no access to data. Requires `days`.
+    #[serde(default)]
+    restore: bool,
 }
 
 /// A new token.
@@ -345,6 +349,15 @@ pub(crate) async fn add_token(
 ) -> Result<Json<NewTokenAnswer>, ApiError> {
     caller.require(Role::Admin)?;
     let roles = read_roles(&form.roles)?;
+    if form.restore && (!roles.is_empty() || form.days.is_none()) {
+        return Err(ApiError::field(
+            "restore",
+            "a restore token requires `days`, and has no roles",
+        ));
+    }
+    if !form.restore && roles.is_empty() {
+        return Err(ApiError::field("roles", "at least one role is required"));
+    }
     if form.days.is_some_and(|days| !(1..=MAX_TOKEN_DAYS).contains(&days)) {
         return Err(ApiError::field("days", format!("must be between 1 and {MAX_TOKEN_DAYS}")));
     }

@@ -8,7 +8,9 @@ use axum::{
 use precinto_api::Health;
 use serde_json::json;
 
-use crate::support::{AUDITOR, OFFICER, api, api_with, request};
+use crate::support::{
+    ADMIN, AUDITOR, OFFICER, SUPERVISOR, again, api, api_with, request, transaction,
+};
 
 /// Paths that need no account, besides the password logins.
 const OPEN: [&str; 5] = ["/livez", "/readyz", "/v1/sso", "/v1/sso/start", "/v1/sso/finish"];
@@ -147,5 +149,44 @@ async fn health_needs_no_token_and_tells_why_a_node_is_not_ready() {
         let answer = api.send(open("/readyz")).await;
         assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{health:?}");
         assert_eq!(answer.json()["ready"], false);
+    }
+}
+
+/// `tests/security/roles.py` tries the token on every route.
+#[tokio::test]
+async fn a_restore_token_relays_no_other_query_or_transaction() {
+    let (api, tokens) = (api(), "/v1/users/adam/tokens");
+    for bad in [
+        json!({ "name": "uy", "roles": [], "days": 1 }),
+        json!({ "name": "uy", "roles": [], "restore": true }),
+        json!({ "name": "uy", "roles": ["admin"], "days": 1, "restore": true }),
+    ] {
+        api.post_as(ADMIN, tokens, bad).await.problem(400, "invalid-field");
+    }
+    let form = json!({ "name": "uy", "roles": [], "days": 1, "restore": true });
+    let created = api.post_as(ADMIN, tokens, form).await.json();
+    let (api, token) = (again(api), created["token"].as_str().unwrap());
+    assert_eq!(api.call(Method::GET, token, "/v1/status", None).await.status, StatusCode::OK);
+    for path in ["/v1/pseudonyms", "/v1/records/reference-data", "/v1/records/v1/status"] {
+        api.call(Method::GET, token, path, None).await.problem(403, "role-required");
+    }
+    for (contract, method) in [("aeo", "nodes"), ("governance", "identities")] {
+        let query = json!({ "contract": contract, "method": method, "args": "80" });
+        api.post_as(token, "/v1/query", query).await.problem(403, "role-required");
+    }
+    let (kind, signed) = ("application/octet-stream", transaction(1).encode());
+    api.post_bytes(token, "/v1/transactions", kind, signed).await.problem(403, "role-required");
+    assert!(api.node.seen().submitted.is_empty());
+    api.call(Method::DELETE, ADMIN, &format!("{tokens}/uy"), None).await;
+    api.call(Method::GET, token, "/v1/status", None).await.problem(401, "unauthorized");
+}
+
+#[tokio::test]
+async fn only_overseeing_roles_resolve_the_pseudonyms_of_colleagues() {
+    let api = api();
+    for (token, count) in [(ADMIN, 4), (SUPERVISOR, 4), (AUDITOR, 4), (OFFICER, 1)] {
+        let listed = api.call(Method::GET, token, "/v1/pseudonyms", None).await.json();
+        let accounts = listed["accounts"].as_array().unwrap();
+        assert!(accounts.len() == count && accounts.iter().any(|it| it["name"] == "olga"));
     }
 }

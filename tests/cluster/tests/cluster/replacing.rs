@@ -32,6 +32,20 @@ fn precinto(network: &Network, args: &[OsString]) {
     assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
+/// Runs a command through the node of br-rfb, with a restore token that its admin lends; must succeed.
+fn with_restore_token(network: &Network, text: &str) {
+    let token = network.root().join("partner.token");
+    if !token.exists() {
+        let lend = words("--at br-rfb --account admin user token add admin lent --restore --dir");
+        let output = network.program().command(lend).arg(network.directory()).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        fs::write(&token, output.stdout).unwrap();
+    }
+    let mut command = network.program().command(["--url", network.node(2).url(), "--token-file"]);
+    let output = command.arg(token).args(words(text)).output().unwrap();
+    assert!(output.status.success(), "{text}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
 fn words(text: &str) -> Vec<OsString> {
     text.split_whitespace().map(OsString::from).collect()
 }
@@ -53,7 +67,7 @@ fn register(network: &Network, member: &str, channel: &str) {
     let admin = network.directory().join("members").join(member).join("admin.key");
     let (request, admin) = (request.display(), admin.display());
     let text = format!("--channel {channel} node replace --request {request} --admin-key {admin}");
-    precinto(network, &words(&text));
+    with_restore_token(network, &text);
 }
 
 /// Registers the new node and runs it. From its first response on, the node must not serve the member's record `erased`.
@@ -213,7 +227,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
 
     let admin = network.directory().join("members/uy-dna/admin.key");
     let text = format!("node promote {NEW} --admin-key {}", admin.display());
-    precinto(&network, &words(&text));
+    with_restore_token(&network, &text);
     quorum(&network, second, &[second, third, NEW]).await;
 
     // Another voter fails: the new one carries the quorum, and its officers work as before.
