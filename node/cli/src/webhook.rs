@@ -28,6 +28,14 @@ pub enum WebhookCommand {
     },
     /// List all webhooks and their delivery status
     List,
+    /// Replace the secret of a webhook, and print the new secret; no event is lost
+    Rotate {
+        /// Id of the webhook
+        id: String,
+        /// Hours for which the replaced secret also signs deliveries, 0 to 720; default: 24
+        #[arg(long, value_name = "HOURS")]
+        overlap_hours: Option<u32>,
+    },
     /// Remove a webhook
     Remove {
         /// Id of the webhook
@@ -81,6 +89,18 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 ]);
             }
             output::table(&table);
+        }
+        WebhookCommand::Rotate { id, overlap_hours } => {
+            let rotated = client.rotate_webhook_secret(&id, overlap_hours).await?;
+            if json {
+                output::json(&rotated);
+                return Ok(());
+            }
+            output::line(format_args!("secret: {}", rotated.secret));
+            output::notice(format_args!(
+                "The secret is shown only once. Configure it in the receiving application: the replaced secret signs until {} UTC.",
+                output::time(rotated.previous_until_ms)
+            ));
         }
         WebhookCommand::Remove { id } => {
             client.remove_webhook(&id).await?;

@@ -75,7 +75,7 @@ pub use users::{
     AuditAnswer, AuditEntry, AuditFilter, NewTokenAnswer, SessionAnswer, User, UserToken,
     UsersAnswer, WhoAnswer,
 };
-pub use webhooks::{NewWebhook, Webhook, WebhookFilter, WebhooksAnswer};
+pub use webhooks::{NewWebhook, Webhook, WebhookFilter, WebhookSecret, WebhooksAnswer};
 
 use crate::error::Problem;
 use text::{as_text, hex};

@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::{
     client::{Client, accepted},
     error::ClientError,
-    types::{NewWebhook, WebhookFilter, WebhooksAnswer},
+    types::{NewWebhook, WebhookFilter, WebhookSecret, WebhooksAnswer},
 };
 
 /// Webhooks are the business of accounts with the role `admin`.
@@ -39,6 +39,19 @@ impl Client {
     /// See [`ClientError`].
     pub async fn webhooks(&self) -> Result<WebhooksAnswer, ClientError> {
         self.get(&["v1", "webhooks"], &()).await
+    }
+
+    /// Rotates the secret of a webhook. The replaced secret also signs for `overlap_hours`, by default 24.
+    ///
+    /// # Errors
+    /// `unknown-webhook`, `invalid-field`.
+    pub async fn rotate_webhook_secret(
+        &self,
+        id: &str,
+        overlap_hours: Option<u32>,
+    ) -> Result<WebhookSecret, ClientError> {
+        let form = serde_json::json!({ "overlap_hours": overlap_hours });
+        self.post(&["v1", "webhooks", id, "secret"], None, &form).await
     }
 
     /// Removes a webhook.

@@ -243,6 +243,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(receipts::consistency_proof))
         .routes(routes!(webhooks::add, webhooks::list))
         .routes(routes!(webhooks::remove))
+        .routes(routes!(webhooks::rotate))
         .routes(routes!(session::show, session::log_out))
         .routes(routes!(session::change_password))
         .routes(routes!(users::list, users::add))

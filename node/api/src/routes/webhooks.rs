@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::topics::Topics;
 use crate::{
     auth::Caller,
+    clock::now_ms,
     codes,
     error::{ApiError, Problem},
     extract::{ApiJson, ApiPath},
@@ -24,6 +25,10 @@ const MAX_TOPICS: usize = 32;
 
 /// A topic, in bytes.
 const MAX_TOPIC_BYTES: usize = 64;
+
+/// Hours for which a replaced secret still signs: by default, and at most.
+const DEFAULT_OVERLAP_HOURS: u32 = 24;
+const MAX_OVERLAP_HOURS: u32 = 720;
 
 /// A webhook to create.
 #[derive(Deserialize, ToSchema)]
@@ -161,6 +166,56 @@ pub(crate) async fn remove(
     caller.require(Role::Admin)?;
     blocking(move || state.webhooks.remove(&id)).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// A rotation of a webhook's secret.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WebhookSecretForm {
+    /// Hours for which the replaced secret also signs deliveries: 0 to 720, default 24.
+    #[schema(maximum = 720)]
+    overlap_hours: Option<u32>,
+}
+
+/// The new secret of a webhook.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct WebhookSecretAnswer {
+    /// The new secret, which is returned only once.
+    secret: String,
+    /// Time at which the replaced secret stops signing, Unix time in milliseconds.
+    previous_until_ms: u64,
+}
+
+/// Rotates the secret of a webhook.
+///
+/// The webhook keeps its position. During the overlap, each delivery has a signature of the new secret and one
+/// of the replaced secret. Requires the role `admin`.
+#[utoipa::path(
+    post, path = "/v1/webhooks/{id}/secret", operation_id = "rotate_webhook_secret", tag = "events", request_body = WebhookSecretForm,
+    params(("id" = String, Path, description = "Id of the webhook")),
+    responses(
+        (status = 200, description = "The new secret", body = WebhookSecretAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn rotate(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<String>,
+    ApiJson(form): ApiJson<WebhookSecretForm>,
+) -> Result<Json<WebhookSecretAnswer>, ApiError> {
+    caller.require(Role::Admin)?;
+    let hours = form.overlap_hours.unwrap_or(DEFAULT_OVERLAP_HOURS);
+    if hours > MAX_OVERLAP_HOURS {
+        return Err(ApiError::field(
+            "overlap_hours",
+            format!("must be at most {MAX_OVERLAP_HOURS}"),
+        ));
+    }
+    let (webhook, previous_until_ms) = (id.clone(), now_ms() + u64::from(hours) * 3_600_000);
+    let secret = blocking(move || state.webhooks.rotate(&id, previous_until_ms)).await?;
+    tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
+    Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }
 
 /// Writes a file, so not on the threads that serve everybody.

@@ -270,7 +270,10 @@ impl Delivery {
 
     async fn post(&self, id: &str, body: Vec<u8>) -> reqwest::Result<Response> {
         let timestamp_s = now_ms() / 1000;
-        let signature = signature::sign(&self.webhook.secret, id, timestamp_s, &body);
+        // Read for each attempt, so that a rotation also reaches a delivery that is being retried.
+        let secrets = self.store.secrets(&self.webhook.id);
+        let signatures = secrets.iter().map(|it| signature::sign(it, id, timestamp_s, &body));
+        let signature = signatures.collect::<Vec<_>>().join(" ");
         let request = self
             .client
             .post(&self.webhook.url)

@@ -123,6 +123,7 @@ impl Webhooks {
             topics,
             received,
             secret: signature::new_secret(),
+            previous: None,
             created_ms: now_ms(),
             cursor: from.unwrap_or_else(|| self.feed(received).next()),
             sending_until: None,
@@ -142,7 +143,14 @@ impl Webhooks {
         if self.store.remove(id).map_err(failed)? {
             return Ok(());
         }
-        Err(ApiError::new(codes::UNKNOWN_WEBHOOK, format!("no webhook has the id {id:?}")))
+        Err(unknown(id))
+    }
+
+    /// Returns a new secret for a webhook. The replaced secret also signs before `until_ms`.
+    pub(crate) fn rotate(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
+        let secret = signature::new_secret();
+        let exists = self.store.rotate(id, &secret, until_ms).map_err(failed)?;
+        if exists { Ok(secret) } else { Err(unknown(id)) }
     }
 
     /// All webhooks by id.
@@ -187,6 +195,10 @@ impl Webhooks {
         // Whoever panicked while holding it left a whole map: inserts and removes are single steps.
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn unknown(id: &str) -> ApiError {
+    ApiError::new(codes::UNKNOWN_WEBHOOK, format!("no webhook has the id {id:?}"))
 }
 
 fn failed(error: StoreError) -> ApiError {

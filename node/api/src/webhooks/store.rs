@@ -13,7 +13,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::signature;
-use crate::port::Cursor;
+use crate::{clock::now_ms, port::Cursor};
 
 /// A webhook as it is stored.
 #[derive(Clone, Serialize, Deserialize)]
@@ -30,6 +30,9 @@ pub(crate) struct Webhook {
     pub(crate) received: bool,
     /// What deliveries are signed with; never shown again after it was made.
     pub(crate) secret: String,
+    /// The secret before the last rotation, which also signs until the overlap ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) previous: Option<PreviousSecret>,
     /// When it was made, milliseconds since 1970.
     pub(crate) created_ms: u64,
     /// The first event that is not delivered yet.
@@ -41,6 +44,22 @@ pub(crate) struct Webhook {
     /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) gone_ms: Option<u64>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PreviousSecret {
+    secret: String,
+    /// End of the overlap, Unix time in milliseconds.
+    until_ms: u64,
+}
+
+impl Webhook {
+    /// Returns the secrets that sign at a time, newest first.
+    fn secrets(&self, at_ms: u64) -> impl Iterator<Item = &String> {
+        let previous = self.previous.as_ref().filter(|it| at_ms < it.until_ms);
+        std::iter::once(&self.secret).chain(previous.map(|it| &it.secret))
+    }
 }
 
 /// The file cannot be used.
@@ -106,11 +125,30 @@ impl Store {
         Ok(true)
     }
 
+    /// Replaces a webhook's secret; the replaced one also signs before `until_ms`. `false` if there is no such webhook.
+    pub(super) fn rotate(&self, id: &str, new: &str, until_ms: u64) -> Result<bool, StoreError> {
+        let mut webhooks = self.lock();
+        let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
+        let secret = std::mem::replace(&mut webhook.secret, new.to_owned());
+        webhook.previous = Some(PreviousSecret { secret, until_ms });
+        self.replace(&mut webhooks, |all| {
+            all.insert(id.to_owned(), webhook);
+        })?;
+        Ok(true)
+    }
+
+    /// Returns the secrets that sign a webhook's deliveries now.
+    pub(super) fn secrets(&self, id: &str) -> Vec<String> {
+        self.lock().get(id).into_iter().flat_map(|it| it.secrets(now_ms())).cloned().collect()
+    }
+
     /// Stores the progress of a webhook, unless the webhook was removed.
     pub(super) fn update(&self, webhook: &Webhook) -> Result<(), StoreError> {
         self.replace(&mut self.lock(), |all| {
             if let Some(stored) = all.get_mut(&webhook.id) {
-                stored.clone_from(webhook);
+                stored.cursor = webhook.cursor;
+                stored.sending_until = webhook.sending_until;
+                stored.gone_ms = webhook.gone_ms;
             }
         })
     }
@@ -123,6 +161,9 @@ impl Store {
     ) -> Result<(), StoreError> {
         let mut changed = webhooks.clone();
         change(&mut changed);
+        for webhook in changed.values_mut() {
+            webhook.previous.take_if(|it| it.until_ms <= now_ms());
+        }
         write(&self.path, &changed)
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
         *webhooks = changed;
@@ -147,7 +188,8 @@ fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
     let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
     let text = fs::read_to_string(path).map_err(failed)?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
-    if let Some(bad) = webhooks.iter().find(|it| !signature::is_secret(&it.secret)) {
+    if let Some(bad) = webhooks.iter().find(|it| !it.secrets(0).all(|it| signature::is_secret(it)))
+    {
         return Err(damaged(format!("webhook {} has an invalid secret", bad.id)));
     }
     Ok(webhooks.into_iter().map(|webhook| (webhook.id.clone(), webhook)).collect())

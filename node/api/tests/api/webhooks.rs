@@ -105,15 +105,61 @@ async fn wanted_events_arrive_in_order_and_signed() {
     let ids = receiver.until(2).await;
     assert_eq!(ids, [[format!("{}-0", HEIGHT + 2)], [format!("{}-0", HEIGHT + 3)]]);
 
-    let seen = receiver.seen.lock().unwrap();
-    let (headers, body) = &seen[0];
+    assert!(is_signed(&receiver, &[&added]));
+}
+
+/// Whether the last delivery has exactly the signatures of the secrets in these responses.
+fn is_signed(receiver: &Receiver, by: &[&Value]) -> bool {
+    let (headers, body) = receiver.seen.lock().unwrap().last().unwrap().clone();
     let text = |name: &str| headers[name].to_str().unwrap();
-    let secret = added["secret"].as_str().unwrap().strip_prefix("whsec_").unwrap();
-    let mut mac = Hmac::<Sha256>::new_from_slice(&Base64::decode_vec(secret).unwrap()).unwrap();
-    mac.update(format!("{}.{}.", text("webhook-id"), text("webhook-timestamp")).as_bytes());
-    mac.update(body);
-    let expected = format!("v1,{}", Base64::encode_string(&mac.finalize().into_bytes()));
-    assert_eq!(text("webhook-signature"), expected);
+    let expected = by.iter().map(|it| {
+        let secret = it["secret"].as_str().unwrap().strip_prefix("whsec_").unwrap();
+        let mut mac = Hmac::<Sha256>::new_from_slice(&Base64::decode_vec(secret).unwrap()).unwrap();
+        mac.update(format!("{}.{}.", text("webhook-id"), text("webhook-timestamp")).as_bytes());
+        mac.update(&body);
+        format!("v1,{}", Base64::encode_string(&mac.finalize().into_bytes()))
+    });
+    expected.eq(text("webhook-signature").split(' '))
+}
+
+#[tokio::test]
+async fn a_rotated_secret_overlaps_with_the_replaced_one_and_loses_no_event() {
+    let receiver = Receiver::default();
+    receiver.bad.lock().unwrap().extend([StatusCode::UNAUTHORIZED; 20]);
+    let api = api();
+    let first =
+        add(&api, json!({ "url": format!("http://{}/hook", receiver.start().await) })).await;
+    let path = format!("/v1/webhooks/{}/secret", first["id"].as_str().unwrap());
+    let delivered = async |api: &Api, height: u64| {
+        let moved = async {
+            while list(api).await[0]["cursor"] != format!("{height}-1") {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        timeout(PATIENCE, moved).await.expect("the cursor moves");
+        assert_eq!(receiver.ids().pop().unwrap(), [format!("{height}-0")]);
+    };
+    api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+    receiver.until(1).await;
+    let second = api.post_as(ADMIN, &path, json!({})).await.json();
+    // An attempt that was signed before the rotation may still arrive.
+    receiver.bad.lock().unwrap().truncate(1);
+    delivered(&api, HEIGHT + 1).await;
+    assert!(is_signed(&receiver, &[&second, &first]), "a retry");
+
+    let api = again(api);
+    api.node.emit(HEIGHT + 2, 0, "aeo.reinstated");
+    delivered(&api, HEIGHT + 2).await;
+    assert!(is_signed(&receiver, &[&second, &first]), "after stored progress and a restart");
+
+    let third = api.post_as(ADMIN, &path, json!({ "overlap_hours": 0 })).await.json();
+    api.post_as(ADMIN, &path, json!({ "overlap_hours": 721 })).await.problem(400, "invalid-field");
+    api.post_as(ADMIN, "/v1/webhooks/0/secret", json!({})).await.problem(404, "unknown-webhook");
+    api.node.emit(HEIGHT + 3, 0, "aeo.suspended");
+    delivered(&api, HEIGHT + 3).await;
+    assert!(is_signed(&receiver, &[&third]));
+    let stored = std::fs::read_to_string(api.directory.path().join("webhooks.json")).unwrap();
+    assert_eq!(stored.matches("whsec_").count(), 1);
 }
 
 #[tokio::test]

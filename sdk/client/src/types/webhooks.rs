@@ -22,6 +22,16 @@ pub struct NewWebhook {
     pub cursor: String,
 }
 
+/// The new secret of a webhook.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WebhookSecret {
+    /// The secret, which the node returns only once.
+    pub secret: String,
+    /// Time at which the replaced secret stops signing, Unix time in milliseconds.
+    pub previous_until_ms: u64,
+}
+
 /// All webhooks of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WebhooksAnswer {
