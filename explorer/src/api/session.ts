@@ -27,7 +27,7 @@ export function useSession(): Session {
   return session;
 }
 
-/** Returns the account name behind a pseudonym of this node; undefined for another node's pseudonym. */
+/** Returns the account name behind a pseudonym; undefined for another node's, or if this role may not resolve it. */
 export function usePerson(): (pseudonym: string | null | undefined) => string | undefined {
   const { data } = useQuery({
     queryKey: ["pseudonyms"],

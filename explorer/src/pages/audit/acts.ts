@@ -147,6 +147,7 @@ export const acts = {
   "asked.records": ["Records", "Registros", "Registros", "Enregistrements"],
   "asked.transaction": ["Transaction", "Transacción", "Transação", "Transaction"],
   "asked.document": ["Document", "Documento", "Documento", "Document"],
+  "asked.documents": ["Documents", "Documentos", "Documentos", "Documents"],
   "asked.model": ["Model", "Modelo", "Modelo", "Modèle"],
   "asked.mra": ["Arrangement", "Acuerdo", "Acordo", "Arrangement"],
   "asked.text": ["Text", "Texto", "Texto", "Texte"],

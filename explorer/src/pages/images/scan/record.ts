@@ -92,7 +92,7 @@ export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
 
 export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: [SCANS.section] });
 
-/** Returns the name of an own account, or a number for an annotator whom this node does not know. */
+/** Returns the name of an own account, or a number for an annotator whose pseudonym is not resolved. */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {
   const [t, person] = [useText(messages), usePerson()];
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));

@@ -150,7 +150,8 @@ pub(crate) async fn benefit(
     let removals = filters::removals(&*node).await?;
     let answer = answer.after_removals(&query, removals.former());
     let asked = json!({
-        "operator": query.tag.to_hex(), "mra": query.mra, "partner": query.partner,
+        "operator": query.tag.to_hex(), "partner": query.partner,
+        "mra": mra.is_some().then_some(&query.mra),
     });
     reading.record(asked, at.height, usize::from(answer.authorization.is_some()))?;
     if let Some(format) = params.proof {

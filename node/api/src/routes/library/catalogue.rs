@@ -84,11 +84,16 @@ pub(crate) async fn list(
     if let Some(label) = &label {
         check_label(&state, label).await?;
     }
-    let asked = json!({ "member": member, "nature": nature, "threat": threat, "label": label, "review": review });
+    let has_text = label.is_some() || scanner.is_some() || reference.is_some();
+    let mut asked =
+        json!({ "member": member, "nature": nature, "threat": threat, "review": review });
     let nature = nature.map(|it| read("nature", &it)).transpose()?;
     let after = cursor.map(|it| read("cursor", &it)).transpose()?;
     let filter = ScanFilter { member, nature, threat, label, scanner, review, reference };
     let page = state.library.scans(filter, after, read_limit(limit)? as usize).await?;
+    if has_text {
+        asked["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
+    }
     reading.record(asked, None, page.scans.len())?;
     Ok(Json(page))
 }

@@ -72,9 +72,10 @@ pub(crate) async fn show(
 ) -> Result<Json<ScanAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
     let (id, owner) = (read_id(&id)?, params.member.unwrap_or_else(|| state.node.member()));
-    let asked = json!({ "type": ReferenceData.name(), "id": id.to_string(), "member": owner });
+    let mut asked = json!({ "type": ReferenceData.name(), "id": id.to_string() });
     let found =
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
+    asked["member"] = found.as_ref().map(|it| it.version.member.as_str()).into();
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
     note_reads(&*state.records, Reader::of(&caller), ReferenceData, std::slice::from_ref(&found))

@@ -367,7 +367,8 @@ pub(crate) async fn show(
     }
     let found = keeper.show(RecordRef { owner, record_type, id }, version).await?;
     let asked = json!({
-        "type": record_type.name(), "id": id.to_string(), "version": version, "fields": fields,
+        "type": record_type.name(), "id": id.to_string(), "version": version,
+        "fields": fields.as_ref().filter(|it| it.starts_with('/')),
     });
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
