@@ -47,7 +47,7 @@ test_training() {
 
 # Runs in sdk/python.
 lint() {
-  local paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/{ageing,compat,deployment} ../../scripts)
+  local paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/{ageing,compat,deployment,security} ../../scripts)
   "$venv/bin/ruff" format --quiet --check "${paths[@]}"
   "$venv/bin/ruff" check --quiet "${paths[@]}"
   "$venv/bin/mypy" --cache-dir "$venv/mypy"

@@ -54,6 +54,11 @@ for ((waited = 0; ; waited++)); do
   sleep 1
 done
 
+# Before generated requests change the accounts: the table of roles, and searched text in the audit trail.
+for script in roles trail; do
+  python3 -B "tests/security/$script.py" "$API" "$work/network/nodes/1"
+done
+
 # What the node itself serves, not the copy in schemas/. The event stream is left out: it has no end.
 curl --silent --show-error --fail -H "Authorization: Bearer $(token officer)" \
   "$API/v1/openapi.json" >"$work/openapi.json"
