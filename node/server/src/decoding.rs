@@ -40,7 +40,8 @@ struct Render {
 }
 
 impl Job for Render {
-    const LIMITS: Limits = Limits { memory_mib: 1024, seconds: 30, message_mib: 256 };
+    // Encoding 64 megapixels of colour noise reserves more than 1 GiB.
+    const LIMITS: Limits = Limits { memory_mib: 1536, seconds: 30, message_mib: 256 };
 
     fn run(self, file: &[u8], output: &mut Output) {
         let png = preview(file, PreviewSize { width: self.width, deep: self.deep });

@@ -53,12 +53,12 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     }
 }
 
-/// Refuses a workbook beyond the limits, or returns its inflated size. Every part is inflated, because its
-/// declared size may be false.
-pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<u64, Error> {
+/// Refuses a workbook beyond the limits, or returns its inflated size and the length of its longest shared text.
+/// Every part is inflated, because its declared size may be false.
+pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u64, u64), Error> {
     let mut zip = ZipArchive::new(input).map_err(damaged)?;
     let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };
-    let mut left = limit;
+    let (mut left, mut longest) = (limit, 0);
     for index in 0..zip.len() {
         let part = zip.by_index(index).map_err(damaged)?;
         let name = part.name().map_err(damaged)?.to_ascii_lowercase();
@@ -100,13 +100,16 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<u6
         {
             return Err(Error::too_large("the workbook has too many styles"));
         }
+        if is(&["sharedstrings.xml"]) {
+            longest = longest.max(size.longest);
+        }
         left -= size.bytes;
         if format == Format::Ods && is(&["content.xml"]) {
             // The part is inflated again, now that its size is known.
             ods::check(BufReader::new(zip.by_index(index).map_err(damaged)?))?;
         }
     }
-    Ok(limit - left)
+    Ok((limit - left, longest))
 }
 
 /// Measures of an inflated part.

@@ -25,6 +25,9 @@ const MAX_SHEETS: usize = 256;
 /// about 35 bytes, so a table of any length can average 140 bytes in each cell.
 const MAX_EXPANSION: u64 = 4;
 
+/// Length of a shared text above which the limits are checked in a first pass, before the caller spends time on rows.
+const LONG_TEXT_BYTES: u64 = 4096;
+
 pub(crate) fn read<S, E: From<Error>>(
     mut input: impl Read + Seek,
     format: Format,
@@ -33,7 +36,7 @@ pub(crate) fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let inflated = archive::check(&mut input, format)?;
+    let (inflated, longest) = archive::check(&mut input, format)?;
     let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
     input.rewind().map_err(Error::io)?;
     let mut book = match format {
@@ -41,6 +44,9 @@ pub(crate) fn read<S, E: From<Error>>(
         _ => Book::Xlsx(Box::new(Xlsx::new(input).map_err(damaged)?), max_text),
     };
     let (sheet, Headings { line, names, .. }) = book.choose(options, is_known)?;
+    if longest > LONG_TEXT_BYTES {
+        book.lines(&sheet, |_| Ok::<bool, Error>(true))?;
+    }
     let head =
         Head { format, encoding: None, sheet: Some(sheet.clone()), line, headings: names.clone() };
     let mut state = start(head)?;
