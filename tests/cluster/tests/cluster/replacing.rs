@@ -1,6 +1,6 @@
 //! A node that is lost is replaced by a new one, and the network is as strong as before.
 
-use std::{ffi::OsString, fs, path::PathBuf};
+use std::{ffi::OsString, fs, os::unix::fs::PermissionsExt, path::PathBuf};
 
 use precinto_client::{CHUNK_BYTES, Client};
 use precinto_cluster_tests::{
@@ -40,6 +40,7 @@ fn with_restore_token(network: &Network, text: &str) {
         let output = network.program().command(lend).arg(network.directory()).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         fs::write(&token, output.stdout).unwrap();
+        fs::set_permissions(&token, fs::Permissions::from_mode(0o600)).unwrap();
     }
     let mut command = network.program().command(["--url", network.node(2).url(), "--token-file"]);
     let output = command.arg(token).args(words(text)).output().unwrap();
