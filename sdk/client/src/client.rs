@@ -30,6 +30,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// keep-alive comments of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
+/// Longest idle time of a reused connection. A node closes one after ten seconds, which a busy caller may not notice.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// How often a request is repeated after `overloaded`.
 const OVERLOAD_RETRIES: usize = 5;
 
@@ -359,8 +362,10 @@ impl Client {
 
 fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client> {
     let builder = || {
-        let http =
-            reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT);
+        let http = reqwest::Client::builder()
+            .connect_timeout(CONNECT_TIMEOUT)
+            .read_timeout(READ_TIMEOUT)
+            .pool_idle_timeout(IDLE_TIMEOUT);
         if proxy::is_local(base) { http.no_proxy() } else { http }
     };
     tls::build(builder, ca)
