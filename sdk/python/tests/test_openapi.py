@@ -164,7 +164,8 @@ def mismatches(shape, schema, *, request=False):
         if not request and not optional and hint is not Any:
             if "null" in inner["type"]:
                 yield f"{place} can be null"
-            if name not in schema["required"] and field.default is dataclasses.MISSING:
+            lacks_default = field.default is field.default_factory is dataclasses.MISSING
+            if name not in schema["required"] and lacks_default:
                 yield f"{place} can be absent"
         if not request and optional and name in schema["required"] and "null" not in inner["type"]:
             yield f"{place} is never absent"
