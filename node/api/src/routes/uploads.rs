@@ -101,5 +101,6 @@ pub(crate) async fn remove(
 ) -> Result<StatusCode, ApiError> {
     caller.require(Role::Admin)?;
     records.remove_upload(digest(&sha256)?).await?;
+    tracing::info!(account = caller.name(), "an admin removed an unfiled upload");
     Ok(StatusCode::NO_CONTENT)
 }

@@ -33,6 +33,16 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     Ok(documents.into_iter().map(|(line, text)| Document { line: line as usize, text }).collect())
 }
 
+/// Says that a partner's record is partial or no longer covered, where the output does not show that.
+pub(super) fn note_terms(record: &KeptRecord) {
+    if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
+        crate::output::notice(format_args!("note: no agreement in force covers this record"));
+    }
+    if record.partial {
+        crate::output::notice(format_args!("note: the owner withholds some fields or files"));
+    }
+}
+
 /// The document of a record.
 ///
 /// # Errors

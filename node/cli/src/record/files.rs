@@ -127,9 +127,7 @@ pub(super) async fn fetch(
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).await?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
-    if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
-        output::notice(format_args!("note: no agreement in force covers this record"));
-    }
+    documents::note_terms(&record);
     let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record, is_lost)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();

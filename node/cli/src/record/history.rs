@@ -31,6 +31,9 @@ pub(super) async fn run(
         output::json(&serde_json::json!({ "versions": versions }));
     } else {
         versions.iter().for_each(print);
+        if let Some(held) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
+            super::documents::note_terms(&held.version);
+        }
     }
     Ok(())
 }

@@ -233,6 +233,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                 .await?;
             let is_lost = client.is_lost(record_type, &found).await?;
             if document {
+                documents::note_terms(&found);
                 output::line(format_args!("{}", documents::of(&found, is_lost)?));
             } else if json && is_lost {
                 let mut marked = serde_json::to_value(&found)?;

@@ -172,6 +172,16 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
         let request = reqwest::Client::new().get(format!("{}/v1/{path}", network.node(1).url()));
         request.bearer_auth(token.trim()).send().await.unwrap().error_for_status().unwrap();
     }
+    at("supervisor").change_agreement("wide", "suspend", Some(WAIT)).await.unwrap();
+    let url = format!(
+        "{}/v1/records/{SCAN}/{scan}/files/{}/0?member=pe-sunat&training=true",
+        network.node(1).url(),
+        digests[0]
+    );
+    let refused = reqwest::Client::new().get(url).bearer_auth(token.trim()).send().await;
+    assert_eq!(refused.unwrap().status(), 404);
+    chunk("officer", 0).await.unwrap();
+    at("supervisor").change_agreement("wide", "resume", Some(WAIT)).await.unwrap();
     let by_word = RecordFilter { text: Some("quintanilla".into()), ..RecordFilter::default() };
     assert_eq!(
         at("officer").find_records(TYPE, &by_word, None, None).await.unwrap().records.len(),
@@ -204,7 +214,9 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     assert_eq!(chunk("supervisor", 1).await.unwrap_err().code(), Some("unknown-file"));
 
     chief.change_agreement("narrow", "suspend", Some(WAIT)).await.unwrap();
-    assert!(arrived(&at("auditor"), "P-1").await.sharing.unwrap().agreements.is_empty());
+    let uncovered = arrived(&at("auditor"), "P-1").await;
+    assert!(uncovered.sharing.unwrap().agreements.is_empty());
+    assert!(!uncovered.record.unwrap().get().contains("Quintanilla"));
     let reports = async |record_type, id| -> BTreeSet<String> {
         let holders = owner.holders(record_type, id).await.unwrap().holders;
         let reads = holders.into_iter().flat_map(|it| it.readers).map(|it| it.reads);

@@ -1,12 +1,12 @@
 //! The one decision on a read of a record: which fields the reader gets, and what the owner's access report says.
 //!
 //! The fields that an agreement in force withholds are removed, also from a copy that a wider agreement delivered. A copy that
-//! no agreement covers stays readable as it was delivered, but not for a purpose. Projections and training include only
+//! no agreement covers stays readable, but not for a purpose. Projections and training include only
 //! covered records, through the same [`Basis`].
 
 use std::collections::BTreeSet;
 
-use precinto_api::{NodeError, Reader, Sharing};
+use precinto_api::{NodeError, Reader, Sharing, codes};
 use precinto_exchange::Entry;
 use precinto_protocol::{
     agreements::{Grant, Purpose, Reads, RecordRef, reading::Content},
@@ -65,6 +65,14 @@ impl Exchange {
         {
             return Ok(None);
         }
+        // Either party can suspend or leave an agreement, which must not undo a narrowing.
+        let basis = basis.or_else(|| {
+            let agreement = agreed
+                .signed_with(&version.member, record_type)
+                .filter(|it| it.terms.replaces.is_some())?;
+            let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
+            Basis::among(&[Grant { agreement, share }], None)
+        });
         let is_hidden = |field| {
             lacking.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
         };
@@ -103,7 +111,8 @@ impl Exchange {
         Ok(Some(Access { entry, sharing: Some(sharing) }))
     }
 
-    /// Counts one read of each record for its owner's next access report.
+    /// Counts one read of each record for its owner's next access report. Refuses a file whose record is not shared for the
+    /// reader's purpose.
     pub(in crate::node) fn note_reads(
         &self,
         reader: &Reader,
@@ -120,6 +129,13 @@ impl Exchange {
             if let Some(version) = agreed.version(&record)? {
                 let of = (record.record_type, &version);
                 let lacking = self.vault.withheld(&version.commitment).map_err(vault_error)?;
+                if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
+                    && self.terms(&agreed, of, &lacking, reader.purpose)?.is_none()
+                {
+                    let message =
+                        format!("no agreement in force shares record {} for {purpose}", record.id);
+                    return Err(NodeError::new(codes::UNKNOWN_FILE, message));
+                }
                 if let Some(purpose) = reader.purpose
                     && self.terms(&agreed, of, &lacking, reader.purpose)?.is_some()
                     && (content == Content::Document
