@@ -455,6 +455,7 @@ impl Shared {
             return Err(AccountError::WrongPassword);
         }
         lock(&self.throttle).succeeded(name, source);
+        lock(&self.throttle).forgive_misspellings(name, source, |it| book.get(it).is_some());
         stored.ok_or(AccountError::WrongPassword)
     }
 }

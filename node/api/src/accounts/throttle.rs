@@ -122,6 +122,19 @@ impl Throttle {
         }
     }
 
+    /// Removes this source's attempts with a name that is one typo from `account`, unless that name is an account too.
+    pub(super) fn forgive_misspellings(
+        &mut self,
+        account: &str,
+        source: IpAddr,
+        exists: impl Fn(&str) -> bool,
+    ) {
+        let plain = |name: &str| name.trim().to_lowercase();
+        let is_typo =
+            |name: &str| strsim::osa_distance(&plain(name), &plain(account)) <= 1 && !exists(name);
+        self.forget(&Key::Source(network(source)), |it| it.account.as_deref().is_some_and(is_typo));
+    }
+
     fn forget(&mut self, key: &Key, matches: impl Fn(&Failure) -> bool) {
         let Some(failures) = self.0.get_mut(key) else { return };
         failures.retain(|it| !matches(it));
@@ -221,6 +234,23 @@ mod tests {
             throttle.begin(&name, source(1), now).unwrap();
             throttle.succeeded(&name, source(1));
             now += 30 * SECOND;
+        }
+    }
+
+    #[test]
+    fn a_corrected_name_is_forgiven_unless_it_is_a_colleagues() {
+        for (typed, exists, is_forgiven) in [
+            ("dsek", false, true),
+            (" DESK", false, true),
+            ("dsek", true, false),
+            ("root", false, false),
+        ] {
+            let (mut throttle, now) = (Throttle::default(), Instant::now());
+            for n in 0..SOURCE.free {
+                throttle.begin(&format!("{typed}{n}"), source(1), now).unwrap();
+                throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| exists);
+            }
+            assert_eq!(throttle.begin("next", source(1), now).is_ok(), is_forgiven, "{typed}");
         }
     }
 
