@@ -107,11 +107,6 @@ impl Terms {
         }
     }
 
-    /// Returns the words that are too short or too long for the index. A search looks for them in the documents.
-    pub fn unindexed(&self) -> &BTreeSet<String> {
-        &self.unindexed
-    }
-
     /// In one order, the most telling kinds first; at most [`MAX_TERMS`].
     pub fn into_sorted(self) -> Vec<String> {
         // Of these a record has as many as it has goods; its few other terms must not be lost among them.

@@ -14,6 +14,7 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { messages as operatorMessages } from "../operators/messages";
 import { identifierText, OperatorLink, Standing } from "../operators/parts";
+import { Uncovered } from "../records/Uncovered";
 import { messages } from "./messages";
 
 const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } } }));
@@ -40,12 +41,13 @@ export default function Search(): ReactElement {
 
 function Results({ found }: { found: Found }): ReactElement {
   const [t, o, c, session] = [useText(messages), useText(operatorMessages), useText(common), useSession()];
-  const others: { kind: string; text: string; href?: string; member?: string }[] = [
-    ...found.records.map(({ type, member, id, reference }) => ({
+  const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
+    ...found.records.map(({ type, member, id, reference, sharing }) => ({
       kind: type,
       member,
       text: reference ?? id,
       href: recordPath(session, { type, member, id }),
+      mark: <Uncovered sharing={sharing} />,
     })),
     ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
     ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),
@@ -78,7 +80,15 @@ function Results({ found }: { found: Found }): ReactElement {
             rows={others}
             empty=""
             columns={[
-              { title: t("result"), cell: (it) => (it.href ? <Link href={it.href}>{it.text}</Link> : it.text) },
+              {
+                title: t("result"),
+                cell: (it) => (
+                  <>
+                    {it.href ? <Link href={it.href}>{it.text}</Link> : it.text}
+                    {it.mark}
+                  </>
+                ),
+              },
               { title: t("kind"), text: (it) => t.code("kind", it.kind) },
               { title: c("administration"), cell: (it) => it.member && <Member id={it.member} /> },
             ]}

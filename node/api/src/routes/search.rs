@@ -38,7 +38,7 @@ use crate::{
     model::{AsOf, ConsistencyParam::Local},
     reader::Reader,
     reading::Reading,
-    records::{KeptRecord, RecordQuestion},
+    records::{KeptRecord, RecordQuestion, Sharing},
     state::AppState,
 };
 
@@ -113,6 +113,9 @@ struct RecordHit {
     /// The owner's reference, if this node holds it.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
+    /// Terms of use of a partner's record; absent for own records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sharing: Option<Sharing>,
 }
 
 /// Searches operators, records, transactions, blocks and documents.
@@ -224,6 +227,7 @@ impl From<(RecordType, KeptRecord)> for RecordHit {
             member: kept.version.member,
             id: kept.version.id.to_string(),
             reference: document.and_then(|it| Some(it["reference"].as_str()?.to_owned())),
+            sharing: kept.sharing,
         }
     }
 }
