@@ -107,6 +107,7 @@ impl Mapping {
             }
         };
         Ok(Options {
+            as_stored: false,
             encoding: self.encoding.clone(),
             separator: self.separator.as_deref().map(separator).transpose()?,
             sheet: self.sheet.clone(),

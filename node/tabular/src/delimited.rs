@@ -21,7 +21,14 @@ pub(crate) fn read<S, E: From<Error>>(
 ) -> Result<S, E> {
     let (separator, Headings { line, names, .. }) = layout(source, options, is_known)?;
     let (format, encoding) = (Format::Delimited(separator), Some(source.encoding.name()));
-    let mut state = start(Head { format, encoding, sheet: None, line, headings: names.clone() })?;
+    let mut state = start(Head {
+        format,
+        encoding,
+        sheet: None,
+        line,
+        headings: names.clone(),
+        ..Head::default()
+    })?;
     let mut parser = Parser::new(source, separator, line)?;
     parser.next()?;
     while let Some(line) = parser.next()? {

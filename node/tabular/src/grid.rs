@@ -36,7 +36,7 @@ impl Line {
             format!("the row has {count} {cells}, but the heading row has {expected}")
         });
         self.cells.resize(expected, Cell::Empty);
-        Some(Row { line: self.number, cells: self.cells, problem })
+        Some(Row { line: self.number, cells: self.cells, problem, ..Row::default() })
     }
 }
 

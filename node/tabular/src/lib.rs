@@ -36,7 +36,7 @@ use std::io::{Cursor, Read, Seek, SeekFrom};
 pub use error::Error;
 pub use formula::harmless;
 use kind::Kind;
-pub use table::{Cell, Format, Head, Options, Row};
+pub use table::{Cell, Format, Head, Options, Row, RowKind, Shown};
 use text::Source;
 pub use values::{DayOrder, DecimalSign, Misread, Spelling, composed, fold};
 
@@ -69,18 +69,26 @@ pub fn read<S, E: From<Error>>(
     options: &Options,
     is_known: impl Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
-    row: impl FnMut(&mut S, Row) -> Result<(), E>,
+    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
     if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
         return Err(
             Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")).into()
         );
     }
+    let mut position = 0;
+    let row = |state: &mut S, found: Row| {
+        position += 1;
+        row(state, Row { position, ..found })
+    };
     match Kind::of(&mut input)? {
         Kind::Workbook(format) => workbook::read(input, format, options, &is_known, start, row),
         Kind::OtherTable(error) => Err(error.into()),
         Kind::Text(marked) => {
             let encoding = encoding::choose(&mut input, marked, options.encoding.as_deref())?;
+            let encoding_guessed =
+                marked.is_none() && options.encoding.is_none() && encoding != encoding_rs::UTF_8;
+            let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
                 json::read(&mut source, &is_known, start, row)

@@ -13,18 +13,24 @@ pub struct Options {
     pub sheet: Option<String>,
     /// Line of the headings, counted from 1.
     pub heading_row: Option<u64>,
+    /// Whether to read only the stored values, as earlier releases did: no display formats, merged cells, marks, notes
+    /// or second heading row, and no guess of a Mac or DOS encoding. Tables that those releases published need this.
+    pub as_stored: bool,
 }
 
 /// Format of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Format {
     /// Text with this separator between cells.
     Delimited(u8),
     /// Excel workbook.
     Xlsx,
+    /// Excel 97-2003 workbook.
+    Xls,
     /// OpenDocument spreadsheet.
     Ods,
     /// One JSON document.
+    #[default]
     Json,
     /// One JSON object on each line.
     JsonLines,
@@ -39,6 +45,7 @@ impl fmt::Display for Format {
             Format::Delimited(b'|') => "CSV (pipes)",
             Format::Delimited(other) => return write!(f, "CSV ({:?})", char::from(other)),
             Format::Xlsx => "Excel workbook",
+            Format::Xls => "Excel 97-2003 workbook",
             Format::Ods => "OpenDocument spreadsheet",
             Format::Json => "JSON",
             Format::JsonLines => "JSON Lines",
@@ -56,6 +63,8 @@ pub enum Cell {
     Text(String),
     /// A typed number: plain decimal with a point and no exponent. A whole number has no point.
     Number(String),
+    /// A typed number to which its display format adds zeros, text or a scale.
+    Shown(Box<Shown>),
     /// A typed boolean.
     Bool(bool),
     /// A typed date or time without a zone: `2026-03-14` or `2026-03-14T09:30:00`.
@@ -64,11 +73,34 @@ pub enum Cell {
     Error(String),
 }
 
+/// A number of a workbook, with the text that the sheet shows.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Shown {
+    /// The shown text, such as `85%` or `OEA-0077`, but with a decimal point, and neither grouped nor rounded.
+    pub text: String,
+    /// The stored number, written like [`Cell::Number`].
+    pub value: String,
+    /// Power of ten by which the format multiplies the number: 2 for a percentage, -3 for thousands.
+    pub scale: i16,
+    /// Whether the format writes leading zeros.
+    pub padded: bool,
+}
+
+impl Shown {
+    /// Returns the number in the unit in which it is shown: `85` for `85%`.
+    pub fn scaled(&self) -> String {
+        let number = crate::values::typed_number(&format!("{}e{}", self.value, self.scale));
+        let text = number.text();
+        if text.contains('.') { text.trim_end_matches('0') } else { text }.to_owned()
+    }
+}
+
 impl Cell {
     /// Returns the value as text.
     pub fn text(&self) -> &str {
         match self {
             Cell::Empty => "",
+            Cell::Shown(shown) => &shown.text,
             Cell::Bool(true) => "true",
             Cell::Bool(false) => "false",
             Cell::Text(text) | Cell::Number(text) | Cell::Time(text) | Cell::Error(text) => text,
@@ -88,33 +120,71 @@ impl Cell {
     }
 }
 
-/// Removes white space from both ends, including no-break and zero-width spaces.
+/// Removes white space from both ends, including no-break and zero-width spaces, and direction marks.
 pub(crate) fn trim(text: &str) -> &str {
-    text.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}'))
+    text.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
 }
 
 /// The headings of a table, and how the file was read.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Head {
     /// Format of the file.
     pub format: Format,
     /// Encoding of a text file.
     pub encoding: Option<&'static str>,
+    /// Whether the encoding is a guess, which the user should check.
+    pub encoding_guessed: bool,
     /// Sheet of a workbook.
     pub sheet: Option<String>,
-    /// Line of the headings. In JSON, line of the first object.
+    /// Line of the headings, or of their lowest row. In JSON, line of the first object.
     pub line: u64,
     /// Trimmed headings, up to the last one that is not empty.
     pub headings: Vec<String>,
+    /// The heading above each heading, or an empty text. The list is empty if the headings take one row.
+    pub groups: Vec<String>,
+    /// Columns that the sheet hides, counted from 0.
+    pub hidden_columns: Vec<usize>,
+    /// Whether several rows start on one line, as in compact JSON.
+    pub shares_lines: bool,
+}
+
+/// The part that a row plays in its table.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RowKind {
+    /// Values for the headings.
+    #[default]
+    Data,
+    /// One text that is merged across columns. It may qualify the rows below it.
+    Title,
+    /// A note or a total below the last row of data. A caller that skips it reports it.
+    Note,
 }
 
 /// A row below the headings.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Row {
     /// Line on which the row starts.
     pub line: u64,
+    /// Position among the rows, counted from 1. Unlike the line, it is unique in every format.
+    pub position: u64,
     /// Exactly one cell for each heading.
     pub cells: Vec<Cell>,
     /// Reason why the cells cannot be trusted, such as a wrong number of cells.
     pub problem: Option<String>,
+    /// Whether the row is data.
+    pub kind: RowKind,
+    /// Whether the sheet hides the row, by hand or with a filter.
+    pub hidden: bool,
+    /// Columns whose value is struck through, wholly or in part.
+    pub struck: Vec<usize>,
+    /// Columns whose value is a copy from a merged cell that starts in an earlier row.
+    pub copies: Vec<usize>,
+}
+
+impl Row {
+    /// Returns the row's values, separated by spaces.
+    pub fn text(&self) -> String {
+        let values = self.cells.iter().filter(|it| !it.is_empty());
+        values.map(Cell::text).collect::<Vec<_>>().join(" ")
+    }
 }

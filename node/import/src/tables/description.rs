@@ -17,6 +17,7 @@ pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value 
     let media_type = match table.as_ref().map(|it| &it.head.format) {
         Some(Format::Delimited(_)) => "text/csv",
         Some(Format::Xlsx) => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+        Some(Format::Xls) => "application/vnd.ms-excel",
         Some(Format::Ods) => "application/vnd.oasis.opendocument.spreadsheet",
         Some(Format::Json) => "application/json",
         Some(Format::JsonLines) => "application/jsonl",

@@ -207,7 +207,7 @@ fn other(bytes: &[u8]) -> Result<Table, Error> {
     let document = || {
         serde_json::from_slice::<IgnoredAny>(text).ok()?;
         let (format, encoding) = (Format::Json, Some("UTF-8"));
-        let head = Head { format, encoding, sheet: None, line: 1, headings: Vec::new() };
+        let head = Head { format, encoding, line: 1, ..Head::default() };
         Some(Table::new(head, None, Vec::new()))
     };
     if let Some(table) = text.starts_with(b"{").then(document).flatten() {

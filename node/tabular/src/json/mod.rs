@@ -54,11 +54,11 @@ pub(crate) fn read<S, E: From<Error>>(
     if layout == Layout::Objects && is_wrapper(source, is_known)? {
         layout = Layout::Wrapped;
     }
-    let (line, headings) = headings(source, layout)?;
-    let columns: BTreeMap<String, usize> = headings.iter().cloned().zip(0..).collect();
+    let head = headings(source, layout)?;
+    let columns: BTreeMap<String, usize> = head.headings.iter().cloned().zip(0..).collect();
     let format = if layout == Layout::Lines { Format::JsonLines } else { Format::Json };
     let encoding = Some(source.encoding.name());
-    let mut state = start(Head { format, encoding, sheet: None, line, headings })?;
+    let mut state = start(Head { format, encoding, ..head })?;
     each(source, layout, MAX_ROW_BYTES, |(line, text)| {
         let mut cells = vec![Cell::Empty; columns.len()];
         let problem = flatten(&text).map(|found| {
@@ -71,18 +71,20 @@ pub(crate) fn read<S, E: From<Error>>(
         if problem.is_ok() && cells.iter().all(Cell::is_empty) {
             return Ok(());
         }
-        row(&mut state, Row { line, cells, problem: problem.err() })
+        row(&mut state, Row { line, cells, problem: problem.err(), ..Row::default() })
     })?;
     Ok(state)
 }
 
 /// Returns the line of the first row, and the headings of all rows in order of appearance.
-fn headings(source: &mut Source<'_>, layout: Layout) -> Result<(u64, Vec<String>), Error> {
+fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
     // The position of each heading, and whether the column has a value.
     let mut seen = BTreeMap::<String, (usize, bool)>::new();
     let (mut first_line, mut first_problem) = (None, None);
+    let (mut last_line, mut shares_lines) = (None, false);
     each(source, layout, MAX_ROW_BYTES, |(line, text)| {
         first_line.get_or_insert(line);
+        shares_lines |= last_line.replace(line) == Some(line);
         let cells = flatten(&text).unwrap_or_else(|problem| {
             let hint = "write each row as a JSON object whose keys are the headings";
             first_problem.get_or_insert_with(|| Error::new("not-json", problem, hint).at(line));
@@ -104,7 +106,8 @@ fn headings(source: &mut Source<'_>, layout: Layout) -> Result<(u64, Vec<String>
     columns.sort_by_key(|(_, it)| it.0);
     match first_line {
         Some(line) if !columns.is_empty() => {
-            Ok((line, columns.into_iter().map(|it| it.0.clone()).collect()))
+            let headings = columns.into_iter().map(|it| it.0.clone()).collect();
+            Ok(Head { line, headings, shares_lines, ..Head::default() })
         }
         _ => Err(first_problem
             .unwrap_or_else(|| Error { message: "the file has no rows".into(), ..Error::empty() })),

@@ -47,8 +47,14 @@ pub(crate) fn read<S, E: From<Error>>(
     if longest > LONG_TEXT_BYTES {
         book.lines(&sheet, |_| Ok::<bool, Error>(true))?;
     }
-    let head =
-        Head { format, encoding: None, sheet: Some(sheet.clone()), line, headings: names.clone() };
+    let head = Head {
+        format,
+        encoding: None,
+        sheet: Some(sheet.clone()),
+        line,
+        headings: names.clone(),
+        ..Head::default()
+    };
     let mut state = start(head)?;
     book.lines(&sheet, |found| {
         if found.number > line
