@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{hash::Hash, identity::Role};
-use precinto_records::without_accent;
 use serde_json::{Map, Value};
 
 use super::{Failure, SsoSettings, keyed_hash};
@@ -75,15 +74,18 @@ pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) ->
 }
 
 fn strings(value: &Value) -> Option<Vec<String>> {
-    let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-    items.iter().map(|item| item.as_str().map(str::to_owned)).collect()
+    let text = |item: &Value| item.as_str().map(str::to_owned);
+    match value {
+        // An entry of another type names no group, and so grants nothing.
+        Value::Array(items) => Some(items.iter().filter_map(text).collect()),
+        single => Some(vec![text(single)?]),
+    }
 }
 
 /// Maps a claimed name to the characters of account names, leaving room for a suffix.
 fn account_name(claimed: &str) -> String {
-    let lower = claimed.to_lowercase();
-    let letters = lower.chars().filter(|it| !('\u{300}'..='\u{36f}').contains(it));
-    let allowed = letters.map(without_accent).map(|letter| match letter {
+    let lower = any_ascii::any_ascii(claimed).to_lowercase();
+    let allowed = lower.chars().map(|letter| match letter {
         'a'..='z' | '0'..='9' | '.' | '_' => letter,
         '@' => '_',
         _ => '-',
@@ -104,6 +106,10 @@ mod tests {
             ("ana@customs.example", "ana_customs.example"),
             ("João Muñoz", "joao-munoz"),
             ("Jose\u{301} P", "jose-p"),
+            ("Jürgen Šimek", "jurgen-simek"),
+            ("Иван Петров", "ivan-petrov"),
+            ("李明", "liming"),
+            ("محمد@customs.example", "mhmd_customs.example"),
             ("--help\n", "help"),
             ("..", ""),
         ] {

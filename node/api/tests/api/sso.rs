@@ -80,7 +80,7 @@ async fn authorize(api: &Api, provider: &Provider, changes: Value) -> (String, V
     let mut script = provider.script();
     let claims = json!({
         "iss": script.issuer, "aud": "precinto", "sub": "1", "iat": 1, "exp": 9_000_000_000_u64,
-        "nonce": query["nonce"], "preferred_username": "ana", "groups": ["officers", "other"],
+        "nonce": query["nonce"], "preferred_username": "ana", "groups": ["officers", "other", 5, null],
     });
     script.claims = merged(claims, &changes);
     script.challenge = Some(query["code_challenge"].clone());
