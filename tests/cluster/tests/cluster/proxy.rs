@@ -16,7 +16,7 @@ const SHIPPED: &str = include_str!("../../../../ops/nginx/precinto.conf");
 
 /// What Debian's `nginx.conf` would supply, for one unprivileged process.
 const MAIN: &str = "daemon off; master_process off; pid nginx.pid; error_log error.log info; events {} http { \
-    access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; \
+    access_log error.log; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; \
     uwsgi_temp_path t; scgi_temp_path t; include precinto.conf; }";
 
 const PASSWORD: &str = "four unlikely words together";
@@ -34,6 +34,7 @@ impl Nginx {
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
         let server = SHIPPED
             .replace("listen 443", &format!("listen {listen}"))
+            .replace("listen 80;", &format!("listen {};", listen.replace(":8443", ":8080")))
             .replace("http://127.0.0.1:8701", node)
             .replace("/etc/ssl/precinto/", "");
         fs::write(directory.join("precinto.conf"), server).unwrap();
@@ -133,6 +134,9 @@ async fn nginx_separates_clients_hides_metrics_and_passes_streams_and_imports() 
 
     network.kill(1);
     assert_eq!(status(ana.get(format!("{url}/v1/search?q=Quintanilla"))).await, 502);
+    let direct = Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
+    let link = format!("http://{}:8080/search?q=Quintanilla", network.address());
+    assert_eq!(status(direct.build().unwrap().get(link)).await, 301);
     let log = fs::read_to_string(network.root().join("error.log")).unwrap();
     assert!(!log.contains("Quintanilla"), "{log}");
 }
