@@ -44,7 +44,7 @@ const WITHOUT_REGISTRY: &str =
 /// The analytics of one channel at a node.
 pub(super) struct Analytics {
     exchange: Arc<Exchange>,
-    models: Models,
+    models: Arc<Models>,
     rates: Live<Counts>,
     turns: Arc<Semaphore>,
 }
@@ -53,7 +53,7 @@ impl Analytics {
     /// Starts following the ledger. The rates are built only when a model is active or is used.
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Analytics> {
         let analytics = Arc::new(Analytics {
-            models: Models::new(exchange.clone()),
+            models: Arc::new(Models::new(exchange.clone())),
             rates: Live::new(exchange.clone()),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             exchange,
@@ -119,11 +119,15 @@ impl Analytics {
         let rates =
             rates.map_err(|_| busy(codes::RATES_LOADING, "the rates are not ready yet"))??;
         let member = self.exchange.member.clone();
+        // Dropped with the request, which stops the work.
+        let waiting = Arc::new(());
+        let client = Arc::downgrade(&waiting);
         let scores = owner::blocking(move || {
             let _turn = turn;
             let counts = &**rates;
             let scorer = Scorer { loaded: &loaded, counts, member: &member, keys: &keys };
-            let scores = request.declarations.iter().map(|it| scorer.score(it, &request)).collect();
+            let wanted = request.declarations.iter().take_while(|_| client.strong_count() > 0);
+            let scores = wanted.map(|it| scorer.score(it, &request)).collect();
             Scores { model: loaded.name.clone(), results: counts.results(), scores }
         });
         Ok(scores.await)

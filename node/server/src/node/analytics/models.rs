@@ -14,7 +14,7 @@ use precinto_protocol::{
     records::RecordId,
 };
 use precinto_records::RecordType;
-use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
+use tokio::sync::Mutex as Turn;
 
 use crate::node::{exchange::Exchange, ledger_state::Notarized, owner};
 
@@ -43,7 +43,11 @@ impl Models {
     }
 
     /// Returns a model of the member that is not withdrawn. Errors call it `name`.
-    pub(super) async fn load(&self, id: RecordId, name: &str) -> Result<Arc<Loaded>, NodeError> {
+    pub(super) async fn load(
+        self: &Arc<Self>,
+        id: RecordId,
+        name: &str,
+    ) -> Result<Arc<Loaded>, NodeError> {
         let owner = self.exchange.member.clone();
         let record = RecordRef { owner, record_type: RecordType::Model, id };
         let version = Notarized::newest(&self.exchange.ledger)?.version(&record)?;
@@ -55,23 +59,26 @@ impl Models {
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
-        let turn = Arc::new(self.turn.clone().lock_owned().await);
+        let turn = self.turn.clone().lock_owned().await;
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
-        let loaded = Arc::new(self.read(record, version.commitment, turn.clone()).await?);
-        let mut cache = self.cache();
-        cache.push_front(loaded.clone());
-        cache.truncate(CACHED);
-        Ok(loaded)
+        // The load outlives its request, or a client with a short timeout would start it again and again.
+        let this = self.clone();
+        let loading = tokio::spawn(async move {
+            let _turn = turn;
+            let loaded = Arc::new(this.read(record, version.commitment).await?);
+            let mut cache = this.cache();
+            cache.push_front(loaded.clone());
+            cache.truncate(CACHED);
+            Ok(loaded)
+        });
+        loading.await.map_err(|error| {
+            NodeError::new(codes::INVALID_MODEL, format!("failed to load model {id}: {error}"))
+        })?
     }
 
-    async fn read(
-        &self,
-        record: RecordRef,
-        commitment: Hash,
-        turn: Arc<OwnedMutexGuard<()>>,
-    ) -> Result<Loaded, NodeError> {
+    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
         let invalid = |problem: &dyn std::fmt::Display| {
             let message = format!("failed to load model {}: {problem}", record.id);
             NodeError::new(codes::INVALID_MODEL, message)
@@ -113,11 +120,7 @@ impl Models {
         if sha256(&[&file]) != digest {
             return Err(invalid(&"the model file does not match the digest on its card"));
         }
-        let model = owner::blocking(move || {
-            let _turn = turn;
-            Model::read(&file)
-        })
-        .await;
+        let model = owner::blocking(move || Model::read(&file)).await;
         Ok(Loaded {
             card: commitment,
             name: card.reference,
