@@ -4,7 +4,7 @@
 
 use crate::{
     Cell, Error, Format, Head, MAX_COLUMNS, MAX_ROW_BYTES, Options, Row, formula,
-    grid::{Headings, Line, Sample},
+    grid::{Body, Headings, Line, Sample},
     table::trim,
     text::{Source, Text, is_line_end},
 };
@@ -19,23 +19,15 @@ pub(crate) fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (separator, Headings { line, names, .. }) = layout(source, options, is_known)?;
-    let (format, encoding) = (Format::Delimited(separator), Some(source.encoding.name()));
-    let mut state = start(Head {
-        format,
-        encoding,
-        sheet: None,
-        line,
-        headings: names.clone(),
-        ..Head::default()
-    })?;
-    let mut parser = Parser::new(source, separator, line)?;
-    parser.next()?;
+    let (separator, headings) = layout(source, options, is_known)?;
+    let encoding = Some(source.encoding.name());
+    let mut state = start(Head { encoding, ..headings.head(Format::Delimited(separator)) })?;
+    let mut parser = Parser::new(source, separator, headings.line)?;
+    let mut body = Body::new(headings, false, options.as_stored);
     while let Some(line) = parser.next()? {
-        if let Some(fitted) = line.into_row(&names, false) {
-            row(&mut state, fitted)?;
-        }
+        body.add(line, |it| row(&mut state, it))?;
     }
+    body.notes().try_for_each(|it| row(&mut state, it))?;
     Ok(state)
 }
 
@@ -59,8 +51,15 @@ fn layout(
     let score = |it: &Headings| (it.known, it.alike, it.names.len());
     let (mut best, mut failure) = (None::<(u8, Headings)>, None);
     for separator in candidates {
+        let mut sample = Sample::new(options);
+        // The line above the named one may be an upper row of headings, or any text.
+        if let Some(named @ 2..) = options.heading_row
+            && let Ok(Some(above)) = Parser::new(source, separator, named - 1)?.next()
+            && above.number + above.breaks < named
+        {
+            sample.add(above);
+        }
         let mut parser = Parser::new(source, separator, first_line)?;
-        let mut sample = Sample::new(options.heading_row);
         // An error ends the sample. If the separator is the right one, the error returns when the rows are read.
         let stopped = loop {
             match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
@@ -148,7 +147,7 @@ impl<'a> Parser<'a> {
                     break;
                 }
             }
-            let line = Line { number, cells };
+            let line = Line { number, cells, breaks: self.text.line() - number, ..Line::default() };
             if line.width() > 0 {
                 return Ok(Some(line));
             }

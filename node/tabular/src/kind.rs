@@ -53,11 +53,7 @@ impl Kind {
             return Ok(Kind::OtherTable(unsupported("a Parquet file", hint)));
         }
         if start.starts_with(b"\xd0\xcf\x11\xe0") {
-            let what = "an old Excel workbook (XLS) or an Office file with a password";
-            return Ok(Kind::OtherTable(unsupported(
-                what,
-                "save the table as CSV or XLSX, without a password",
-            )));
+            return Ok(Kind::Workbook(Format::Xls));
         }
         if let Some((_, what, hint)) = SIGNATURES.iter().find(|it| start.starts_with(it.0)) {
             return Err(unsupported(what, hint));

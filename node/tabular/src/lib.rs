@@ -2,15 +2,16 @@
 //!
 //! # Mental model
 //! [`read`] recognizes a file by its content, finds the headings, and passes the caller one [`Head`] and then each
-//! [`Row`]. The formats are delimited text, XLSX, ODS, JSON and JSON Lines. A [`Cell`] holds a value as the file has
-//! it. The caller knows the type of each column, and converts cells with a [`Spelling`].
+//! [`Row`]. The formats are delimited text, XLSX, XLS, ODS, JSON and JSON Lines. A [`Cell`] holds a value as its author
+//! sees it. The caller knows the type of each column, and converts cells with a [`Spelling`].
 //!
 //! A fault has one of three sizes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
 //! refuses a value.
 //!
 //! # Invariants
 //! * An ambiguous value or an undecodable byte is refused, with the option that settles it.
-//! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading row.
+//! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading rows.
+//!   Hidden rows, struck values, titles and notes are marked, and the caller decides about them.
 //! * Line numbers are those that an editor or a spreadsheet shows.
 //! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input causes a panic.
 //! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the end before it acts.
@@ -56,6 +57,8 @@ pub const MAX_SHARED_STRINGS_BYTES: u64 = 128 << 20;
 pub const MAX_ODS_INFLATED_BYTES: u64 = 256 << 20;
 /// Largest number of cells in an ODS workbook, including the empty cells before and between values.
 pub const MAX_ODS_CELLS: u64 = 2_000_000;
+/// Largest XLS workbook, which is held in memory, in bytes.
+pub const MAX_XLS_BYTES: u64 = 64 << 20;
 
 /// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state that `start` created.
 ///
@@ -85,9 +88,7 @@ pub fn read<S, E: From<Error>>(
         Kind::Workbook(format) => workbook::read(input, format, options, &is_known, start, row),
         Kind::OtherTable(error) => Err(error.into()),
         Kind::Text(marked) => {
-            let encoding = encoding::choose(&mut input, marked, options.encoding.as_deref())?;
-            let encoding_guessed =
-                marked.is_none() && options.encoding.is_none() && encoding != encoding_rs::UTF_8;
+            let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
@@ -116,7 +117,7 @@ pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
         Kind::OtherTable(error) => return Err(table(&error.hint)),
     };
     // The commands that read documents have no --encoding.
-    let encoding = encoding::choose(&mut input, marked, None)
+    let (encoding, _) = encoding::choose(&mut input, marked, &Options::default())
         .map_err(|error| Error { hint: "save the file as UTF-8".into(), ..error })?;
     let mut source = Source { input: &mut input, encoding };
     if source.text()?.next_visible()?.is_none() {

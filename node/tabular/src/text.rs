@@ -2,13 +2,12 @@
 
 use std::io::{Read, Seek};
 
-use encoding_rs::{Decoder, DecoderResult, Encoding};
+use encoding_rs::{Decoder, DecoderResult};
 
-use crate::Error;
+use crate::{Error, encoding::Charset};
 
 pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
-pub(crate) const ENCODING_HINT: &str =
-    "save the file as UTF-8, or name its encoding with --encoding, such as windows-1252 or euc-kr";
+pub(crate) const ENCODING_HINT: &str = "save the file as UTF-8, or name its encoding with --encoding, such as windows-1252, macroman, cp850 or euc-kr";
 
 pub(crate) trait Input: Read + Seek {}
 impl<T: Read + Seek> Input for T {}
@@ -16,7 +15,7 @@ impl<T: Read + Seek> Input for T {}
 /// A text file that can be read several times.
 pub(crate) struct Source<'a> {
     pub(crate) input: &'a mut dyn Input,
-    pub(crate) encoding: &'static Encoding,
+    pub(crate) encoding: Charset,
 }
 
 impl Source<'_> {
@@ -25,7 +24,11 @@ impl Source<'_> {
         self.input.rewind().map_err(Error::io)?;
         Ok(Text {
             input: &mut *self.input,
-            decoder: self.encoding.new_decoder_with_bom_removal(),
+            encoding: self.encoding,
+            decoder: match self.encoding {
+                Charset::Web(encoding) => Some(encoding.new_decoder_with_bom_removal()),
+                _ => None,
+            },
             raw: Vec::new(),
             decoded: String::new(),
             at: 0,
@@ -68,7 +71,9 @@ enum Rest {
 /// One pass over a file, as bytes of UTF-8.
 pub(crate) struct Text<'a> {
     input: &'a mut dyn Input,
-    decoder: Decoder,
+    encoding: Charset,
+    /// A DOS code page needs no state.
+    decoder: Option<Decoder>,
     raw: Vec<u8>,
     decoded: String,
     at: usize,
@@ -94,8 +99,7 @@ impl Text<'_> {
                 Rest::Unread => self.decode()?,
                 Rest::Ended => break,
                 Rest::Malformed => {
-                    let message =
-                        format!("the text is not valid {}", self.decoder.encoding().name());
+                    let message = format!("the text is not valid {}", self.encoding.name());
                     return Err(Error::new("bad-encoding", message, ENCODING_HINT).at(self.line()));
                 }
             }
@@ -112,14 +116,19 @@ impl Text<'_> {
         self.decoded.clear();
         // A byte decodes to at most three, and the decoder may hold the start of a character.
         self.decoded.reserve(length * 3 + 32);
-        let (result, _) = self.decoder.decode_to_string_without_replacement(
-            &self.raw[..length],
-            &mut self.decoded,
-            last,
-        );
+        let raw = &self.raw[..length];
+        let result = match &mut self.decoder {
+            Some(decoder) => {
+                decoder.decode_to_string_without_replacement(raw, &mut self.decoded, last).0
+            }
+            None => {
+                self.decoded = self.encoding.decode(raw);
+                DecoderResult::InputEmpty
+            }
+        };
         self.raw.drain(..length);
         // encoding_rs maps the unassigned bytes of single-byte encodings to C1 controls.
-        if self.decoder.encoding().is_single_byte()
+        if matches!(self.encoding, Charset::Web(it) if it.is_single_byte())
             && !self.decoded.is_ascii()
             && let Some(at) = self.decoded.find(|it| matches!(it, '\u{80}'..='\u{9f}'))
         {

@@ -7,6 +7,9 @@ use crate::{Cell, values};
 /// Spreadsheets keep 15 significant digits.
 const FIRST_INEXACT: f64 = 1e15;
 
+pub(super) const NO_RESULT: &str =
+    "a formula without a result; open and save the workbook to calculate it";
+
 pub(super) fn of(value: &Data) -> Cell {
     match value {
         Data::Empty => Cell::Empty,

@@ -1,21 +1,31 @@
-//! XLSX and ODS workbooks, read with calamine.
+//! XLSX, ODS and XLS workbooks. Each format supplies the stored values of a sheet and its [`Look`], from which
+//! [`assemble`] builds the lines that the author sees. Calamine reads the values of XLSX and ODS.
 
 mod archive;
 mod cell;
+mod display;
+mod lines;
+mod look;
 mod ods;
+mod xls;
+mod xlsx;
+mod xml;
 
 use std::{
+    cell::RefCell,
     fmt::Display,
-    io::{Read, Seek},
+    io::{self, Read, Seek, SeekFrom},
 };
 
 pub(crate) use archive::kind;
-use calamine::{DataRef, Ods, Reader, Sheet, SheetType, SheetVisible, Xlsx};
+use calamine::{Data, DataRef, Ods, Reader, Sheet, SheetType, SheetVisible, Xlsx};
+use lines::assemble;
+use look::Look;
+use xls::Xls;
 
 use crate::{
-    Cell, Error, Format, Head, MAX_COLUMNS, MAX_FILE_BYTES, MAX_ROW_BYTES,
-    MAX_SHARED_STRINGS_BYTES, Options, Row, fold,
-    grid::{Headings, Line, Sample},
+    Cell, Error, Format, Head, MAX_FILE_BYTES, MAX_SHARED_STRINGS_BYTES, Options, Row, fold,
+    grid::{Body, Line, Sample},
 };
 
 /// Most sheets among which the table is sought.
@@ -36,35 +46,55 @@ pub(crate) fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (inflated, longest) = archive::check(&mut input, format)?;
+    let (inflated, longest) = match format {
+        Format::Xls => (0, 0),
+        _ => archive::check(&mut input, format)?,
+    };
     let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
     input.rewind().map_err(Error::io)?;
-    let mut book = match format {
-        Format::Ods => Book::Ods(Box::new(Ods::new(input).map_err(damaged)?)),
-        _ => Book::Xlsx(Box::new(Xlsx::new(input).map_err(damaged)?), max_text),
+    let input = RefCell::new(input);
+    let values = match format {
+        Format::Xls => Values::Xls(Box::new(Xls::open(Shared(&input))?)),
+        Format::Ods => Values::Ods(Box::new(Ods::new(Shared(&input)).map_err(damaged)?)),
+        _ => Values::Xlsx(Box::new(Xlsx::new(Shared(&input)).map_err(damaged)?)),
     };
-    let (sheet, Headings { line, names, .. }) = book.choose(options, is_known)?;
+    let mut book = Book { values, look: None, max_text };
+    let sheet = book.choose(options, is_known)?;
+    if !options.as_stored {
+        let look = match &book.values {
+            Values::Xlsx(_) => xlsx::look(Shared(&input), &sheet)?,
+            Values::Ods(_) => ods::look(Shared(&input), &sheet)?,
+            Values::Xls(book) => book.sheet(&sheet, max_text)?.look,
+        };
+        book.look = Some(look.sorted());
+    }
+    let headings = book.sample(&sheet, options)?.headings(is_known)?;
     if longest > LONG_TEXT_BYTES {
         book.lines(&sheet, |_| Ok::<bool, Error>(true))?;
     }
-    let head = Head {
-        format,
-        encoding: None,
-        sheet: Some(sheet.clone()),
-        line,
-        headings: names.clone(),
-        ..Head::default()
-    };
-    let mut state = start(head)?;
-    book.lines(&sheet, |found| {
-        if found.number > line
-            && let Some(fitted) = found.into_row(&names, true)
-        {
-            row(&mut state, fitted)?;
-        }
-        Ok::<bool, E>(true)
-    })?;
+    let is_hidden = |at: &usize| book.look.as_ref().is_some_and(|it| it.hides_column(*at as u32));
+    let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
+    let mut state =
+        start(Head { sheet: Some(sheet.clone()), hidden_columns, ..headings.head(format) })?;
+    let mut body = Body::new(headings, true, options.as_stored);
+    book.lines(&sheet, |line| body.add(line, |it| row(&mut state, it)).map(|()| true))?;
+    body.notes().try_for_each(|it| row(&mut state, it))?;
     Ok(state)
+}
+
+/// A file that two readers of its archive use in turn. Each seeks when it opens a part.
+struct Shared<'a, R>(&'a RefCell<R>);
+
+impl<R: Read> Read for Shared<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.0.borrow_mut().read(buffer)
+    }
+}
+
+impl<R: Seek> Seek for Shared<'_, R> {
+    fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
+        self.0.borrow_mut().seek(position)
+    }
 }
 
 fn expanded(limit: u64) -> Error {
@@ -83,22 +113,31 @@ fn damaged(error: impl Display) -> Error {
     Error::new("bad-workbook", format!("the workbook is damaged or has a password: {cause}"), hint)
 }
 
-enum Book<R> {
-    /// A workbook, and the most bytes of shared text in the cells of a sheet.
-    Xlsx(Box<Xlsx<R>>, u64),
+enum Values<R> {
+    Xlsx(Box<Xlsx<R>>),
     Ods(Box<Ods<R>>),
+    Xls(Box<Xls>),
+}
+
+struct Book<R> {
+    values: Values<R>,
+    /// The appearance of the chosen sheet. Without it, the stored values are read.
+    look: Option<Look>,
+    /// Most bytes of repeated text in the cells of a sheet.
+    max_text: u64,
 }
 
 impl<R: Read + Seek> Book<R> {
-    /// Returns the sheet that holds the table, and its headings.
+    /// Returns the sheet that holds the table.
     fn choose(
         &mut self,
         options: &Options,
         is_known: &dyn Fn(&str) -> bool,
-    ) -> Result<(String, Headings), Error> {
-        let mut sheets: Vec<Sheet> = match self {
-            Book::Xlsx(book, _) => book.sheets_metadata().to_vec(),
-            Book::Ods(book) => book.sheets_metadata().to_vec(),
+    ) -> Result<String, Error> {
+        let mut sheets: Vec<Sheet> = match &self.values {
+            Values::Xls(book) => book.sheets(),
+            Values::Xlsx(book) => book.sheets_metadata().to_vec(),
+            Values::Ods(book) => book.sheets_metadata().to_vec(),
         };
         sheets.retain(|it| it.typ == SheetType::WorkSheet);
         if sheets.len() > MAX_SHEETS {
@@ -123,18 +162,16 @@ impl<R: Read + Seek> Book<R> {
         }
         let (mut tables, mut failure) = (Vec::new(), Error::empty());
         for sheet in candidates {
-            let mut sample = Sample::new(options.heading_row);
-            self.lines(&sheet.name, |line| Ok::<bool, Error>(sample.add(line)))?;
-            match sample.headings(is_known) {
-                Ok(headings) => tables.push((sheet.name.clone(), headings)),
+            match self.sample(&sheet.name, options)?.headings(is_known) {
+                Ok(headings) => tables.push((sheet.name.clone(), headings.known)),
                 Err(error) => failure = error,
             }
         }
         // A sheet of notes can mention a few headings.
-        let best = tables.iter().map(|it| it.1.known).max().unwrap_or(0);
-        tables.retain(|it| best == 0 || it.1.known * 2 > best);
+        let best = tables.iter().map(|it| it.1).max().unwrap_or(0);
+        tables.retain(|it| best == 0 || it.1 * 2 > best);
         match tables.pop() {
-            Some(table) if tables.is_empty() => Ok(table),
+            Some(table) if tables.is_empty() => Ok(table.0),
             Some(_) => Err(undecided("several sheets could hold the table")),
             None if sheets.len() > 1 && options.heading_row.is_none() => {
                 Err(undecided(if options.sheet.is_some() {
@@ -147,82 +184,71 @@ impl<R: Read + Seek> Book<R> {
         }
     }
 
+    fn sample(&mut self, sheet: &str, options: &Options) -> Result<Sample, Error> {
+        let mut sample = Sample::new(options);
+        self.lines(sheet, |line| Ok::<bool, Error>(sample.add(line)))?;
+        Ok(sample)
+    }
+
     /// Passes each non-empty row of a sheet to `visit`, until that returns false.
     fn lines<E: From<Error>>(
         &mut self,
         sheet: &str,
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
-        match self {
-            Book::Xlsx(book, max_text) => {
+        let (plain, max_text) = (Look::default(), self.max_text);
+        let look = self.look.as_ref().unwrap_or(&plain);
+        match &mut self.values {
+            Values::Xlsx(book) => {
                 let mut text = 0;
                 let mut reader = book.worksheet_cells_reader(sheet).map_err(damaged)?;
                 let cells =
                     std::iter::from_fn(|| reader.next_cell_with_formula_metadata().transpose());
+                let cells = cells.filter(|it| {
+                    !it.as_ref().is_ok_and(|it| it.value == DataRef::Empty && it.formula.is_none())
+                });
                 let cells = cells.map(|found| {
                     let found = found.map_err(damaged)?;
                     if let DataRef::SharedString(shared) = found.value {
                         text += shared.len() as u64;
-                        if text > *max_text {
-                            return Err(expanded(*max_text).at(u64::from(found.pos.0) + 1));
+                        if text > max_text {
+                            return Err(expanded(max_text).at(u64::from(found.pos.0) + 1));
                         }
                     }
                     let cell = match found.value {
-                        DataRef::Empty if found.formula.is_some() => {
-                            Cell::Error("a formula without a result; open and save the workbook to calculate it".into())
-                        }
+                        DataRef::Empty => Cell::Error(cell::NO_RESULT.into()),
                         value => cell::of(&value.into()),
                     };
-                    Ok((u64::from(found.pos.0), found.pos.1 as usize, cell))
+                    Ok((found.pos.0, found.pos.1, cell))
                 });
-                assemble(cells, visit)
+                assemble(cells, look, max_text, visit)
             }
-            Book::Ods(book) => {
-                let range = book.worksheet_range(sheet).map_err(damaged)?;
-                let (top, left) = range.start().unwrap_or_default();
-                let cells = range.used_cells().map(|(row, column, value)| {
-                    Ok((u64::from(top) + row as u64, left as usize + column, cell::of(value)))
+            Values::Ods(book) => {
+                let values = book.worksheet_range(sheet).map_err(damaged)?;
+                let formulas = match self.look {
+                    Some(_) => book.worksheet_formula(sheet).map_err(damaged)?,
+                    None => Default::default(),
+                };
+                // A formula without a result can lie outside the range of the values.
+                let ends = [values.end(), formulas.end()].map(Option::unwrap_or_default);
+                let (bottom, right) = (ends[0].0.max(ends[1].0), ends[0].1.max(ends[1].1));
+                let positions =
+                    (0..=bottom).flat_map(|row| (0..=right).map(move |column| (row, column)));
+                let cells = positions.filter_map(|at| {
+                    let cell = match values.get_value(at) {
+                        Some(value) if *value != Data::Empty => cell::of(value),
+                        _ if formulas.get_value(at)?.is_empty() => return None,
+                        // LibreOffice saves no value if the result is an empty text.
+                        _ if look.results == look::Results::Calculated => return None,
+                        _ => Cell::Error(cell::NO_RESULT.into()),
+                    };
+                    Some(Ok((at.0, at.1, cell)))
                 });
-                assemble(cells, visit)
+                assemble(cells, look, max_text, visit)
+            }
+            Values::Xls(book) => {
+                assemble(book.sheet(sheet, max_text)?.cells().map(Ok), look, max_text, visit)
             }
         }
     }
-}
-
-/// Groups cells, which have their row and column counted from 0, into lines.
-fn assemble<E: From<Error>>(
-    cells: impl Iterator<Item = Result<(u64, usize, Cell), Error>>,
-    mut visit: impl FnMut(Line) -> Result<bool, E>,
-) -> Result<(), E> {
-    let (mut line, mut bytes) = (Line { number: 0, cells: Vec::new() }, 0);
-    for found in cells {
-        let (row, column, cell) = found?;
-        let number = row + 1;
-        if cell.is_empty() {
-            continue;
-        }
-        if (number, column) < (line.number, line.cells.len()) {
-            return Err(damaged("the cells are out of order").at(number).into());
-        }
-        if number > line.number {
-            let done = std::mem::replace(&mut line, Line { number, cells: Vec::new() });
-            if done.number > 0 && !visit(done)? {
-                return Ok(());
-            }
-            bytes = 0;
-        }
-        bytes += cell.text().len();
-        if bytes > MAX_ROW_BYTES {
-            return Err(Error::long_row(number, MAX_ROW_BYTES).into());
-        }
-        if column >= MAX_COLUMNS {
-            return Err(Error::wide_row(number).into());
-        }
-        line.cells.resize(column, Cell::Empty);
-        line.cells.push(cell);
-    }
-    if line.number > 0 {
-        visit(line)?;
-    }
-    Ok(())
 }

@@ -1,6 +1,13 @@
 //! Finds the headings among the lines of delimited text or of a sheet, and fits the other lines to them.
 
-use crate::{Cell, Error, MAX_ROW_BYTES, Row};
+mod area;
+mod body;
+mod tiers;
+
+pub(crate) use area::Area;
+pub(crate) use body::Body;
+
+use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options};
 
 /// Number of non-empty lines among which the headings are sought.
 const SAMPLE_LINES: usize = 100;
@@ -8,9 +15,19 @@ const SAMPLE_LINES: usize = 100;
 const MAX_WIDE_TITLES: usize = 10;
 
 /// The cells of a line, before the headings are known.
+#[derive(Default)]
 pub(crate) struct Line {
     pub(crate) number: u64,
     pub(crate) cells: Vec<Cell>,
+    /// Number of further lines of a text file over which the cells extend.
+    pub(crate) breaks: u64,
+    pub(crate) hidden: bool,
+    /// The columns of [`Row::struck`](crate::Row::struck), in order.
+    pub(crate) struck: Vec<usize>,
+    /// The columns of [`Row::copies`](crate::Row::copies), in order.
+    pub(crate) copies: Vec<usize>,
+    /// The merged ranges that have a value and several columns. The value is in the first.
+    pub(crate) spans: Vec<Area>,
 }
 
 impl Line {
@@ -23,20 +40,16 @@ impl Line {
         self.cells.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1)
     }
 
-    /// Fits the line to the headings. Returns `None` for a copy of the heading row.
-    pub(crate) fn into_row(mut self, headings: &[String], may_be_short: bool) -> Option<Row> {
-        let (width, expected) = (self.width(), headings.len());
-        if width == expected && self.cells.iter().zip(headings).all(|(cell, it)| cell.text() == it)
-        {
-            return None;
-        }
-        let count = if width > expected { width } else { self.cells.len().min(expected) };
-        let problem = (count > expected || (count < expected && !may_be_short)).then(|| {
-            let cells = if count == 1 { "cell" } else { "cells" };
-            format!("the row has {count} {cells}, but the heading row has {expected}")
-        });
-        self.cells.resize(expected, Cell::Empty);
-        Some(Row { line: self.number, cells: self.cells, problem, ..Row::default() })
+    pub(crate) fn bytes(&self) -> usize {
+        self.cells.iter().map(|it| it.text().len()).sum()
+    }
+
+    fn text(&self, column: usize) -> &str {
+        self.cells.get(column).map_or("", Cell::text)
+    }
+
+    fn texts(&self) -> Vec<String> {
+        self.cells[..self.width()].iter().map(|it| it.text().to_owned()).collect()
     }
 }
 
@@ -44,28 +57,43 @@ impl Line {
 pub(crate) struct Headings {
     pub(crate) line: u64,
     pub(crate) names: Vec<String>,
+    groups: Vec<String>,
+    /// The heading rows as the file has them.
+    rows: Vec<Vec<String>>,
     /// Number of headings that the caller knows.
     pub(crate) known: usize,
     /// Number of sampled lines with as many cells as the heading row, or 0 for a single column.
     pub(crate) alike: usize,
 }
 
-/// The first non-empty lines of a table, from the heading row on if the user named it.
+impl Headings {
+    pub(crate) fn head(&self, format: Format) -> Head {
+        let (headings, groups) = (self.names.clone(), self.groups.clone());
+        Head { format, line: self.line, headings, groups, ..Head::default() }
+    }
+}
+
+/// The first non-empty lines of a table, from just above the heading row if the user named it.
 pub(crate) struct Sample {
     heading_row: Option<u64>,
+    as_stored: bool,
     lines: Vec<Line>,
     bytes: usize,
 }
 
 impl Sample {
-    pub(crate) fn new(heading_row: Option<u64>) -> Sample {
-        Sample { heading_row, lines: Vec::new(), bytes: 0 }
+    pub(crate) fn new(options: &Options) -> Sample {
+        let Options { heading_row, as_stored, .. } = *options;
+        Sample { heading_row, as_stored, lines: Vec::new(), bytes: 0 }
     }
 
     /// Adds a non-empty line, and returns whether the sample takes more.
     pub(crate) fn add(&mut self, line: Line) -> bool {
-        if line.number >= self.heading_row.unwrap_or(0) {
-            self.bytes += line.cells.iter().map(|it| it.text().len() + 1).sum::<usize>();
+        let first = self.heading_row.unwrap_or(0);
+        if line.number >= first {
+            self.bytes += line.bytes() + line.cells.len();
+        }
+        if line.number + tiers::MAX_TIERS as u64 >= first {
             self.lines.push(line);
         }
         self.lines.len() < SAMPLE_LINES && self.bytes < MAX_ROW_BYTES
@@ -76,25 +104,29 @@ impl Sample {
             line.cells.iter().filter(|it| !it.is_empty() && is_known(it.text())).count()
         };
         let line = match self.heading_row {
-            Some(number) => {
-                self.lines.first().filter(|it| it.number == number).ok_or_else(|| {
-                    let hint =
-                        "pass the line of the headings with --heading-row, or omit the option";
-                    Error::new("no-headings", format!("line {number} has no headings"), hint)
-                })?
-            }
+            Some(number) => self.lines.iter().find(|it| it.number == number).ok_or_else(|| {
+                let hint = "pass the line of the headings with --heading-row, or omit the option";
+                Error::new("no-headings", format!("line {number} has no headings"), hint)
+            })?,
             None => {
                 let known: Vec<usize> = self.lines.iter().map(count).collect();
                 self.by_names(&known).or_else(|| self.by_shape()).ok_or_else(Error::empty)?
             }
         };
         let alike = |it: &&Line| line.filled() > 1 && it.cells.len() == line.cells.len();
-        Ok(Headings {
+        let mut headings = Headings {
             line: line.number,
-            names: line.cells[..line.width()].iter().map(|it| it.text().to_owned()).collect(),
+            names: line.texts(),
+            groups: Vec::new(),
+            rows: vec![line.texts()],
             known: count(line),
             alike: self.lines.iter().filter(alike).count(),
-        })
+        };
+        if !self.as_stored {
+            let at = self.lines.partition_point(|it| it.number < line.number);
+            tiers::join(&mut headings, &self.lines, at, is_known);
+        }
+        Ok(headings)
     }
 
     /// Returns the first line with more than half as many known headings as the best line. Choosing the best line

@@ -1,12 +1,15 @@
 //! Chooses the encoding of a text file.
 
+mod latin;
+
 use std::io::Read;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use yore::code_pages::{CP437, CP850, CP852};
 
 use crate::{
-    Error,
+    Error, Options,
     text::{CHUNK_BYTES, ENCODING_HINT, Input, Lines, Source},
 };
 
@@ -17,25 +20,68 @@ const MAX_RUN_BYTES: usize = 240;
 /// Usual non-ASCII characters of Spanish, Portuguese, French and German text, in lower case.
 const WESTERN: &str = "áàâãäçéèêëíîïñóôõöúùûüßœ¿¡ºª°«»‘’“”–—…€£§©®´·\u{a0}";
 
-/// Returns an encoding in which the whole file is valid. `marked` is the encoding that the first bytes prove.
+/// An encoding of the web, or a DOS code page, which `encoding_rs` lacks.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Charset {
+    Web(&'static Encoding),
+    Dos437,
+    Dos850,
+    Dos852,
+}
+
+impl Charset {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Charset::Web(encoding) => encoding.name(),
+            Charset::Dos437 => "IBM437",
+            Charset::Dos850 => "IBM850",
+            Charset::Dos852 => "IBM852",
+        }
+    }
+
+    /// Decodes whole characters, and replaces invalid bytes. In a DOS code page, every byte is a valid character.
+    pub(crate) fn decode(self, bytes: &[u8]) -> String {
+        let text = match self {
+            Charset::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
+            Charset::Dos437 => CP437.decode(bytes),
+            Charset::Dos850 => CP850.decode(bytes),
+            Charset::Dos852 => CP852.decode(bytes),
+        };
+        text.into_owned()
+    }
+}
+
+/// Returns an encoding in which the whole file is valid, and whether it is a guess. `marked` is the encoding that the
+/// first bytes prove.
 pub(crate) fn choose(
     input: &mut dyn Input,
     marked: Option<&'static Encoding>,
-    label: Option<&str>,
-) -> Result<&'static Encoding, Error> {
-    let named = label.map(by_label).transpose()?;
-    if let Some(encoding) = marked.or(named) {
-        return check(input, encoding);
+    options: &Options,
+) -> Result<(Charset, bool), Error> {
+    let named = options.encoding.as_deref().map(by_label).transpose()?;
+    if let Some(encoding) = marked.map(Charset::Web).or(named) {
+        return Ok((check(input, encoding)?, false));
     }
-    check(input, UTF_8).or_else(|_| {
-        let encoding = detect(input)?;
-        check(input, encoding)
-    })
+    if let Ok(encoding) = check(input, Charset::Web(UTF_8)) {
+        return Ok((encoding, false));
+    }
+    let encoding = detect(input, options.as_stored)?;
+    Ok((check(input, encoding)?, true))
 }
 
-fn by_label(label: &str) -> Result<&'static Encoding, Error> {
+fn by_label(label: &str) -> Result<Charset, Error> {
     let find = |label: &str| Encoding::for_label_no_replacement(label.as_bytes());
     let plain = crate::fold(label);
+    let page = ["cp", "ibm", "dos", "oem", "windows", "win"]
+        .iter()
+        .find_map(|it| plain.strip_prefix(it))
+        .unwrap_or(&plain);
+    match page {
+        "437" => return Ok(Charset::Dos437),
+        "850" => return Ok(Charset::Dos850),
+        "852" => return Ok(Charset::Dos852),
+        _ => {}
+    }
     let alias = match plain.as_str() {
         "utf8sig" | "utf8bom" => "utf-8",
         "utf16le" => "utf-16le",
@@ -44,15 +90,16 @@ fn by_label(label: &str) -> Result<&'static Encoding, Error> {
         "cp932" => "shift_jis",
         "cp936" => "gbk",
         "cp950" => "big5",
-        "macroman" => "macintosh",
+        "macroman" | "macosroman" => "macintosh",
         other => other,
     };
-    find(label).or_else(|| find(alias)).ok_or_else(|| {
+    let found = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{page}")));
+    found.map(Charset::Web).ok_or_else(|| {
         Error::new("bad-option", format!("the encoding {label:?} is unknown"), ENCODING_HINT)
     })
 }
 
-fn check(input: &mut dyn Input, encoding: &'static Encoding) -> Result<&'static Encoding, Error> {
+fn check(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
     let mut source = Source { input, encoding };
     let mut text = source.text()?;
     loop {
@@ -64,11 +111,12 @@ fn check(input: &mut dyn Input, encoding: &'static Encoding) -> Result<&'static 
 }
 
 /// Detects the encoding of a file that is not valid UTF-8.
-fn detect(input: &mut dyn Input) -> Result<&'static Encoding, Error> {
+fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     input.rewind().map_err(Error::io)?;
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     let (mut runs, mut lines) = (Runs::default(), Lines::default());
     let (mut chunk, mut run) = (Vec::new(), Vec::new());
+    let mut words = latin::Words::default();
     let (mut fed, mut before) = (0, b' ');
     loop {
         chunk.clear();
@@ -91,6 +139,7 @@ fn detect(input: &mut dyn Input) -> Result<&'static Encoding, Error> {
                 run.push(byte);
             }
             lines.pass(&[byte]);
+            words.pass(byte);
         }
     }
     if !run.is_empty() {
@@ -109,7 +158,8 @@ fn detect(input: &mut dyn Input) -> Result<&'static Encoding, Error> {
             Error::new("bad-encoding", message, ENCODING_HINT).at(runs.first_legacy.unwrap_or(1))
         );
     }
-    Ok(encoding)
+    let guess = Charset::Web(encoding);
+    Ok(if as_stored || runs.utf8 > 0 { guess } else { words.improve(guess) })
 }
 
 /// Counts of the runs of non-ASCII bytes in a file.

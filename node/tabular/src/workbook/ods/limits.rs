@@ -7,8 +7,7 @@ use quick_xml::{
     events::{BytesStart, Event},
 };
 
-use super::damaged;
-use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS};
+use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS, workbook::damaged};
 
 const MAX_ROWS: u64 = 1 << 20;
 /// Most bytes of text, with repeated cells expanded.
@@ -38,7 +37,7 @@ struct Sheet {
 }
 
 /// Refuses a `content.xml` that expands beyond the limits.
-pub(super) fn check(content: impl BufRead) -> Result<(), Error> {
+pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     let mut reader = Reader::from_reader(content);
     reader.config_mut().expand_empty_elements = true;
     let (mut buffer, mut sheet) = (Vec::new(), Sheet::default());

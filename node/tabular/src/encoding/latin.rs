@@ -1,0 +1,146 @@
+//! Distinguishes the encodings of the Latin alphabet by the words that they give. The detector of web pages knows
+//! neither Mac nor DOS encodings, and needs more text than a column of names has.
+
+use std::collections::BTreeSet;
+
+use encoding_rs::{MACINTOSH, WINDOWS_1250, WINDOWS_1252, WINDOWS_1258};
+
+use super::Charset;
+
+const MAX_WORDS: usize = 2000;
+const MAX_WORD_BYTES: usize = 40;
+
+const PORTUGUESE: &str = "áàâãçéêíóôõúü";
+const FRENCH: &str = "àâçéèêëîïôùûüœ";
+const ESTONIAN: &str = "äõöüšž";
+/// The non-ASCII letters of each language, with the most usual languages first.
+const ALPHABETS: [&str; 17] = [
+    "áéíñóúü",
+    PORTUGUESE,
+    FRENCH,
+    "äöüßé",
+    "áéíóöőúüű",
+    "ąćęłńóśźż",
+    "áäčďéěíĺľňóôŕřšťúůýž",
+    "àçèéìíïòóùú",
+    "åäæéöø",
+    "čćđšž",
+    "ăâîşţ",
+    "âçğıiöşü",
+    "áæðéíóöøúýþ",
+    "éèëïöüÿ",
+    "ąčęėįšųūž",
+    "āčēģīķļņšūž",
+    ESTONIAN,
+];
+
+/// A sample of the words that have non-ASCII bytes.
+#[derive(Default)]
+pub(super) struct Words {
+    words: BTreeSet<Vec<u8>>,
+    current: Vec<u8>,
+}
+
+impl Words {
+    pub(super) fn pass(&mut self, byte: u8) {
+        if byte.is_ascii() && !byte.is_ascii_alphabetic() {
+            if !self.current.is_ascii() && self.words.len() < MAX_WORDS {
+                self.words.insert(self.current.clone());
+            }
+            self.current.clear();
+        } else if self.current.len() < MAX_WORD_BYTES {
+            self.current.push(byte);
+        }
+    }
+
+    /// Returns the detector's `guess`, unless another encoding gives more plausible words.
+    pub(super) fn improve(mut self, guess: Charset) -> Charset {
+        self.pass(b' ');
+        // Other scripts have long runs of non-ASCII bytes, or alternate them with ASCII. Vietnamese combines accents.
+        let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
+        let (high, single) = (runs().sum::<usize>(), runs().filter(|it| *it == 1).count());
+        let all: usize = self.words.iter().map(Vec::len).sum();
+        if high * 5 > all * 2 || single * 3 < high || guess == Charset::Web(WINDOWS_1258) {
+            return guess;
+        }
+        self.words.retain(|it| it.iter().any(u8::is_ascii));
+        let (count, to_beat) = (self.words.len(), self.score(guess, true).0);
+        let central = Charset::Web(WINDOWS_1250);
+        let rivals = [
+            Charset::Web(WINDOWS_1252),
+            central,
+            Charset::Dos850,
+            Charset::Web(MACINTOSH),
+            Charset::Dos852,
+        ];
+        let scored = rivals.into_iter().rev().map(|it| (self.score(it, false), it));
+        // Most Western words are also plausible in windows-1250, but not as words of one language.
+        let better = scored.filter(|((plausible, alike, _), it)| {
+            *plausible > to_beat
+                && plausible * 5 >= count * 4
+                && (*it != central || alike == plausible)
+        });
+        better.max_by_key(|it| it.0).map_or(guess, |it| it.1)
+    }
+
+    /// Returns the number of plausible words, the most words of one language, and how usual that language is.
+    fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
+        let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
+        // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.
+        let has_acute = words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó']));
+        let (mut plausible, mut counts) = (0, [0; ALPHABETS.len()]);
+        for word in words.iter().filter(|it| is_well_formed(it, is_guess)) {
+            let word = word.to_lowercase();
+            let fits = ALPHABETS.map(|it| is_spelled(&word, it) && !(it == ESTONIAN && has_acute));
+            plausible += usize::from(fits.contains(&true));
+            counts.iter_mut().zip(fits).for_each(|(count, fits)| *count += usize::from(fits));
+        }
+        let (alike, rank) = counts.into_iter().rev().zip(0..).max().unwrap_or_default();
+        (plausible, alike, rank)
+    }
+}
+
+fn is_letter(it: char) -> bool {
+    it.is_alphabetic() && !"ºªµ".contains(it)
+}
+
+/// Whether a word has capitals and punctuation in their usual places.
+fn is_well_formed(word: &str, is_guess: bool) -> bool {
+    let chars: Vec<char> = word.chars().collect();
+    chars.iter().enumerate().filter(|it| !it.1.is_ascii()).all(|(at, &it)| {
+        let (before, after) = (&chars[..at], &chars[at + 1..]);
+        let is_edge = |side: &[char]| !side.iter().any(|it| is_letter(*it));
+        match it {
+            '’' | '´' | '·' | '…' | 'º' | 'ª' | '°' | '×' | 'ß' | '\u{a0}' | '\u{ad}' => {
+                true
+            }
+            '–' | '—' => after.len() > 2 || !after.first().is_some_and(|it| it.is_lowercase()),
+            '¿' | '¡' | '„' | 'µ' => is_edge(before),
+            _ if !is_letter(it) => {
+                "«»‘“”€£¥§©®™•²³½¼¾±".contains(it) && (is_edge(before) || is_edge(after))
+            }
+            // Some databases change the case of ASCII letters only: `MUñOZ`.
+            'À'..='ÿ' if is_guess => true,
+            _ if it.is_uppercase() => !before.last().is_some_and(|it| it.is_lowercase()),
+            _ => {
+                let follows_capitals =
+                    before.len() > 1 && before.iter().all(|it| it.is_uppercase());
+                !follows_capitals && !after.first().is_some_and(|it| it.is_uppercase())
+            }
+        }
+    })
+}
+
+/// Whether a word in lower case can belong to the language with this alphabet.
+fn is_spelled(word: &str, alphabet: &str) -> bool {
+    let only_in = |letter: char, groups: &[&str]| {
+        !word.contains(letter) || groups.iter().any(|it| word.contains(it))
+    };
+    word.chars().all(|it| it.is_ascii() || !is_letter(it) || alphabet.contains(it))
+        && match alphabet {
+            PORTUGUESE => only_in('õ', &["õe"]),
+            FRENCH => only_in('û', &["oû", "ûr", "ûl", "ût", "ûc", "dû", "eû"]),
+            ESTONIAN => !word.contains(['c', 'y', 'z']),
+            _ => true,
+        }
+}

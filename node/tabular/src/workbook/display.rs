@@ -1,0 +1,227 @@
+//! Display formats in Excel's notation, such as `0%` and `"OEA-"0000`.
+//!
+//! Only the parts that change a value's meaning are applied: text, zeros and scale. A formatting library would also
+//! round and group the digits, and would not report the scale.
+
+use std::cmp::Ordering;
+
+use calamine::ExcelDateTimeType;
+
+use crate::{Cell, Shown, table::trim};
+
+/// Longest format, in bytes. Excel allows 255 characters.
+pub(super) const MAX_CODE_BYTES: usize = 1024;
+/// Largest power of ten by which a format scales a number.
+const MAX_SCALE: i16 = 30;
+
+/// Returns the code of a format that workbooks name by number, as far as it matters here.
+pub(super) fn built_in(id: u32) -> &'static str {
+    match id {
+        2 | 4 => "0.00",
+        9 | 67 => "0%",
+        10 | 68 => "0.00%",
+        14..=22 | 27..=36 | 45 | 47 | 50..=58 => "d",
+        46 => "[h]",
+        _ => "",
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Token {
+    Literal(char),
+    /// A digit that is always shown.
+    Zero,
+    /// A digit that is shown if the number has it.
+    Digit,
+    Point,
+    /// The text of a text cell.
+    Text,
+}
+
+impl Token {
+    fn is_digit(&self) -> bool {
+        matches!(self, Token::Zero | Token::Digit)
+    }
+}
+
+/// The format of positive numbers, negative numbers, zero or text, or of the numbers that meet a condition.
+#[derive(Default)]
+struct Section {
+    tokens: Vec<Token>,
+    /// A comparison such as `<=`, and its operand.
+    condition: Option<(String, f64)>,
+    scale: i16,
+    /// Whether the number is shown as a fraction or with an exponent, which keeps its meaning.
+    is_notation: bool,
+    time: Option<ExcelDateTimeType>,
+}
+
+/// A parsed display format.
+pub(super) struct DisplayFormat {
+    numbers: Vec<Section>,
+    text: Option<Section>,
+}
+
+impl DisplayFormat {
+    pub(super) fn parse(code: &str) -> DisplayFormat {
+        let (mut numbers, mut section) = (Vec::new(), Section::default());
+        let mut chars = code.chars();
+        while let Some(it) = chars.next() {
+            let (rest, tokens) = (chars.as_str(), &mut section.tokens);
+            match it.to_ascii_lowercase() {
+                ';' => numbers.push(std::mem::take(&mut section)),
+                '"' => {
+                    tokens.extend(chars.by_ref().take_while(|it| *it != '"').map(Token::Literal))
+                }
+                '\\' => tokens.extend(chars.next().map(Token::Literal)),
+                // Space of a character's width, and a character that fills the cell.
+                '_' | '*' => _ = chars.next(),
+                '[' => {
+                    section.bracket(&chars.by_ref().take_while(|it| *it != ']').collect::<String>())
+                }
+                '0' => tokens.push(Token::Zero),
+                '#' | '?' => tokens.push(Token::Digit),
+                '@' => tokens.push(Token::Text),
+                '.' if !tokens.contains(&Token::Point) => tokens.push(Token::Point),
+                ',' if tokens.last().is_some_and(|it| it.is_digit() || *it == Token::Point) => {
+                    if !rest.trim_start_matches(',').starts_with(['0', '#', '?']) {
+                        section.scale -= 3;
+                    }
+                }
+                '%' => {
+                    section.scale += 2;
+                    tokens.push(Token::Literal('%'));
+                }
+                'g' if rest.get(..6).is_some_and(|it| it.eq_ignore_ascii_case("eneral")) => {
+                    chars.nth(5);
+                    tokens.push(Token::Zero);
+                }
+                'e' if rest.starts_with(['+', '-']) => section.is_notation = true,
+                '/' if tokens.last() == Some(&Token::Digit) => section.is_notation = true,
+                'd' | 'm' | 'y' | 'h' | 's' => {
+                    section.time.get_or_insert(ExcelDateTimeType::DateTime);
+                }
+                _ => tokens.push(Token::Literal(it)),
+            }
+        }
+        numbers.push(section);
+        let text = numbers.pop_if(|it| it.tokens.contains(&Token::Text));
+        numbers.truncate(3);
+        DisplayFormat { numbers, text }
+    }
+
+    /// Whether the format shows a number as a date or as a duration.
+    pub(super) fn time(&self) -> Option<ExcelDateTimeType> {
+        self.numbers.first()?.time
+    }
+
+    pub(super) fn apply(&self, cell: Cell) -> Cell {
+        let shown = match (&cell, &self.text) {
+            (Cell::Number(value), _) if !self.numbers.is_empty() => self.number(value),
+            (Cell::Text(text) | Cell::Number(text), Some(section)) if section.tokens.len() > 1 => {
+                let (mut shown, mut text) = (String::new(), Some(text.as_str()));
+                for token in &section.tokens {
+                    match token {
+                        Token::Literal(it) => shown.push(*it),
+                        Token::Point => shown.push('.'),
+                        Token::Text => shown.extend(text.take()),
+                        Token::Zero | Token::Digit => {}
+                    }
+                }
+                Some(Cell::of_text(&shown)).filter(|it| it.text() != cell.text())
+            }
+            _ => None,
+        };
+        shown.unwrap_or(cell)
+    }
+
+    /// Returns `None` if the format adds nothing to the number.
+    fn number(&self, value: &str) -> Option<Cell> {
+        let (number, count) = (value.parse::<f64>().ok()?, self.numbers.len());
+        let (at, section) =
+            self.numbers.iter().enumerate().find(|(at, it)| match &it.condition {
+                Some((signs, operand)) => signs.contains(match number.total_cmp(operand) {
+                    Ordering::Less => '<',
+                    Ordering::Equal => '=',
+                    Ordering::Greater => '>',
+                }),
+                None if at + 1 == count => true,
+                None if *at == 0 => number > 0.0 || (number == 0.0 && count == 2),
+                None => number < 0.0,
+            })?;
+        if section.is_notation || section.time.is_some() {
+            return None;
+        }
+        let Section { tokens, scale, .. } = section;
+        let point = tokens.iter().position(|it| *it == Token::Point).unwrap_or(tokens.len());
+        let padded = tokens[..point].iter().filter(|it| **it == Token::Zero).count() > 1;
+        let has_text =
+            tokens.iter().any(|it| matches!(it, Token::Literal(it) if !it.is_whitespace()));
+        // An identifier in a column with two decimals is still a whole number.
+        if !padded && !has_text && *scale == 0 && !value.contains('.') {
+            return None;
+        }
+        let scale = (*scale).clamp(-MAX_SCALE, MAX_SCALE);
+        let mut shown = Shown { text: String::new(), value: value.into(), scale, padded };
+        let text = write(tokens.split_at(point), shown.scaled().trim_start_matches('-'));
+        let needs_sign = number < 0.0 && (at == 0 || !text.contains(['-', '(']));
+        shown.text = [if needs_sign { "-" } else { "" }, trim(&text)].concat();
+        // Accountants' formats show zero as a dash.
+        let adds = text.contains(char::is_alphanumeric) && (padded || shown.text != value);
+        adds.then(|| Cell::Shown(Box::new(shown)))
+    }
+}
+
+impl Section {
+    /// Takes a currency, a condition or a unit of duration. Colours and locales are ignored.
+    fn bracket(&mut self, content: &str) {
+        let operand = content.trim_start_matches(['<', '=', '>']);
+        if let Some(currency) = content.strip_prefix('$') {
+            self.tokens.extend(currency.chars().take_while(|it| *it != '-').map(Token::Literal));
+        } else if let Ok(number) = operand.trim().parse() {
+            self.condition = Some((content[..content.len() - operand.len()].into(), number));
+        } else if content.chars().all(|it| "hmsHMS".contains(it)) {
+            self.time = Some(ExcelDateTimeType::TimeDelta);
+        }
+    }
+}
+
+/// Writes all digits of a number into the tokens before the point, and those from the point on.
+fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let count = |tokens: &[Token]| tokens.iter().filter(|it| it.is_digit()).count();
+    let (mut whole, mut fraction, mut text) = (whole, fraction.chars(), String::new());
+    let mut places = count(before);
+    for token in before {
+        if let Token::Literal(it) = token {
+            text.push(*it);
+        } else if token.is_digit() {
+            places -= 1;
+            let digits;
+            (digits, whole) = whole.split_at(whole.len().saturating_sub(places));
+            text += if digits.is_empty() && *token == Token::Zero { "0" } else { digits };
+            if places == 0 && after.is_empty() && !fraction.as_str().is_empty() {
+                text.extend([".", fraction.as_str()]);
+            }
+        }
+    }
+    places = count(after);
+    for token in after {
+        match token {
+            Token::Literal(it) => text.push(*it),
+            Token::Point if fraction.as_str().is_empty() && !after.contains(&Token::Zero) => {
+                text += whole
+            }
+            Token::Point => text.extend([whole, "."]),
+            Token::Zero | Token::Digit => {
+                places -= 1;
+                text.extend(fraction.next().or((*token == Token::Zero).then_some('0')));
+            }
+            Token::Text => {}
+        }
+        if places == 0 {
+            text.extend(fraction.by_ref());
+        }
+    }
+    text
+}

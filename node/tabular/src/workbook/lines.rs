@@ -1,0 +1,129 @@
+//! Groups the cells of a sheet into lines, as the sheet shows them.
+
+use std::collections::BTreeMap;
+
+use super::{damaged, look::Look};
+use crate::{
+    Cell, Error, MAX_COLUMNS, MAX_ROW_BYTES,
+    grid::{Area, Line},
+};
+
+/// Bytes that each cell of a merged range counts towards the limit, beside its text.
+const MERGED_CELL_BYTES: usize = 8;
+
+/// Passes each line that shows a value of its own to `visit`, until that returns false. The cells have their row and
+/// column counted from 0. Formats and merged cells may add `max_text` bytes.
+pub(super) fn assemble<E: From<Error>>(
+    cells: impl Iterator<Item = Result<(u32, u32, Cell), Error>>,
+    look: &Look,
+    max_text: u64,
+    mut visit: impl FnMut(Line) -> Result<bool, E>,
+) -> Result<(), E> {
+    let mut merges = Merges { waiting: look.merges(), open: BTreeMap::new(), added: 0 };
+    let mut finish = |mut line: Line, formatted: u64| {
+        if line.number == 0 {
+            return Ok(true);
+        }
+        merges.fill(&mut line)?;
+        if merges.added + formatted > max_text {
+            let message = format!(
+                "merged cells and display formats add more than {} MiB of text, the limit for a workbook of this size",
+                max_text >> 20
+            );
+            return Err(Error::too_large(message).at(line.number).into());
+        }
+        // A line of copies only makes the row above it taller.
+        if line.filled() > line.copies.len() { visit(line) } else { Ok(true) }
+    };
+    let (mut line, mut bytes, mut formatted) = (Line::default(), 0, 0);
+    for found in cells {
+        let (row, column, stored) = found?;
+        let length = stored.text().len();
+        let (cell, struck) = look.show(row, column, stored);
+        let (number, column) = (u64::from(row) + 1, column as usize);
+        if cell.is_empty() {
+            continue;
+        }
+        if (number, column) < (line.number, line.cells.len()) {
+            return Err(damaged("the cells are out of order").at(number).into());
+        }
+        if number > line.number {
+            let next = Line { number, hidden: look.hides_row(row), ..Line::default() };
+            if !finish(std::mem::replace(&mut line, next), formatted)? {
+                return Ok(());
+            }
+            bytes = 0;
+        }
+        bytes += cell.text().len();
+        formatted += cell.text().len().saturating_sub(length) as u64;
+        if bytes > MAX_ROW_BYTES {
+            return Err(Error::long_row(number, MAX_ROW_BYTES).into());
+        }
+        if column >= MAX_COLUMNS {
+            return Err(Error::wide_row(number).into());
+        }
+        line.cells.resize(column, Cell::Empty);
+        line.cells.push(cell);
+        line.struck.extend(struck.then_some(column));
+    }
+    finish(line, formatted).map(drop)
+}
+
+/// The merged ranges of a sheet, during one pass.
+struct Merges<'a> {
+    /// The ranges that start further down, in order.
+    waiting: &'a [Area],
+    /// The ranges that cover the current line by their first column, with their value and whether it is struck through.
+    open: BTreeMap<u32, (Area, Cell, bool)>,
+    added: u64,
+}
+
+impl Merges<'_> {
+    /// Puts each range's value into its first column, and removes the values that the range hides.
+    fn fill(&mut self, line: &mut Line) -> Result<(), Error> {
+        let row = (line.number - 1) as u32;
+        self.open.retain(|_, it| it.0.bottom >= row);
+        let started;
+        (started, self.waiting) =
+            self.waiting.split_at(self.waiting.partition_point(|it| it.top <= row));
+        for area in started.iter().filter(|it| it.bottom >= row) {
+            if let Some((_, (other, ..))) = self.open.range(..=area.right).next_back()
+                && other.right >= area.left
+            {
+                return Err(damaged(format!("the merged ranges {other} and {area} overlap")));
+            }
+            let left = area.left as usize;
+            let value =
+                line.cells.get(left).filter(|_| area.top == row).cloned().unwrap_or_default();
+            self.open.insert(area.left, (*area, value, line.struck.binary_search(&left).is_ok()));
+        }
+        if self.open.is_empty() {
+            return Ok(());
+        }
+        for (area, ..) in self.open.values() {
+            line.cells
+                .iter_mut()
+                .take(area.right as usize + 1)
+                .skip(area.left as usize)
+                .for_each(|it| *it = Cell::Empty);
+        }
+        line.struck.retain(|at| !line.cells[*at].is_empty());
+        for (area, value, struck) in self.open.values() {
+            self.added += (value.text().len() + MERGED_CELL_BYTES * area.columns().count()) as u64;
+            if value.is_empty() {
+                continue;
+            }
+            let left = area.left as usize;
+            line.cells.resize(line.cells.len().max(left + 1), Cell::Empty);
+            line.cells[left] = value.clone();
+            line.struck.extend(struck.then_some(left));
+            line.copies.extend((area.top < row).then_some(left));
+            line.spans.extend((area.left < area.right).then_some(*area));
+        }
+        line.struck.sort_unstable();
+        if line.bytes() > MAX_ROW_BYTES {
+            return Err(Error::long_row(line.number, MAX_ROW_BYTES));
+        }
+        Ok(())
+    }
+}

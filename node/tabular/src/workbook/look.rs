@@ -1,0 +1,181 @@
+//! The appearance of a sheet, whatever its format: all that its author sees beside the stored values.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
+};
+
+use super::{
+    damaged,
+    display::{DisplayFormat, MAX_CODE_BYTES},
+};
+use crate::{Cell, Error, MAX_COLUMNS, grid::Area};
+
+/// Most bytes of merged ranges, hidden ranges and changes of style down a column.
+const MAX_LOOK_BYTES: usize = 96 << 20;
+/// Most different display formats. Excel allows about 250.
+const MAX_FORMATS: usize = 4096;
+
+/// The appearance of one cell.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct Style {
+    /// Key in [`Formats`], or 0.
+    pub(super) format: u16,
+    pub(super) struck: bool,
+    pub(super) formula: bool,
+}
+
+/// The display formats of a workbook.
+#[derive(Default)]
+pub(super) struct Formats {
+    keys: BTreeMap<String, u16>,
+    parsed: Vec<DisplayFormat>,
+}
+
+impl Formats {
+    /// Returns the key of a format.
+    pub(super) fn add(&mut self, code: &str) -> Result<u16, Error> {
+        if code.is_empty() || code.eq_ignore_ascii_case("general") {
+            return Ok(0);
+        }
+        if code.len() > MAX_CODE_BYTES {
+            return Err(Error::too_large(format!(
+                "a display format has more than {MAX_CODE_BYTES} bytes"
+            )));
+        }
+        if let Some(key) = self.keys.get(code) {
+            return Ok(*key);
+        }
+        if self.parsed.len() == MAX_FORMATS {
+            return Err(Error::too_large(format!(
+                "the workbook has more than {MAX_FORMATS} display formats"
+            )));
+        }
+        self.parsed.push(DisplayFormat::parse(code));
+        Ok(*self.keys.entry(code.into()).or_insert(self.parsed.len() as u16))
+    }
+
+    pub(super) fn get(&self, key: u16) -> Option<&DisplayFormat> {
+        self.parsed.get(usize::from(key).checked_sub(1)?)
+    }
+}
+
+/// How far the saved results of formulas can be trusted.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Results {
+    #[default]
+    Calculated,
+    /// The workbook is calculated when it is opened. Its writer may have saved 0 or an empty text for each result.
+    OnLoad,
+    /// The workbook was saved without being calculated.
+    Outdated,
+}
+
+/// The appearance of a sheet. Rows and columns are counted from 0.
+#[derive(Default)]
+pub(super) struct Look {
+    pub(super) formats: Formats,
+    pub(super) results: Results,
+    /// Columns in which a formula has a result other than 0 or an empty text.
+    pub(super) calculated: BTreeSet<u32>,
+    /// For each column, the rows at which the style changes.
+    styles: Vec<Vec<(u32, Style)>>,
+    merges: Vec<Area>,
+    /// First and last index of each hidden range.
+    hidden_rows: Vec<(u32, u32)>,
+    hidden_columns: Vec<(u32, u32)>,
+    bytes: usize,
+}
+
+impl Look {
+    /// Sets the style of a cell with a value. The cells of a column come in order.
+    pub(super) fn set(&mut self, row: u32, column: u32, style: Style) -> Result<(), Error> {
+        let column = column as usize;
+        if column >= MAX_COLUMNS {
+            return Err(Error::wide_row(u64::from(row) + 1));
+        }
+        if self.styles.len() <= column {
+            self.styles.resize(column + 1, Vec::new());
+        }
+        let changes = &mut self.styles[column];
+        if changes.last().map(|it| it.1).unwrap_or_default() == style {
+            return Ok(());
+        }
+        push(changes, (row, style), &mut self.bytes)
+    }
+
+    pub(super) fn merge(&mut self, area: Area) -> Result<(), Error> {
+        if area.top > area.bottom || area.left > area.right || area.right as usize >= MAX_COLUMNS {
+            return Err(damaged(format!("the merged range {area} is not valid")));
+        }
+        push(&mut self.merges, area, &mut self.bytes)
+    }
+
+    pub(super) fn hide_rows(&mut self, rows: RangeInclusive<u32>) -> Result<(), Error> {
+        push(&mut self.hidden_rows, rows.into_inner(), &mut self.bytes)
+    }
+
+    pub(super) fn hide_columns(&mut self, columns: RangeInclusive<u32>) -> Result<(), Error> {
+        push(&mut self.hidden_columns, columns.into_inner(), &mut self.bytes)
+    }
+
+    /// Prepares the lists for the queries below.
+    pub(super) fn sorted(mut self) -> Look {
+        self.merges.sort_unstable();
+        self.merges.dedup();
+        self.hidden_rows.sort_unstable();
+        self.hidden_columns.sort_unstable();
+        self
+    }
+
+    pub(super) fn merges(&self) -> &[Area] {
+        &self.merges
+    }
+
+    pub(super) fn hides_row(&self, row: u32) -> bool {
+        last_from(&self.hidden_rows, row).is_some_and(|last| row <= last)
+    }
+
+    pub(super) fn hides_column(&self, column: u32) -> bool {
+        last_from(&self.hidden_columns, column).is_some_and(|last| column <= last)
+    }
+
+    /// Returns a stored value as the sheet shows it, and whether it is struck through.
+    pub(super) fn show(&self, row: u32, column: u32, cell: Cell) -> (Cell, bool) {
+        let style =
+            self.styles.get(column as usize).and_then(|it| last_from(it, row)).unwrap_or_default();
+        let cause = match self.results {
+            _ if !style.formula => None,
+            Results::Outdated => {
+                Some("may be outdated, because calculation is manual or incomplete")
+            }
+            Results::OnLoad if !self.calculated.contains(&column) => Some("was never calculated"),
+            _ => None,
+        };
+        let cell = match (cause, self.formats.get(style.format)) {
+            (Some(cause), _) => Cell::Error(format!(
+                "the formula in {} {cause}; recalculate the workbook in a spreadsheet, and save it",
+                Area::cell(row, column)
+            )),
+            (None, Some(format)) => format.apply(cell),
+            (None, None) => cell,
+        };
+        (cell, style.struck)
+    }
+}
+
+/// Returns the last entry of a sorted list that starts at or before `index`.
+fn last_from<T: Copy>(list: &[(u32, T)], index: u32) -> Option<T> {
+    list[..list.partition_point(|it| it.0 <= index)].last().map(|it| it.1)
+}
+
+fn push<T>(list: &mut Vec<T>, entry: T, bytes: &mut usize) -> Result<(), Error> {
+    *bytes += size_of::<T>();
+    if *bytes > MAX_LOOK_BYTES {
+        return Err(Error::too_large(
+            "the sheet has too many merged cells, hidden rows and changes of format",
+        ));
+    }
+    list.push(entry);
+    Ok(())
+}

@@ -1,0 +1,208 @@
+//! Reads the appearance of an ODS sheet.
+
+mod limits;
+mod styles;
+
+use std::io::{Read, Seek};
+
+pub(super) use limits::check;
+use styles::Styles;
+use zip::ZipArchive;
+
+use super::{
+    damaged,
+    look::{Look, Results, Style},
+    xml::{Node, Tag, walk},
+};
+use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS, grid::Area};
+
+/// Reads a workbook that has passed [`check`].
+pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
+    let zip = &mut ZipArchive::new(input).map_err(damaged)?;
+    let mut sheet = Sheet::default();
+    walk(zip, "styles.xml", |node| sheet.styles.see(&node))?;
+    let (mut setting, mut is_manual) = (String::new(), false);
+    walk(zip, "settings.xml", |node| {
+        match node {
+            Node::Open(_, tag) => setting = tag.text("name"),
+            Node::Text("false") => is_manual |= setting == "AutoCalculate",
+            _ => {}
+        }
+        Ok(())
+    })?;
+    // A drawing or a comment in a cell has text of its own, and can contain a table.
+    let (mut depth, mut is_chosen) = (0_u32, false);
+    walk(zip, "content.xml", |node| {
+        match node {
+            Node::Open("table" | "annotation", tag) => {
+                is_chosen = if depth == 0 { tag.text("name") == name } else { is_chosen };
+                depth += 1;
+            }
+            Node::Close("table" | "annotation") => depth = depth.saturating_sub(1),
+            _ if depth == 0 => sheet.styles.see(&node)?,
+            _ if depth == 1 && is_chosen => sheet.see(node)?,
+            _ => {}
+        }
+        Ok(())
+    })?;
+    // LibreOffice calculates the formulas of other programs when it opens their files.
+    let (mut in_generator, mut is_office) = (false, false);
+    walk(zip, "meta.xml", |node| {
+        match node {
+            Node::Open(name, _) => in_generator = name == "generator",
+            Node::Text(text) => is_office |= in_generator && text.contains("Office"),
+            Node::Close(_) => {}
+        }
+        Ok(())
+    })?;
+    sheet.look.results = match (is_manual, is_office) {
+        (true, _) => Results::Outdated,
+        (false, true) => Results::Calculated,
+        (false, false) => Results::OnLoad,
+    };
+    Ok(sheet.look)
+}
+
+#[derive(Default)]
+struct Sheet {
+    look: Look,
+    styles: Styles,
+    /// Styles of the cells that name none.
+    column_styles: Vec<Option<Style>>,
+    row_style: Option<Style>,
+    /// The rows and columns over which the current cell repeats.
+    rows: std::ops::Range<u32>,
+    columns: std::ops::Range<u32>,
+    /// The current cell, if it has a value.
+    cell: Option<OpenCell>,
+    /// Number of cells with values so far.
+    cells: u64,
+    /// Whether each open paragraph or span is struck through.
+    spans: Vec<bool>,
+}
+
+struct OpenCell {
+    style: Option<Style>,
+    is_formula: bool,
+    is_percentage: bool,
+    is_text: bool,
+    /// Whether the value is neither 0 nor empty.
+    has_result: bool,
+    has_struck_text: bool,
+}
+
+impl Sheet {
+    fn style(&mut self, tag: Tag<'_>, attribute: &str) -> Result<Option<Style>, Error> {
+        tag.get(attribute).map(|it| self.styles.get(&it, &mut self.look.formats)).transpose()
+    }
+
+    fn see(&mut self, node: Node<'_>) -> Result<(), Error> {
+        let is_hidden = |tag: Tag<'_>| tag.get("visibility").is_some_and(|it| it != "visible");
+        match node {
+            Node::Open("table-column", tag) => {
+                let first = self.column_styles.len() as u32;
+                let end = end(first, tag, "number-columns-repeated");
+                let style = self.style(tag, "default-cell-style-name")?;
+                self.column_styles.resize(MAX_COLUMNS.min(end as usize), style);
+                if is_hidden(tag) {
+                    self.look.hide_columns(first..=end - 1)?;
+                }
+            }
+            Node::Open("table-row", tag) => {
+                self.rows = self.rows.end..end(self.rows.end, tag, "number-rows-repeated");
+                self.columns = 0..0;
+                self.row_style = self.style(tag, "default-cell-style-name")?;
+                if is_hidden(tag) {
+                    self.look.hide_rows(self.rows.start..=self.rows.end - 1)?;
+                }
+            }
+            Node::Open("table-cell" | "covered-table-cell", tag) => self.open(tag)?,
+            Node::Open("p" | "span", tag) => {
+                let is_struck = self.style(tag, "style-name")?.is_some_and(|it| it.struck);
+                self.spans.push(is_struck || self.spans.last() == Some(&true));
+            }
+            Node::Close("p" | "span") => _ = self.spans.pop(),
+            Node::Text(text) if !text.trim().is_empty() => {
+                if let Some(cell) = &mut self.cell {
+                    cell.has_struck_text |= self.spans.last() == Some(&true);
+                    cell.has_result |= cell.is_text;
+                }
+            }
+            Node::Close("table-cell" | "covered-table-cell") => self.close()?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn open(&mut self, tag: Tag<'_>) -> Result<(), Error> {
+        let left = self.columns.end;
+        self.columns = left..end(left, tag, "number-columns-repeated");
+        self.spans.clear();
+        let [kind, formula, number, others @ ..] = tag.all([
+            "value-type",
+            "formula",
+            "value",
+            "date-value",
+            "time-value",
+            "boolean-value",
+            "string-value",
+        ]);
+        let has_result = number.as_ref().is_some_and(|it| it.parse() != Ok(0.0))
+            || others.iter().flatten().any(|it| !it.is_empty());
+        let has_value = has_result || kind.is_some() || formula.is_some() || number.is_some();
+        let cell = OpenCell {
+            style: self.style(tag, "style-name")?.or(self.row_style),
+            is_formula: formula.is_some(),
+            is_percentage: kind.as_deref() == Some("percentage"),
+            is_text: number.is_none(),
+            has_result,
+            has_struck_text: false,
+        };
+        self.cell = has_value.then_some(cell);
+        let (below, right) =
+            (end(0, tag, "number-rows-spanned") - 1, end(left, tag, "number-columns-spanned") - 1);
+        if below > 0 || right > left {
+            // A merged cell can repeat only in the direction in which it does not extend.
+            let rows = self.rows.clone().take(if below == 0 && has_value { usize::MAX } else { 1 });
+            for top in rows {
+                for shift in 0..if right == left { self.columns.end - left } else { 1 } {
+                    let bottom = top.saturating_add(below);
+                    self.look.merge(Area {
+                        top,
+                        left: left + shift,
+                        bottom,
+                        right: right + shift,
+                    })?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn close(&mut self) -> Result<(), Error> {
+        let Some(cell) = self.cell.take() else { return Ok(()) };
+        self.cells += self.columns.len() as u64;
+        if self.cells > MAX_ODS_CELLS {
+            return Err(Error::too_large(format!("the sheet has more than {MAX_ODS_CELLS} cells")));
+        }
+        for column in self.columns.clone() {
+            let inherited = self.column_styles.get(column as usize).copied().flatten();
+            let mut style = cell.style.or(inherited).unwrap_or_default();
+            style.struck |= cell.has_struck_text;
+            style.formula = cell.is_formula;
+            if cell.is_percentage && style.format == 0 {
+                style.format = self.look.formats.add("0%")?;
+            }
+            self.look.set(self.rows.start, column, style)?;
+            if cell.is_formula && cell.has_result {
+                self.look.calculated.insert(column);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the index after a range that begins at `start`, and whose length is an attribute.
+fn end(start: u32, tag: Tag<'_>, attribute: &str) -> u32 {
+    start.saturating_add(tag.number(attribute).unwrap_or(1).max(1))
+}

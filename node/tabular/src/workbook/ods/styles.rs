@@ -1,0 +1,176 @@
+//! The styles of an ODS workbook. Number styles are translated to Excel's notation.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    Error,
+    workbook::{
+        display::MAX_CODE_BYTES,
+        look::{Formats, Style},
+        xml::{Node, Tag},
+    },
+};
+
+const MAX_STYLES: usize = 200_000;
+/// Most bytes of names and formats.
+const MAX_STYLE_BYTES: usize = 32 << 20;
+/// Longest chain of parent styles that is followed.
+const MAX_PARENTS: usize = 16;
+/// Most digits that a number style asks for on each side of the point.
+const MAX_PLACES: u32 = 100;
+
+/// A style of cells or text.
+#[derive(Default)]
+struct Named {
+    parent: String,
+    number: Option<String>,
+    struck: Option<bool>,
+}
+
+/// A style of numbers.
+#[derive(Default)]
+struct Number {
+    code: String,
+    /// Conditions, each with the style of the numbers that meet it.
+    cases: Vec<(String, String)>,
+    is_percentage: bool,
+    /// The digits before the point from the right, each with the text that follows it.
+    places: Vec<String>,
+    decimals: String,
+    text: String,
+    position: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Styles {
+    named: BTreeMap<String, Named>,
+    numbers: BTreeMap<String, Number>,
+    resolved: BTreeMap<String, Style>,
+    open_named: Option<(String, Named)>,
+    open_number: Option<(String, Number)>,
+    bytes: usize,
+}
+
+impl Styles {
+    pub(super) fn see(&mut self, node: &Node<'_>) -> Result<(), Error> {
+        let is_number = |name| {
+            matches!(name, "number-style" | "percentage-style" | "currency-style" | "text-style")
+        };
+        match *node {
+            Node::Open("style", tag)
+                if matches!(&*tag.text("family"), "table-cell" | "text" | "paragraph") =>
+            {
+                let (name, parent) = (tag.text("name"), tag.text("parent-style-name"));
+                let number = tag.get("data-style-name").map(String::from);
+                self.bytes += name.len() + parent.len() + number.as_ref().map_or(0, String::len);
+                self.open_named = Some((name, Named { parent, number, struck: None }));
+            }
+            Node::Open("text-properties", tag) => {
+                if let Some((_, style)) = &mut self.open_named {
+                    let lines = tag.all(["text-line-through-style", "text-line-through-type"]);
+                    style.struck = lines.iter().flatten().map(|it| it != "none").min();
+                }
+            }
+            Node::Close("style") => self.named.extend(self.open_named.take()),
+            Node::Open(name, tag) if is_number(name) => {
+                let number =
+                    Number { is_percentage: name == "percentage-style", ..Number::default() };
+                self.open_number = Some((tag.text("name"), number));
+            }
+            Node::Close(name) if is_number(name) => {
+                if let Some((name, Number { code, cases, .. })) = self.open_number.take() {
+                    self.bytes += name.len()
+                        + code.len()
+                        + cases.iter().map(|it| it.0.len() + it.1.len()).sum::<usize>();
+                    self.numbers.insert(name, Number { code, cases, ..Number::default() });
+                }
+            }
+            _ => {
+                // A longer format is refused when a cell uses it.
+                if let Some((_, number)) = &mut self.open_number
+                    && number.code.len() <= MAX_CODE_BYTES
+                {
+                    number.see(node);
+                }
+            }
+        }
+        if self.named.len() + self.numbers.len() > MAX_STYLES || self.bytes > MAX_STYLE_BYTES {
+            return Err(Error::too_large("the workbook has too many styles"));
+        }
+        Ok(())
+    }
+
+    /// Returns a style with what it inherits.
+    pub(super) fn get(&mut self, name: &str, formats: &mut Formats) -> Result<Style, Error> {
+        if let Some(style) = self.resolved.get(name) {
+            return Ok(*style);
+        }
+        let Some(own) = self.named.get(name) else { return Ok(Style::default()) };
+        let chain =
+            || std::iter::successors(Some(own), |it| self.named.get(&it.parent)).take(MAX_PARENTS);
+        let mut code = String::new();
+        if let Some(number) =
+            chain().find_map(|it| it.number.as_ref()).and_then(|it| self.numbers.get(it))
+        {
+            for (condition, name) in &number.cases {
+                code.extend([
+                    "[",
+                    condition,
+                    "]",
+                    self.numbers.get(name).map_or("", |it| &it.code),
+                    ";",
+                ]);
+            }
+            code += &number.code;
+        }
+        let struck = chain().find_map(|it| it.struck).unwrap_or(false);
+        let style = Style { format: formats.add(&code)?, struck, formula: false };
+        self.resolved.insert(name.into(), style);
+        Ok(style)
+    }
+}
+
+impl Number {
+    fn see(&mut self, node: &Node<'_>) {
+        match *node {
+            Node::Open("number", tag) => self.digits(tag),
+            Node::Close("number") => {
+                self.code.extend(self.places.drain(..).rev());
+                self.code += &self.decimals;
+            }
+            Node::Open("scientific-number" | "fraction", _) => self.code += "0E+0",
+            Node::Open("text-content", _) => self.code += "@",
+            Node::Open("text" | "currency-symbol" | "embedded-text", tag) => {
+                self.text.clear();
+                self.position = tag.number("position").unwrap_or(0).min(MAX_PLACES) as usize;
+            }
+            Node::Text(text) if self.text.len() <= MAX_CODE_BYTES => {
+                for it in text.chars() {
+                    self.text.extend((it != '%' || !self.is_percentage).then_some('\\'));
+                    self.text.push(it);
+                }
+            }
+            Node::Close("text" | "currency-symbol") => self.code += &self.text,
+            Node::Close("embedded-text") => {
+                self.places.resize(self.places.len().max(self.position + 1), "#".into());
+                let place = &mut self.places[self.position];
+                place.extend(self.text.chars().take(MAX_CODE_BYTES.saturating_sub(place.len())));
+            }
+            Node::Open("map", tag) if self.cases.len() < 3 => {
+                let condition = tag.text("condition").replace("value()", "").replace("!=", "<>");
+                self.cases.push((condition.trim().into(), tag.text("apply-style-name")));
+            }
+            _ => {}
+        }
+    }
+
+    fn digits(&mut self, tag: Tag<'_>) {
+        let count = |name| tag.number(name).map(|it| it.min(MAX_PLACES) as usize);
+        self.places = vec!["0".into(); count("min-integer-digits").unwrap_or(1).max(1)];
+        let zeros = count("min-decimal-places").or(count("decimal-places")).unwrap_or(0);
+        let factor = tag.text("display-factor").parse::<f64>().map_or(1, |it| it as u64);
+        let commas = factor.checked_ilog(1000).unwrap_or(0) as usize;
+        self.decimals =
+            [if zeros > 0 { "." } else { "" }, &"0".repeat(zeros), &",".repeat(commas)].concat();
+    }
+}

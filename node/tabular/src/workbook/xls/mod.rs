@@ -1,0 +1,151 @@
+//! Excel 97-2003 workbooks (BIFF8).
+//!
+//! Calamine's reader of this format is not used. It reports neither formats, fonts nor hidden rows, so every cell and
+//! text has to be parsed here anyway. It also panics on short records, and copies shared texts without a limit.
+
+mod record;
+mod sheet;
+
+use std::{
+    collections::BTreeMap,
+    io::{Read, Seek},
+};
+
+use calamine::{Sheet, SheetType, SheetVisible};
+use cfb::CompoundFile;
+use record::BOF;
+
+use super::{
+    MAX_SHEETS, damaged,
+    display::built_in,
+    look::{Formats, Style},
+};
+use crate::{Error, MAX_XLS_BYTES, kind::unsupported};
+
+const DATE_1904: u16 = 0x0022;
+const FILE_PASS: u16 = 0x002f;
+const FONT: u16 = 0x0031;
+const BOUND_SHEET: u16 = 0x0085;
+const XF: u16 = 0x00e0;
+const SST: u16 = 0x00fc;
+const RECALC_ID: u16 = 0x01c1;
+const FORMAT: u16 = 0x041e;
+
+const MAX_TEXTS: usize = 2_000_000;
+const SAVE: &str = "save the table as CSV or XLSX, without a password";
+
+/// A workbook's stream, with the parts that its sheets share.
+#[derive(Default)]
+pub(super) struct Xls {
+    stream: Vec<u8>,
+    /// The worksheets, each with its offset in the stream.
+    sheets: Vec<(Sheet, usize)>,
+    /// Shared texts, each with whether a part of it is struck through.
+    texts: Vec<(Box<str>, bool)>,
+    /// Whether each font is struck through.
+    fonts: Vec<bool>,
+    codes: BTreeMap<u32, String>,
+    /// Font and format of each style.
+    styles: Vec<[u32; 2]>,
+    is_1904: bool,
+    /// Whether the workbook names the engine that calculated it. Otherwise, Excel calculates when it opens the file.
+    is_calculated: bool,
+}
+
+impl Xls {
+    pub(super) fn open(mut input: impl Read + Seek) -> Result<Xls, Error> {
+        if input.seek(std::io::SeekFrom::End(0)).map_err(Error::io)? > MAX_XLS_BYTES {
+            return Err(Error::too_large(format!(
+                "the XLS workbook has more than {MAX_XLS_BYTES} bytes"
+            )));
+        }
+        let mut file =
+            CompoundFile::open(input).map_err(|it| damaged(format!("not valid XLS: {it}")))?;
+        let Some(name) = ["Workbook", "Book"].into_iter().find(|it| file.is_stream(it)) else {
+            let is_locked = file.is_stream("EncryptedPackage");
+            let what = if is_locked {
+                "an Office file with a password"
+            } else {
+                "an Office file other than a workbook"
+            };
+            return Err(unsupported(what, SAVE));
+        };
+        let (mut book, mut stream) = (Xls::default(), Vec::new());
+        file.open_stream(name)
+            .and_then(|it| it.take(MAX_XLS_BYTES).read_to_end(&mut stream))
+            .map_err(damaged)?;
+        record::each(&stream, |record| book.see(record))?;
+        Ok(Xls { stream, ..book })
+    }
+
+    fn see(&mut self, mut record: record::Record<'_>) -> Result<(), Error> {
+        match record.kind {
+            BOF if !record.data.starts_with(&[0, 6]) => {
+                return Err(unsupported("a workbook of Excel 95 or earlier", SAVE));
+            }
+            FILE_PASS => return Err(unsupported("an XLS workbook with a password", SAVE)),
+            DATE_1904 => self.is_1904 = record.u16()? == 1,
+            RECALC_ID => self.is_calculated = true,
+            FONT => self.fonts.push(record.fields::<2>()?[1] & 8 != 0),
+            FORMAT => _ = self.codes.insert(record.u16()?.into(), record.text()?.0),
+            // Cells name their style with 16 bits.
+            XF if self.styles.len() <= u16::MAX.into() => self.styles.push(record.fields()?),
+            // One sheet beyond the limit refuses the workbook.
+            BOUND_SHEET if self.sheets.len() <= MAX_SHEETS => {
+                let (offset, state, kind, length) =
+                    (record.u32()?, record.u8()?, record.u8()?, record.u8()?);
+                let visible =
+                    if state & 3 == 0 { SheetVisible::Visible } else { SheetVisible::Hidden };
+                let sheet = Sheet {
+                    name: record.characters(length.into())?.0,
+                    typ: SheetType::WorkSheet,
+                    visible,
+                };
+                if self.sheets.iter().any(|it| it.1 == offset as usize || it.0.name == sheet.name) {
+                    return Err(damaged("an XLS sheet is listed twice"));
+                }
+                self.sheets.extend((kind == 0).then_some((sheet, offset as usize)));
+            }
+            SST => {
+                // Some writers state wrong counts.
+                record.u64()?;
+                while record.has_more() {
+                    if self.texts.len() == MAX_TEXTS {
+                        return Err(Error::too_large(format!(
+                            "the workbook has more than {MAX_TEXTS} texts"
+                        )));
+                    }
+                    let (text, fonts) = record.text()?;
+                    self.texts.push((text.into(), fonts.iter().any(|it| self.is_struck(*it))));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    pub(super) fn sheets(&self) -> Vec<Sheet> {
+        self.sheets.iter().map(|it| it.0.clone()).collect()
+    }
+
+    /// Returns the bytes from the start of a sheet to the start of the next.
+    fn substream(&self, name: &str) -> Option<&[u8]> {
+        let start = self.sheets.iter().find(|it| it.0.name == name)?.1;
+        let end = self.sheets.iter().map(|it| it.1).filter(|it| *it > start).min();
+        self.stream.get(start..end.unwrap_or(self.stream.len()))
+    }
+
+    fn is_struck(&self, font: u32) -> bool {
+        // No font has the index 4.
+        self.fonts.get((font - u32::from(font > 4)) as usize) == Some(&true)
+    }
+
+    /// Returns the styles that cells name by their index.
+    fn cell_styles(&self, formats: &mut Formats) -> Result<Vec<Style>, Error> {
+        let style = |&[font, id]: &[u32; 2]| {
+            let format = formats.add(self.codes.get(&id).map_or(built_in(id), String::as_str))?;
+            Ok(Style { format, struck: self.is_struck(font), formula: false })
+        };
+        self.styles.iter().map(style).collect()
+    }
+}

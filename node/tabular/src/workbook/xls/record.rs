@@ -1,0 +1,120 @@
+//! The records of a BIFF8 stream (MS-XLS 2.1.4). Every read is checked against the end of its record.
+
+use crate::{Error, workbook::damaged};
+
+pub(super) const BOF: u16 = 0x0809;
+const EOF: u16 = 0x000a;
+const CONTINUE: u16 = 0x003c;
+
+/// The unread part of a record, which may extend into `Continue` records.
+pub(super) struct Record<'a> {
+    pub(super) kind: u16,
+    pub(super) data: &'a [u8],
+    /// The stream after `data`.
+    rest: &'a [u8],
+}
+
+fn incomplete() -> Error {
+    damaged("an XLS record is incomplete")
+}
+
+/// Passes the records of the substream at the start of `stream` to `visit`, except those of embedded charts.
+pub(super) fn each(
+    mut stream: &[u8],
+    mut visit: impl FnMut(Record<'_>) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let mut depth = 0_u32;
+    loop {
+        let record = Record::first(stream)?;
+        stream = record.rest;
+        depth += u32::from(record.kind == BOF);
+        match (record.kind, depth) {
+            (_, 0) => return Err(damaged("an XLS substream has no start")),
+            (EOF, 1) => return Ok(()),
+            (EOF, _) => depth -= 1,
+            (_, 1) => visit(record)?,
+            _ => {}
+        }
+    }
+}
+
+impl<'a> Record<'a> {
+    fn first(stream: &'a [u8]) -> Result<Record<'a>, Error> {
+        let (&[a, b, c, d], rest) = stream.split_first_chunk().ok_or_else(incomplete)?;
+        let (data, rest) =
+            rest.split_at_checked(u16::from_le_bytes([c, d]).into()).ok_or_else(incomplete)?;
+        Ok(Record { kind: u16::from_le_bytes([a, b]), data, rest })
+    }
+
+    /// Whether the record has more bytes. Moves on to a `Continue` record if necessary.
+    pub(super) fn has_more(&mut self) -> bool {
+        while self.data.is_empty() {
+            match Record::first(self.rest) {
+                Ok(Record { kind: CONTINUE, data, rest }) => (self.data, self.rest) = (data, rest),
+                _ => return false,
+            }
+        }
+        true
+    }
+
+    pub(super) fn u8(&mut self) -> Result<u8, Error> {
+        self.has_more();
+        self.data.split_off_first().copied().ok_or_else(incomplete)
+    }
+
+    pub(super) fn u16(&mut self) -> Result<u16, Error> {
+        Ok(u16::from_le_bytes([self.u8()?, self.u8()?]))
+    }
+
+    pub(super) fn u32(&mut self) -> Result<u32, Error> {
+        Ok(u32::from(self.u16()?) | u32::from(self.u16()?) << 16)
+    }
+
+    pub(super) fn u64(&mut self) -> Result<u64, Error> {
+        Ok(u64::from(self.u32()?) | u64::from(self.u32()?) << 32)
+    }
+
+    /// Reads several 16-bit fields.
+    pub(super) fn fields<const N: usize>(&mut self) -> Result<[u32; N], Error> {
+        let mut fields = [0; N];
+        for field in &mut fields {
+            *field = self.u16()?.into();
+        }
+        Ok(fields)
+    }
+
+    /// Reads a text that follows its 16-bit length.
+    pub(super) fn text(&mut self) -> Result<(String, Vec<u32>), Error> {
+        let length = self.u16()?;
+        if length == 0 && !self.has_more() {
+            Ok(Default::default())
+        } else {
+            self.characters(length)
+        }
+    }
+
+    /// Reads a text of this length, and the fonts of its runs that are not blank (MS-XLS 2.5.293).
+    pub(super) fn characters(&mut self, length: u16) -> Result<(String, Vec<u32>), Error> {
+        let mut flags = self.u8()?;
+        let runs = if flags & 8 == 0 { 0 } else { self.u16()? };
+        let phonetic_bytes = if flags & 4 == 0 { 0 } else { self.u32()? };
+        let mut units = Vec::new();
+        for _ in 0..length {
+            // Each continuation states the width of its characters again.
+            while self.data.is_empty() {
+                flags = self.u8()?;
+            }
+            units.push(if flags & 1 == 0 { self.u8()?.into() } else { self.u16()? });
+        }
+        let text = String::from_utf16(&units).map_err(damaged)?;
+        let runs = (0..runs).map(|_| self.fields()).collect::<Result<Vec<[u32; 2]>, Error>>()?;
+        let mut fonts = Vec::new();
+        for [start, font] in runs.into_iter().rev() {
+            if units.drain(units.len().min(start as usize)..).any(|it| it > 0x20) {
+                fonts.push(font);
+            }
+        }
+        (0..phonetic_bytes).try_for_each(|_| self.u8().map(drop))?;
+        Ok((text, fonts))
+    }
+}

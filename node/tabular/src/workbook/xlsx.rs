@@ -1,0 +1,236 @@
+//! Reads the appearance of an XLSX sheet. This takes a pass of its own, because merged ranges follow the cells.
+
+use std::{
+    collections::BTreeMap,
+    io::{Read, Seek},
+};
+
+use zip::ZipArchive;
+
+use super::{
+    damaged,
+    display::built_in,
+    look::{Formats, Look, Results, Style},
+    xml::{Node, Tag, walk},
+};
+use crate::{Error, grid::Area};
+
+pub(super) fn look(input: impl Read + Seek, sheet: &str) -> Result<Look, Error> {
+    let zip = &mut ZipArchive::new(input).map_err(damaged)?;
+    let book = target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
+    let book = book.as_deref().unwrap_or("xl/workbook.xml");
+    let (directory, name) = book.split_at(book.rfind('/').map_or(0, |it| it + 1));
+    let (mut look, mut id) = (Look::default(), None);
+    walk(zip, book, |node| {
+        match node {
+            Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
+                id = Some(tag.text("id"))
+            }
+            Node::Open("calcPr", tag) => look.results = results(tag),
+            _ => {}
+        }
+        Ok(())
+    })?;
+    let missing = || damaged("the sheet's part is missing");
+    let path = target(zip, directory, name, |it| Some(it.text("Id")) == id)?.ok_or_else(missing)?;
+    let styles = styles(zip, &format!("{directory}styles.xml"), &mut look.formats)?;
+    let (mut struck_texts, mut runs) = (Vec::new(), Runs::default());
+    walk(zip, &format!("{directory}sharedStrings.xml"), |node| {
+        match node {
+            Node::Close("si") => struck_texts.push(std::mem::take(&mut runs).any_struck),
+            other => runs.see(&other),
+        }
+        Ok(())
+    })?;
+    let mut sheet = Sheet { look, styles, struck_texts, ..Sheet::default() };
+    walk(zip, &path, |node| sheet.see(node))?.then_some(sheet.look).ok_or_else(missing)
+}
+
+/// Returns the path to which the first matching relationship of a part leads.
+fn target(
+    zip: &mut ZipArchive<impl Read + Seek>,
+    directory: &str,
+    name: &str,
+    is_it: impl Fn(Tag<'_>) -> bool,
+) -> Result<Option<String>, Error> {
+    let mut found = None;
+    walk(zip, &format!("{directory}_rels/{name}.rels"), |node| {
+        if let Node::Open("Relationship", tag) = node
+            && is_it(tag)
+        {
+            found.get_or_insert(tag.text("Target"));
+        }
+        Ok(())
+    })?;
+    Ok(found
+        .map(|it| it.strip_prefix('/').map_or_else(|| format!("{directory}{it}"), str::to_owned)))
+}
+
+fn results(settings: Tag<'_>) -> Results {
+    // By default, Excel calculates before it saves, even if calculation is manual.
+    let is_manual =
+        settings.text("calcMode") == "manual" && settings.flag("calcOnSave") == Some(false);
+    if is_manual || settings.flag("calcCompleted") == Some(false) {
+        Results::Outdated
+    } else if settings.flag("fullCalcOnLoad") == Some(true) {
+        Results::OnLoad
+    } else {
+        Results::Calculated
+    }
+}
+
+/// Returns the styles that cells name by their index.
+fn styles(
+    zip: &mut ZipArchive<impl Read + Seek>,
+    path: &str,
+    formats: &mut Formats,
+) -> Result<Vec<Style>, Error> {
+    let (mut codes, mut fonts, mut styles) = (BTreeMap::new(), Vec::new(), Vec::new());
+    // Conditional and named styles have the same elements in other lists.
+    let mut is_listed = false;
+    walk(zip, path, |node| {
+        match node {
+            Node::Open("numFmts" | "fonts" | "cellXfs", _) => is_listed = true,
+            Node::Close("numFmts" | "fonts" | "cellXfs") => is_listed = false,
+            _ if !is_listed => {}
+            Node::Open("numFmt", tag) => {
+                _ = codes.insert(tag.number("numFmtId"), tag.text("formatCode"))
+            }
+            Node::Open("font", _) => fonts.push(false),
+            Node::Open("strike", tag) => {
+                if let Some(struck) = fonts.last_mut() {
+                    *struck = tag.flag("val").unwrap_or(true);
+                }
+            }
+            Node::Open("xf", tag) => styles.push((tag.number("numFmtId"), tag.number("fontId"))),
+            _ => {}
+        }
+        Ok(())
+    })?;
+    let style = |(id, font): (Option<u32>, Option<u32>)| {
+        let format =
+            formats.add(codes.get(&id).map_or(built_in(id.unwrap_or(0)), String::as_str))?;
+        Ok(Style {
+            format,
+            struck: fonts.get(font.unwrap_or(0) as usize) == Some(&true),
+            formula: false,
+        })
+    };
+    styles.into_iter().map(style).collect()
+}
+
+/// The runs of a rich text.
+#[derive(Default)]
+struct Runs {
+    is_struck: bool,
+    any_struck: bool,
+}
+
+impl Runs {
+    fn see(&mut self, node: &Node<'_>) {
+        match node {
+            Node::Open("strike", tag) => self.is_struck = tag.flag("val").unwrap_or(true),
+            Node::Close("r") => self.is_struck = false,
+            Node::Text(text) => self.any_struck |= self.is_struck && !text.trim().is_empty(),
+            _ => {}
+        }
+    }
+}
+
+#[derive(Default)]
+struct Sheet {
+    look: Look,
+    styles: Vec<Style>,
+    /// Whether each shared text has a run that is struck through.
+    struck_texts: Vec<bool>,
+    row: u32,
+    column: u32,
+    is_row_struck: bool,
+    is_row_hidden: bool,
+    cell: OpenCell,
+}
+
+#[derive(Default)]
+struct OpenCell {
+    style: Style,
+    runs: Runs,
+    is_shared: bool,
+    has_value: bool,
+    in_value: bool,
+    /// Whether the value is neither 0 nor empty.
+    has_result: bool,
+}
+
+impl Sheet {
+    fn style(&self, index: Option<u32>) -> Style {
+        self.styles.get(index.unwrap_or(0) as usize).copied().unwrap_or_default()
+    }
+
+    fn see(&mut self, node: Node<'_>) -> Result<(), Error> {
+        let area = |name: &str| {
+            Area::parse(name).ok_or_else(|| damaged(format!("{name:?} names no cells")))
+        };
+        let is_hidden = |tag: Tag<'_>, size| {
+            tag.flag("hidden") == Some(true)
+                || tag.get(size).is_some_and(|it| it.parse() == Ok(0.0))
+        };
+        self.cell.runs.see(&node);
+        match node {
+            Node::Open("c", tag) => {
+                let [name, index, kind] = tag.all(["r", "s", "t"]);
+                if let Some(name) = name {
+                    Area { top: self.row, left: self.column, .. } = area(&name)?;
+                }
+                let mut style = self.style(index.as_ref().and_then(|it| it.parse().ok()));
+                style.struck |= self.is_row_struck && index.is_none();
+                self.cell = OpenCell {
+                    style,
+                    is_shared: kind.as_deref() == Some("s"),
+                    ..OpenCell::default()
+                };
+            }
+            Node::Open("f", _) => self.cell.style.formula = true,
+            Node::Open("v" | "is", _) => (self.cell.has_value, self.cell.in_value) = (true, true),
+            Node::Close("v" | "is") => self.cell.in_value = false,
+            Node::Text(text) if self.cell.in_value => {
+                let (cell, text) = (&mut self.cell, text.trim());
+                cell.has_result |= cell.is_shared || !matches!(text, "" | "0" | "0.0");
+                cell.style.struck |= cell.is_shared
+                    && text.parse().is_ok_and(|at: usize| self.struck_texts.get(at) == Some(&true));
+            }
+            Node::Close("c") => {
+                let OpenCell { mut style, runs, has_value, has_result, .. } =
+                    std::mem::take(&mut self.cell);
+                style.struck |= runs.any_struck;
+                if has_value || style.formula {
+                    self.look.set(self.row, self.column, style)?;
+                }
+                if style.formula && has_result {
+                    self.look.calculated.insert(self.column);
+                }
+                self.column = self.column.saturating_add(1);
+            }
+            Node::Open("row", tag) => {
+                self.row = tag.number("r").map_or(self.row, |it| it.saturating_sub(1));
+                self.is_row_struck = self.style(tag.number("s")).struck;
+                self.is_row_hidden = is_hidden(tag, "ht");
+            }
+            Node::Close("row") => {
+                if self.is_row_hidden {
+                    self.look.hide_rows(self.row..=self.row)?;
+                }
+                (self.row, self.column) = (self.row.saturating_add(1), 0);
+            }
+            Node::Open("col", tag) if is_hidden(tag, "width") => {
+                if let (Some(first @ 1..), Some(last @ 1..)) =
+                    (tag.number("min"), tag.number("max"))
+                {
+                    self.look.hide_columns(first - 1..=last - 1)?;
+                }
+            }
+            Node::Open("mergeCell", tag) => self.look.merge(area(&tag.text("ref"))?)?,
+            _ => {}
+        }
+        Ok(())
+    }
+}

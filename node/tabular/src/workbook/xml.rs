@@ -1,0 +1,102 @@
+//! Walks through the XML parts of a workbook, without regard to namespaces.
+
+use std::{
+    borrow::Cow,
+    io::{BufReader, Read, Seek},
+};
+
+use quick_xml::{
+    Reader, XmlVersion,
+    escape::unescape,
+    events::{BytesStart, Event},
+};
+use zip::ZipArchive;
+
+use super::damaged;
+use crate::Error;
+
+/// Deepest nesting of elements.
+const MAX_DEPTH: usize = 256;
+
+pub(super) enum Node<'a> {
+    Open(&'a str, Tag<'a>),
+    Close(&'a str),
+    Text(&'a str),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Tag<'a>(&'a BytesStart<'a>);
+
+impl<'a> Tag<'a> {
+    /// Returns the values of several attributes.
+    pub(super) fn all<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
+        let mut values = [const { None }; N];
+        for it in self.0.attributes().with_checks(false).flatten() {
+            if let Some(at) = names.iter().position(|name| *name == it.key.local_name().as_ref()) {
+                values[at] = Some(it.normalized_value(XmlVersion::Implicit1_0).unwrap_or(it.value));
+            }
+        }
+        values
+    }
+
+    pub(super) fn get(self, name: &str) -> Option<Cow<'a, str>> {
+        let [value] = self.all([name]);
+        value
+    }
+
+    /// Returns an attribute, or an empty text.
+    pub(super) fn text(self, name: &str) -> String {
+        self.get(name).unwrap_or_default().into_owned()
+    }
+
+    pub(super) fn number(self, name: &str) -> Option<u32> {
+        self.get(name)?.parse().ok()
+    }
+
+    pub(super) fn flag(self, name: &str) -> Option<bool> {
+        self.get(name).map(|it| it == "1" || it.eq_ignore_ascii_case("true"))
+    }
+}
+
+/// Passes the nodes of a part to `visit`, and returns whether the part exists.
+pub(super) fn walk(
+    zip: &mut ZipArchive<impl Read + Seek>,
+    path: &str,
+    mut visit: impl FnMut(Node<'_>) -> Result<(), Error>,
+) -> Result<bool, Error> {
+    let is_it =
+        |name: &str| name.replace('\\', "/").trim_start_matches('/').eq_ignore_ascii_case(path);
+    let Some(index) = zip.file_names().position(|it| it.is_ok_and(|it| is_it(&it))) else {
+        return Ok(false);
+    };
+    let mut reader = Reader::from_reader(BufReader::with_capacity(
+        64 << 10,
+        zip.by_index(index).map_err(damaged)?,
+    ));
+    reader.config_mut().expand_empty_elements = true;
+    reader.config_mut().check_end_names = false;
+    let (mut buffer, mut depth) = (Vec::new(), 0_usize);
+    loop {
+        buffer.clear();
+        match reader.read_event_into(&mut buffer).map_err(damaged)? {
+            Event::Start(_) if depth == MAX_DEPTH => {
+                return Err(damaged("the XML is nested too deeply"));
+            }
+            Event::Start(tag) => {
+                depth += 1;
+                visit(Node::Open(tag.local_name().as_ref(), Tag(&tag)))?;
+            }
+            Event::End(tag) => {
+                depth = depth.saturating_sub(1);
+                visit(Node::Close(tag.local_name().as_ref()))?;
+            }
+            Event::Text(text) => visit(Node::Text(&text))?,
+            Event::CData(text) => visit(Node::Text(&text))?,
+            Event::GeneralRef(name) => {
+                visit(Node::Text(&unescape(&format!("&{};", &*name)).map_err(damaged)?))?
+            }
+            Event::Eof => return Ok(true),
+            _ => {}
+        }
+    }
+}
