@@ -39,7 +39,7 @@ pub use formula::harmless;
 use kind::Kind;
 pub use table::{Cell, Format, Head, Options, Row, RowKind, Shown};
 use text::Source;
-pub use values::{DayOrder, DecimalSign, Misread, Spelling, composed, fold};
+pub use values::{DayOrder, DecimalSign, Evidence, Misread, Spelling, ascii, composed, fold};
 
 /// Largest file, in bytes.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;

@@ -1,10 +1,14 @@
 //! The usual spellings of booleans, dates, times and numbers.
 
 mod date;
+mod evidence;
 mod number;
 mod time;
 
+use std::borrow::Cow;
+
 pub(crate) use date::serial_date;
+pub use evidence::Evidence;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
 pub(crate) use number::typed_number;
@@ -52,6 +56,27 @@ pub fn fold(text: &str) -> String {
 /// Returns a text with composed accents (NFC). Some systems save a letter and its accent as two characters.
 pub fn composed(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
+}
+
+/// The zeros of the Arabic, Persian, Devanagari, Bengali, Thai, Lao, Myanmar and Khmer digits.
+const ZEROS: [u32; 8] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0xed0, 0x1040, 0x17e0];
+
+/// Returns a code, a number or a date with ASCII in place of other digits and full-width characters, and without
+/// direction marks.
+pub fn ascii(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() {
+        return text.into();
+    }
+    let plain = |it: char| match u32::from(it) {
+        0x61c | 0x200e | 0x200f | 0x202a..=0x202e | 0x2066..=0x2069 => None,
+        0x3000 => Some(' '),
+        wide @ 0xff01..=0xff5e => char::from_u32(wide - 0xfee0),
+        code => ZEROS
+            .iter()
+            .find_map(|zero| char::from_digit(code.checked_sub(*zero)?, 10))
+            .or(Some(it)),
+    };
+    text.chars().filter_map(plain).collect()
 }
 
 pub(crate) fn is_digits(text: &str) -> bool {
@@ -103,6 +128,8 @@ pub struct Spelling {
     date_format: Option<String>,
     zone: Option<TimeZone>,
     decimal: Option<DecimalSign>,
+    /// The sign that the file's unambiguous numbers have.
+    inferred_decimal: Option<DecimalSign>,
     /// Whether the file's format makes the point of `24.000` a decimal point.
     point_is_decimal: bool,
 }
@@ -128,6 +155,7 @@ impl Spelling {
             date_format: date_format.map(str::to_owned),
             zone: zone.map(time::zone).transpose()?,
             decimal,
+            inferred_decimal: None,
             point_is_decimal: matches!(
                 format,
                 Format::Delimited(b',') | Format::Json | Format::JsonLines
@@ -135,12 +163,18 @@ impl Spelling {
         })
     }
 
+    /// Whether the file has decimal commas.
+    pub fn has_decimal_comma(&self) -> bool {
+        self.decimal.or(self.inferred_decimal) == Some(DecimalSign::Comma)
+    }
+
     /// Reads yes or no, in English, Spanish, Portuguese or French.
     ///
     /// # Errors
     /// If the cell is neither.
     pub fn boolean(&self, cell: &Cell) -> Result<bool, Misread> {
-        let text = match cell.text() {
+        let text = ascii(cell.text());
+        let text = match &*text {
             "1.0" | "1,0" => "1",
             "0.0" | "0,0" => "0",
             text => text.strip_suffix('.').unwrap_or(text),
@@ -151,7 +185,10 @@ impl Spelling {
         match fold(text).as_str() {
             word if is_word && YES.contains(&word) => Ok(true),
             word if is_word && NO.contains(&word) => Ok(false),
-            _ => Err(Misread::new("is neither yes nor no", "write yes or no")),
+            _ => match cell {
+                Cell::Shown(it) if it.value == "0" || it.value == "1" => Ok(it.value == "1"),
+                _ => Err(Misread::new("is neither yes nor no", "write yes or no")),
+            },
         }
     }
 }

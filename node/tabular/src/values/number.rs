@@ -1,12 +1,14 @@
 //! Numbers, as digits. No value passes through floating point.
 
-use super::{DecimalSign, Misread, Spelling, is_digits};
+use super::{DecimalSign, Misread, Spelling, ascii, is_digits};
 use crate::Cell;
 
 /// Largest exponent that is expanded.
 const MAX_EXPONENT: u16 = 100;
 /// Signs that can only group digits.
-const GROUPING: [char; 6] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{2019}'];
+const GROUPING: [char; 7] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{2019}', '\u{66c}'];
+/// The Arabic decimal sign, which never groups digits.
+const ARABIC_DECIMAL: char = '\u{66b}';
 
 impl Spelling {
     /// Reads a number as plain decimal text, with the decimals as written: `1.250,50` gives `1250.50`.
@@ -22,14 +24,26 @@ impl Spelling {
         };
         let text = match cell {
             Cell::Number(text) => return Ok(text.clone()),
-            Cell::Text(text) => text,
+            Cell::Shown(shown) if shown.scale == 0 => return Ok(shown.value.clone()),
+            Cell::Shown(shown) => {
+                let reason =
+                    format!("is stored as {}, which the cell's format scales", shown.value);
+                return Err(Misread::new(
+                    reason,
+                    "format the column as plain numbers, and check the values",
+                ));
+            }
+            Cell::Text(text) => ascii(text),
             _ => return Err(invalid()),
         };
-        let (is_negative, digits, exponent) = split(text).ok_or_else(invalid)?;
+        let (is_negative, digits, exponent) = split(&text).ok_or_else(invalid)?;
         let read = |sign| {
             let (whole, fraction) = parts(digits, sign)?;
             Some(plain(is_negative, &whole, fraction, exponent.unwrap_or(0)))
         };
+        if digits.contains(ARABIC_DECIMAL) {
+            return read(ARABIC_DECIMAL).ok_or_else(invalid);
+        }
         let contradicts = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
             Err(Misread::new(reason, "correct the value, or change --decimal"))
@@ -43,11 +57,15 @@ impl Spelling {
             | (None, Some(value), None)
             | (None, None, Some(value)) => Ok(value),
             (None, Some(point), Some(comma)) => {
-                if point == comma
-                    || (digits.contains('.') && (self.point_is_decimal || exponent.is_some()))
-                {
+                let sign = match (exponent, digits.contains('.')) {
+                    (Some(_), true) => Some(DecimalSign::Point),
+                    (Some(_), false) => Some(DecimalSign::Comma),
+                    (None, true) if self.point_is_decimal => Some(DecimalSign::Point),
+                    (None, _) => self.inferred_decimal,
+                };
+                if point == comma || sign == Some(DecimalSign::Point) {
                     Ok(point)
-                } else if exponent.is_some() {
+                } else if sign.is_some() {
                     Ok(comma)
                 } else {
                     let sign = if digits.contains('.') { "point" } else { "comma" };
@@ -68,7 +86,7 @@ impl Spelling {
     /// As [`Spelling::decimal`], and if the number has a fraction or an exponent, or is too large.
     pub fn integer(&self, cell: &Cell) -> Result<i64, Misread> {
         let value = self.decimal(cell)?;
-        if cell.text().contains(['e', 'E']) {
+        if matches!(cell, Cell::Text(text) if ascii(text).contains(['e', 'E'])) {
             let reason = "is in scientific notation, and may have lost digits";
             return Err(Misread::new(reason, "write all digits of the number"));
         }
@@ -79,6 +97,16 @@ impl Spelling {
         whole
             .parse()
             .map_err(|_| Misread::new("is too large", "write a number of at most 18 digits"))
+    }
+}
+
+/// Returns whether a text with a point or a comma is a number with a decimal point, and with a decimal comma.
+pub(super) fn readings(text: &str) -> [bool; 2] {
+    match split(text) {
+        Some((_, digits, None)) if digits.contains(['.', ',']) => {
+            ['.', ','].map(|sign| parts(digits, sign).is_some())
+        }
+        _ => [false; 2],
     }
 }
 

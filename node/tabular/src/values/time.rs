@@ -1,12 +1,12 @@
 //! Dates with a time of day, and time zones.
 
 use jiff::{
-    civil::{DateTime, Time},
+    civil::{Date, DateTime, Time},
     fmt::strtime::BrokenDownTime,
     tz::{AmbiguousOffset, Offset, TimeZone},
 };
 
-use super::{Misread, Spelling, date, is_digits};
+use super::{DayOrder, Misread, Spelling, ascii, date, is_digits};
 use crate::{Cell, Error};
 
 /// Longest text that is examined, in bytes.
@@ -35,7 +35,7 @@ impl Spelling {
     /// # Errors
     /// If the cell is not a date, is ambiguous, or has another time of day.
     pub fn date(&self, cell: &Cell) -> Result<String, Misread> {
-        let Written { at, fraction, .. } = self.written(cell)?;
+        let Written { at, fraction, .. } = self.written(cell, self.days)?;
         match (at.hour(), at.minute(), at.second()) {
             (0, 0, 0) if fraction.bytes().all(|it| it == b'0') => Ok(at.date().to_string()),
             (23, 59, 59) => Ok(at.date().to_string()),
@@ -46,27 +46,43 @@ impl Spelling {
         }
     }
 
-    /// Reads a time as RFC 3339. Text in that form is returned unchanged, and a date stands for its midnight.
+    /// Reads a time as RFC 3339. Fractions of a second are dropped, and a date stands for the first instant of its day.
     ///
     /// # Errors
     /// If the cell is not a time, or has no offset and the zone does not give exactly one.
     pub fn time(&self, cell: &Cell) -> Result<String, Misread> {
-        let Written { at, fraction, offset } = self.written(cell)?;
-        let offset = offset.map_or_else(|| self.offset_at(at), Ok)?;
-        let point = if fraction.is_empty() { "" } else { "." };
+        let Written { at, offset, .. } = self.written(cell, self.days)?;
+        let (at, offset) = match offset {
+            Some(offset) => (at, offset),
+            None => self.in_zone(at)?,
+        };
         let (date, hour, minute, second) = (at.date(), at.hour(), at.minute(), at.second());
-        let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{point}{fraction}{offset}");
+        let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{offset}");
         Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
     }
 
-    fn offset_at(&self, at: DateTime) -> Result<String, Misread> {
+    /// Returns the day that a cell has with this order of day and month.
+    pub(super) fn day(&self, cell: &Cell, order: DayOrder) -> Option<Date> {
+        self.written(cell, order).ok().map(|it| it.at.date())
+    }
+
+    fn in_zone(&self, mut at: DateTime) -> Result<(DateTime, String), Misread> {
         let Some(zone) = &self.zone else {
             let hint = "pass the zone with --zone, such as America/Montevideo or UTC, or add an offset such as -03:00";
             return Err(Misread::new("has no time zone", hint));
         };
-        let reason = match zone.to_ambiguous_timestamp(at).offset() {
+        let mut offset = zone.to_ambiguous_timestamp(at).offset();
+        // Databases write a date as its midnight, which a clock change can skip or repeat.
+        if at.time() == Time::midnight()
+            && let Ok(first) = zone.to_timestamp(at)
+            && zone.to_datetime(first).date() == at.date()
+        {
+            at = zone.to_datetime(first);
+            offset = AmbiguousOffset::Unambiguous { offset: zone.to_offset(first) };
+        }
+        let reason = match offset {
             AmbiguousOffset::Unambiguous { offset } => match written_offset(offset) {
-                Some(offset) => return Ok(offset),
+                Some(offset) => return Ok((at, offset)),
                 None => "is earlier than the zone's standard time",
             },
             AmbiguousOffset::Gap { .. } => {
@@ -82,8 +98,12 @@ impl Spelling {
         ))
     }
 
-    fn written(&self, cell: &Cell) -> Result<Written, Misread> {
-        let text = cell.text();
+    fn written(&self, cell: &Cell, order: DayOrder) -> Result<Written, Misread> {
+        let text = match cell {
+            Cell::Shown(shown) if self.date_format.as_deref() == Some(date::SERIAL) => &shown.value,
+            _ => cell.text(),
+        };
+        let text = &*ascii(text);
         if text.len() > MAX_BYTES || matches!(cell, Cell::Error(_)) {
             return Err(date::invalid());
         }
@@ -93,15 +113,12 @@ impl Spelling {
             return Ok(written);
         }
         let Some(colon) = text.find(':') else {
-            return Ok(Written::new(
-                date::read(text, self.days)?.to_datetime(Time::midnight()),
-                None,
-            ));
+            return Ok(Written::new(date::read(text, order)?.to_datetime(Time::midnight()), None));
         };
         let (day, clock) =
             text.split_at(text[..colon].trim_end_matches(|it: char| it.is_ascii_digit()).len());
         let day = day.strip_suffix(|it: char| it.is_whitespace() || matches!(it, 'T' | 't'));
-        let day = date::read(day.ok_or_else(date::invalid)?, self.days)?;
+        let day = date::read(day.ok_or_else(date::invalid)?, order)?;
         let (time, fraction, offset) = read_clock(clock).ok_or_else(|| {
             Misread::new(
                 "has an invalid time of day or offset",

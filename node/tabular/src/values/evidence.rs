@@ -1,0 +1,135 @@
+//! Decides the decimal sign and the order of day and month once for a file.
+
+use super::{DayOrder, DecimalSign, Spelling, ascii, number};
+use crate::Cell;
+
+/// Longest value that counts as evidence, in bytes.
+const MAX_BYTES: usize = 100;
+
+/// What the values of a file show about its conventions.
+#[derive(Debug)]
+pub struct Evidence {
+    spelling: Spelling,
+    /// For the point and for the comma.
+    decimal: Witnesses,
+    /// For the day first and for the month first.
+    days: Witnesses,
+    /// A number with a decimal comma in a column that need not hold numbers.
+    stray_comma: Option<String>,
+}
+
+/// The first values, with their lines, that fit only one of two conventions, or both with different results.
+#[derive(Debug, Default)]
+struct Witnesses {
+    only: [Option<String>; 2],
+    ambiguous: Option<String>,
+}
+
+impl Witnesses {
+    fn add(&mut self, readings: [bool; 2], text: &str, line: u64) {
+        let first = match readings {
+            [true, false] => &mut self.only[0],
+            [false, true] => &mut self.only[1],
+            [true, true] => &mut self.ambiguous,
+            [false, false] => return,
+        };
+        first.get_or_insert_with(|| cited(text, line));
+    }
+
+    /// Returns the only convention that the values show, and explains a decision that matters.
+    fn decide<T: Copy>(&self, conventions: [(T, &str); 2], notes: &mut Vec<String>) -> Option<T> {
+        let ((convention, name), witness) = match &self.only {
+            [None, None] => return None,
+            [Some(witness), None] => (conventions[0], witness),
+            [None, Some(witness)] => (conventions[1], witness),
+            [Some(one), Some(other)] => {
+                let [(_, first), (_, second)] = conventions;
+                notes.push(format!(
+                    "{one} is written with {first}, but {other} with {second}; values with two readings are refused"
+                ));
+                return None;
+            }
+        };
+        notes.extend(
+            self.ambiguous.iter().map(|it| format!("{it} is read with {name}, like {witness}")),
+        );
+        Some(convention)
+    }
+}
+
+fn cited(text: &str, line: u64) -> String {
+    format!("{text:?} on line {line}")
+}
+
+fn text_of(cell: &Cell) -> Option<&str> {
+    matches!(cell, Cell::Text(text) if text.len() <= MAX_BYTES).then(|| cell.text())
+}
+
+impl Evidence {
+    /// Starts with the conventions that the user specified, which no evidence changes.
+    pub fn new(spelling: Spelling) -> Evidence {
+        Evidence {
+            spelling,
+            decimal: Witnesses::default(),
+            days: Witnesses::default(),
+            stray_comma: None,
+        }
+    }
+
+    /// Adds a cell of a column of numbers.
+    pub fn number(&mut self, cell: &Cell, line: u64) {
+        let Some(text) = text_of(cell) else { return };
+        self.decimal.add(number::readings(ascii(text).trim_end_matches(['%', ' '])), text, line);
+    }
+
+    /// Adds a cell of a column of dates or times.
+    pub fn date(&mut self, cell: &Cell, line: u64) {
+        let Some(text) = text_of(cell).filter(|_| self.spelling.days == DayOrder::YearFirst) else {
+            return;
+        };
+        let starts_with_year = text.bytes().take(4).all(|it| it.is_ascii_digit());
+        if !starts_with_year {
+            let days =
+                [DayOrder::DayFirst, DayOrder::MonthFirst].map(|it| self.spelling.day(cell, it));
+            if days[0] != days[1] {
+                self.days.add(days.map(|it| it.is_some()), text, line);
+            }
+        }
+    }
+
+    /// Adds a cell that may hold anything. An amount such as `1.250,50` there decides nothing, but shows that the
+    /// file's format does not imply a decimal point.
+    pub fn other(&mut self, cell: &Cell, line: u64) {
+        let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
+        if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
+            self.stray_comma = Some(cited(text, line));
+        }
+    }
+
+    /// Returns the conventions of the file, and sentences that explain them to the user.
+    pub fn decide(self) -> (Spelling, Vec<String>) {
+        let (Evidence { mut spelling, decimal, days, stray_comma }, mut notes) = (self, Vec::new());
+        let orders =
+            [(DayOrder::DayFirst, "the day first"), (DayOrder::MonthFirst, "the month first")];
+        spelling.days = days.decide(orders, &mut notes).unwrap_or(spelling.days);
+        if spelling.decimal.is_some() {
+            return (spelling, notes);
+        }
+        let signs =
+            [(DecimalSign::Point, "a decimal point"), (DecimalSign::Comma, "a decimal comma")];
+        spelling.inferred_decimal = decimal.decide(signs, &mut notes);
+        spelling.point_is_decimal &= decimal.only == [None, None];
+        if let Some(value) =
+            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.contains('.'))
+        {
+            notes.push(match &stray_comma {
+                Some(other) => format!("{value} is ambiguous, because {other} may have a decimal comma"),
+                None => format!(
+                    "{value} is read with a decimal point; if the point separates thousands, pass --decimal comma"
+                ),
+            });
+        }
+        spelling.point_is_decimal &= stray_comma.is_none();
+        (spelling, notes)
+    }
+}
