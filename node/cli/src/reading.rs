@@ -8,10 +8,10 @@ use std::{
 
 use anyhow::{Context, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use precinto_import::{Error, Mapping};
+use precinto_import::{Decision, Error, Mapping, Notice};
 use precinto_tabular::{DayOrder, DecimalSign, Head, MAX_FILE_BYTES};
 
-use crate::exit::Failure;
+use crate::{exit::Failure, output};
 
 /// Size of a mapping file, in bytes.
 const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
@@ -23,7 +23,7 @@ pub struct Reading {
     /// Mapping file (TOML) with the field of each column, constants, code translations and the options below
     #[arg(long, value_name = "FILE")]
     mapping: Option<PathBuf>,
-    /// Character encoding, such as windows-1252 or euc-kr [default: detected]
+    /// Character encoding, such as windows-1252, macroman, cp850 or euc-kr [default: detected]
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// Separator between cells: one character, or tab [default: detected]
@@ -47,7 +47,19 @@ pub struct Reading {
     /// Decimal sign of numbers such as 24.000
     #[arg(long, value_name = "SIGN", value_parser = by_name::<DecimalSign>(&["point", "comma"]))]
     decimal: Option<DecimalSign>,
-    /// Do not read this column; may be repeated
+    /// Read or skip the rows that the sheet hides [default: they are invalid]
+    #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
+    hidden_rows: Option<Decision>,
+    /// Read or skip the rows with a value that is struck through [default: they are invalid]
+    #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
+    struck_rows: Option<Decision>,
+    /// Count or skip a row that repeats an amount of its record [default: the record is invalid]
+    #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
+    equal_rows: Option<Decision>,
+    /// Read this text, such as NULL, as an empty cell; may be repeated
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+    empty: Vec<String>,
+    /// Do not read this column, named by its heading or by a position such as '#7'; may be repeated
     #[arg(long, value_name = "NAME")]
     ignore_column: Vec<String>,
 }
@@ -76,6 +88,10 @@ impl Reading {
             date_format: self.date_format.clone().or(file.date_format),
             zone: self.zone.clone().or(file.zone),
             decimal: self.decimal.or(file.decimal),
+            hidden_rows: self.hidden_rows.or(file.hidden_rows),
+            struck_rows: self.struck_rows.or(file.struck_rows),
+            equal_rows: self.equal_rows.or(file.equal_rows),
+            empty: [file.empty, self.empty.clone()].concat(),
             ignore: [file.ignore, self.ignore_column.clone()].concat(),
             fields: file.fields,
         })
@@ -121,6 +137,11 @@ pub fn open(file: &Path) -> anyhow::Result<BufReader<File>> {
 /// Returns the failure of a command whose file cannot be read.
 pub fn failure(file: &Path, error: Error) -> anyhow::Error {
     Failure::failed(error.code, format!("{}: {error}", file.display()), error.hint).into()
+}
+
+/// Prints what the user should check about the reading of a file.
+pub fn print_notices(file: &str, notices: &[Notice]) {
+    notices.iter().for_each(|it| output::notice(format_args!("{file}: {}", it.detail)));
 }
 
 /// Describes how a file was read.

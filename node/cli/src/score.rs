@@ -12,6 +12,7 @@ use precinto_client::{
     Client,
     types::{Fault, Score, ScoreOptions},
 };
+use precinto_import::Place;
 use precinto_records::{Problem, read_declaration};
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -62,7 +63,10 @@ pub struct ScoreArgs {
 #[derive(Serialize)]
 struct Outcome {
     /// The line of the file on which the declaration begins.
-    input_line: usize,
+    input_line: u64,
+    /// Its position among the declarations, if they share a line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    input_position: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     model: Option<String>,
     #[serde(flatten)]
@@ -108,8 +112,8 @@ impl ScoreArgs {
         let mut outcomes = self.at_node(client, &documents, 0, json).await?;
         let refused = outcomes.iter().filter(|it| it.score.score.is_none()).count();
         keep_top(&mut outcomes, top + refused);
-        outcomes.sort_by_key(|it| it.input_line);
-        documents.retain(|it| outcomes.binary_search_by_key(&it.line, |it| it.input_line).is_ok());
+        outcomes.sort_by_key(Outcome::place);
+        documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
         self.at_node(client, &documents, self.reasons, json).await
     }
 
@@ -132,12 +136,13 @@ impl ScoreArgs {
                 let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
                 let answer = client.score(&texts.collect::<Result<Vec<_>, _>>()?, &options).await?;
                 outcomes.extend(fit.iter().zip(answer.scores).map(|(document, score)| Outcome {
-                    input_line: document.line,
+                    input_line: document.place.line,
+                    input_position: document.place.position,
                     model: Some(answer.model.clone()),
                     score,
                 }));
             }
-            outcomes.sort_by_key(|it| it.input_line);
+            outcomes.sort_by_key(Outcome::place);
             anyhow::Ok(outcomes)
         };
         let mut progress = Progress::new("Scoring", Some(documents.len()), !json);
@@ -172,7 +177,12 @@ impl ScoreArgs {
             let reference = declaration["reference"].as_str().map(str::to_owned);
             let score =
                 Score { reference, ..serde_json::from_value(serde_json::to_value(scored)?)? };
-            Ok(Outcome { input_line: document.line, model: None, score })
+            Ok(Outcome {
+                input_line: document.place.line,
+                input_position: document.place.position,
+                model: None,
+                score,
+            })
         };
         documents.iter().map(score).collect()
     }
@@ -189,12 +199,24 @@ fn refused(document: &Document, faults: Vec<Problem>) -> Outcome {
     let fault =
         |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
     let score = Score { faults: faults.into_iter().map(fault).collect(), ..Score::default() };
-    Outcome { input_line: document.line, model: None, score }
+    Outcome {
+        input_line: document.place.line,
+        input_position: document.place.position,
+        model: None,
+        score,
+    }
 }
 
-fn print(Outcome { input_line, model, score }: &Outcome) {
+impl Outcome {
+    fn place(&self) -> Place {
+        Place { line: self.input_line, position: self.input_position }
+    }
+}
+
+fn print(outcome: &Outcome) {
+    let (Outcome { model, score, .. }, place) = (outcome, outcome.place());
     for Fault { pointer, code, hint } in &score.faults {
-        output::notice(format_args!("line {input_line}: {pointer:?} {hint} [{code}]"));
+        output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
     }
     let (Some(reference), Some(value), Some(line)) = (&score.reference, score.score, score.line)
     else {

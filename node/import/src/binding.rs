@@ -2,16 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_tabular::{Cell, Error, Head, Row, Spelling};
+use precinto_tabular::{Cell, Error, Evidence, Head, Row, RowKind, Spelling};
 use serde_json::Value;
 
 use crate::{
-    Mapping, RowError, Rule,
-    mapping::{Steps, is_same},
+    Decision, Mapping, Place, RowError, Rule,
+    mapping::{is_same, label, position},
+    problem::shortened,
+    steps::{Class, Steps},
 };
 
 /// Problems with columns that one message lists.
 const MAX_LISTED: usize = 20;
+
+/// Columns that one field joins.
+const MAX_JOINED: usize = 16;
 
 /// The fields that a file and its mapping supply.
 #[derive(Debug)]
@@ -20,7 +25,10 @@ pub struct Binding {
     pub fields: Vec<BoundField>,
     /// Position and heading of each column that supplies no field and is not ignored.
     pub unread: Vec<(usize, String)>,
-    spelling: Spelling,
+    pub(crate) spelling: Spelling,
+    /// The options, which say what to do with marked rows and which texts are empty.
+    pub(crate) mapping: Mapping,
+    shares_lines: bool,
 }
 
 /// A field with its source.
@@ -38,7 +46,8 @@ pub struct BoundField {
 
 #[derive(Debug)]
 enum Origin {
-    Column(usize),
+    /// One column, or several that are joined.
+    Columns(Vec<usize>),
     Constant(Cell),
 }
 
@@ -48,11 +57,36 @@ impl Mapping {
     ///
     /// # Errors
     /// `bad-columns`, with every problem.
-    pub fn bind(
+    pub(crate) fn bind(
+        &self,
+        head: &Head,
+        field: impl Fn(&str) -> Option<String>,
+        class: impl Fn(&str) -> Class,
+    ) -> Result<Binding, Error> {
+        let (binding, problems) = self.try_bind(head, field, class)?;
+        let hint =
+            "correct the headings or the mapping; of two columns, skip one with --ignore-column";
+        if problems.is_empty() { Ok(binding) } else { Err(bad_columns(head, problems, hint)) }
+    }
+
+    /// Binds the columns that fit, for a user who is still writing the mapping.
+    ///
+    /// # Errors
+    /// If an option is invalid.
+    pub fn bind_partly(
         &self,
         head: &Head,
         field: impl Fn(&str) -> Option<String>,
     ) -> Result<Binding, Error> {
+        self.try_bind(head, field, |_| Class::Unchecked).map(|(binding, _)| binding)
+    }
+
+    fn try_bind(
+        &self,
+        head: &Head,
+        field: impl Fn(&str) -> Option<String>,
+        class: impl Fn(&str) -> Class,
+    ) -> Result<(Binding, Vec<String>), Error> {
         let (mut fields, mut problems, mut conditions) = (Vec::new(), Vec::new(), Vec::new());
         let (mut names, mut used) = (BTreeMap::new(), BTreeSet::new());
         for (key, source) in &self.fields {
@@ -65,36 +99,42 @@ impl Mapping {
             if names.insert(name.clone(), fields.len()).is_some() {
                 problems.push(format!("the mapping names the field {name:?} twice"));
             }
-            let column = match origin {
-                Origin::Column(at) => {
-                    used.insert(at);
-                    head.headings[at].clone()
+            let column = match &origin {
+                Origin::Columns(all) => {
+                    used.extend(all.iter().copied());
+                    all.iter()
+                        .map(|at| label(*at, &head.headings[*at]))
+                        .collect::<Vec<_>>()
+                        .join(" + ")
                 }
                 Origin::Constant(_) => name.clone(),
             };
             conditions.extend(source.0.when.as_ref().map(|other| (fields.len(), other)));
-            fields.push(BoundField {
-                name,
-                column,
-                origin,
-                steps: Steps::new(source.0.clone()),
-                when: None,
-            });
+            let steps = Steps::new(source.0.clone(), class(&name));
+            fields.push(BoundField { name, column, origin, steps, when: None });
         }
         let (mapped, mut unread) = (fields.len(), Vec::new());
         for (at, heading) in head.headings.iter().enumerate() {
-            if used.contains(&at) || self.ignore.iter().any(|it| is_same(it, heading)) {
+            if used.contains(&at) || self.ignores(&head.headings, at) {
                 continue;
             }
             // The mapping takes precedence over a column that happens to have a field's name.
             match field(heading).filter(|name| names.get(name).is_none_or(|it| *it >= mapped)) {
                 None => unread.push((at, heading.clone())),
                 Some(name) if names.contains_key(&name) => {
-                    problems.push(format!("column {heading:?} appears twice"));
+                    let first: &BoundField = &fields[names[&name]];
+                    problems.push(match is_same(&first.column, heading) {
+                        true => twice(heading, at),
+                        false => format!(
+                            "both {:?} and {heading:?} could be the field {name}: choose one",
+                            first.column
+                        ),
+                    });
                 }
                 Some(name) => {
                     names.insert(name.clone(), fields.len());
-                    let (origin, steps) = (Origin::Column(at), Steps::new(Rule::default()));
+                    let (origin, steps) =
+                        (Origin::Columns(vec![at]), Steps::new(Rule::default(), class(&name)));
                     fields.push(BoundField {
                         name,
                         column: heading.clone(),
@@ -113,11 +153,19 @@ impl Mapping {
                     .push(format!("`when` must name a mapped field without `when`, not {other:?}"));
             }
         }
-        if !problems.is_empty() {
-            return Err(bad_columns(head, problems, "correct the headings or the mapping"));
-        }
-        Ok(Binding { fields, unread, spelling: self.spelling(head.format)? })
+        let (spelling, mapping) = (self.spelling(head.format)?, self.clone());
+        Ok((
+            Binding { fields, unread, spelling, mapping, shares_lines: head.shares_lines },
+            problems,
+        ))
     }
+}
+
+fn twice(heading: &str, second: usize) -> String {
+    format!(
+        "column {heading:?} appears twice; name one by its position, such as \"#{}\"",
+        second + 1
+    )
 }
 
 /// Returns one error for all problems with a file's columns.
@@ -130,22 +178,32 @@ pub(crate) fn bad_columns(head: &Head, mut problems: Vec<String>, hint: &str) ->
 }
 
 fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String> {
-    let column = match (&rule.column, &rule.value) {
-        (Some(column), None) => column,
-        (None, Some(Value::String(text))) if text.is_empty() => {
-            return Ok(Origin::Constant(Cell::Empty));
+    if rule.join.is_some() && rule.columns.is_empty() {
+        return Err(format!("the mapping of {key:?} has `join` without `columns`"));
+    }
+    Ok(match (&rule.column, rule.columns.len(), &rule.value) {
+        (Some(_), 0, None) | (None, 1..=MAX_JOINED, None) => {
+            let names = rule.column.iter().chain(&rule.columns);
+            Origin::Columns(names.map(|it| find(it, headings)).collect::<Result<_, _>>()?)
         }
-        (None, Some(Value::String(text))) => return Ok(Origin::Constant(Cell::Text(text.clone()))),
-        (None, Some(Value::Number(it))) => {
-            return Ok(Origin::Constant(Cell::Number(it.to_string())));
-        }
-        (None, Some(Value::Bool(it))) => return Ok(Origin::Constant(Cell::Bool(*it))),
+        (None, 0, Some(Value::String(text))) if text.is_empty() => Origin::Constant(Cell::Empty),
+        (None, 0, Some(Value::String(text))) => Origin::Constant(Cell::Text(text.clone())),
+        (None, 0, Some(Value::Number(it))) => Origin::Constant(Cell::Number(it.to_string())),
+        (None, 0, Some(Value::Bool(it))) => Origin::Constant(Cell::Bool(*it)),
         _ => {
             return Err(format!(
-                "the mapping of {key:?} needs either `column`, or `value` with a text, a number or a boolean"
+                "the mapping of {key:?} needs either `column`, or up to {MAX_JOINED} `columns`, or `value` with a text, \
+                 a number or a boolean"
             ));
         }
-    };
+    })
+}
+
+/// Returns the index of the column that a mapping names.
+fn find(column: &str, headings: &[String]) -> Result<usize, String> {
+    if let Some(at) = position(column, headings).filter(|at| *at < headings.len()) {
+        return Ok(at);
+    }
     let positions = |is_it: &dyn Fn(&str) -> bool| -> Vec<usize> {
         (0..headings.len()).filter(|at| is_it(&headings[*at])).collect()
     };
@@ -154,42 +212,110 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
         found = positions(&|it| is_same(it, column));
     }
     match found[..] {
-        [at] => Ok(Origin::Column(at)),
+        [at] => Ok(at),
         [] => Err(format!("column {column:?}, which the mapping names, is missing")),
-        _ => Err(format!("column {column:?} appears twice")),
+        [_, second, ..] => Err(twice(column, second)),
+    }
+}
+
+impl BoundField {
+    /// Returns the indexes of the field's columns; none for a constant.
+    pub(crate) fn columns(&self) -> &[usize] {
+        match &self.origin {
+            Origin::Columns(all) => all,
+            Origin::Constant(_) => &[],
+        }
+    }
+
+    /// Whether the field was matched by a heading, and not named in the mapping.
+    pub(crate) fn is_guessed(&self) -> bool {
+        let Rule { column, columns, value, .. } = &self.steps.rule;
+        column.is_none() && columns.is_empty() && value.is_none()
     }
 }
 
 impl Binding {
+    pub(crate) fn place(&self, row: &Row) -> Place {
+        // A file of 2 GiB has fewer than 2^32 rows.
+        Place { line: row.line, position: self.shares_lines.then_some(row.position as u32) }
+    }
+
+    /// Whether the user chose to leave out a hidden or struck row.
+    pub(crate) fn skips(&self, row: &Row) -> bool {
+        (row.hidden && self.mapping.hidden_rows == Some(Decision::Skip))
+            || (!row.struck.is_empty() && self.mapping.struck_rows == Some(Decision::Skip))
+    }
+
+    /// Takes note of a row in the first pass.
+    pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
+        row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
+        for BoundField { origin, steps, .. } in &mut self.fields {
+            let Origin::Columns(all) = origin else { continue };
+            for cell in all.iter().map(|at| &row.cells[*at]) {
+                steps.observe(cell);
+                match steps.class {
+                    Class::Number | Class::Percentage | Class::Share => {
+                        evidence.number(cell, row.line)
+                    }
+                    Class::Date if self.mapping.days.is_none() => evidence.date(cell, row.line),
+                    _ => {}
+                }
+            }
+        }
+    }
+
     /// Returns the value of each field in a row.
     ///
     /// # Errors
-    /// If the row is malformed, a cell has a spreadsheet error, or a step of the mapping fails.
-    pub fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
-        if let Some(problem) = &row.problem {
-            let hint = "write one cell for each column, and put quotes around a cell that contains the separator";
-            return Err(vec![RowError::of_row(row.line, problem, hint)]);
+    /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping fails.
+    pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
+        if let Some((reason, hint)) = self.objection(row) {
+            return Err(vec![RowError::of_row(self.place(row), reason, hint)]);
         }
         let (mut cells, mut errors) = (Vec::with_capacity(self.fields.len()), Vec::new());
-        for at in 0..self.fields.len() {
-            cells.push(self.cell(row, at).map_err(|it| errors.push(it)).unwrap_or_default());
-        }
         for (at, field) in self.fields.iter().enumerate() {
-            if field.when.is_some_and(|other| cells[other].is_empty()) {
-                cells[at] = Cell::Empty;
-            }
+            let is_off =
+                field.when.is_some_and(|other| self.cell(row, other).is_ok_and(|it| it.is_empty()));
+            let cell = if is_off { Ok(Cell::Empty) } else { self.cell(row, at) };
+            cells.push(cell.map_err(|it| errors.push(it)).unwrap_or_default());
         }
         if errors.is_empty() { Ok(cells) } else { Err(errors) }
+    }
+
+    /// Returns the reason and the hint if a whole row cannot be read.
+    fn objection(&self, row: &Row) -> Option<(String, &'static str)> {
+        if row.kind == RowKind::Title {
+            let hint = "remove the row, and move what it says about the rows below into a column";
+            return Some((format!("the row is a subheading: {:?}", shortened(&row.text())), hint));
+        }
+        if row.hidden && self.mapping.hidden_rows.is_none() {
+            return Some((
+                "the row is hidden".into(),
+                "decide with --hidden-rows skip or --hidden-rows read",
+            ));
+        }
+        if let Some(at) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
+            let hint = "decide with --struck-rows skip or --struck-rows read";
+            return Some((format!("the row is struck through in column {}", at + 1), hint));
+        }
+        let hint = "write one cell for each column, and put quotes around a cell that contains the separator";
+        row.problem.clone().map(|problem| (problem, hint))
     }
 
     /// Returns the value of one field, even in a malformed row.
     pub(crate) fn cell(&self, row: &Row, field: usize) -> Result<Cell, RowError> {
         let BoundField { column, origin, steps, .. } = &self.fields[field];
-        let cell = match origin {
-            Origin::Column(at) => &row.cells[*at],
-            Origin::Constant(cell) => cell,
-        };
-        let value = steps.apply(cell, &self.spelling);
-        value.map_err(|it| RowError::of_cell(row.line, column, cell.text(), it))
+        let error = |text: &str, misread| RowError::of_cell(self.place(row), column, text, misread);
+        let apply =
+            |cell: &Cell| steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it));
+        match origin {
+            Origin::Constant(cell) => apply(cell),
+            Origin::Columns(all) if all.len() == 1 => apply(&row.cells[all[0]]),
+            Origin::Columns(all) => {
+                let cells: Vec<&Cell> = all.iter().map(|at| &row.cells[*at]).collect();
+                let texts = || cells.iter().map(|it| it.text()).collect::<Vec<_>>().join(" + ");
+                apply(&steps.join(&cells).map_err(|it| error(&texts(), it))?)
+            }
+        }
     }
 }

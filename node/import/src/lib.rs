@@ -3,11 +3,13 @@
 //! # Mental model
 //! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns to the fields of
 //! an import, and reports all problems with columns once. [`aeo`], [`records`] and [`tables`] then give each cell
-//! the meaning of its field.
+//! the meaning of its field. Lists and records are read twice: the first pass decides what only a whole column or file
+//! can show, such as the decimal sign.
 //!
 //! # Invariants
 //! * A value with two possible readings is refused, with the option that settles it.
-//! * No row is dropped silently: each row is part of a result or of a [`RowError`].
+//! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
+//! * A [`Place`] identifies a row. A line alone does not.
 //! * Time is linear in the size of the file.
 //!
 //! # What this crate must never depend on
@@ -17,11 +19,15 @@
 pub mod aeo;
 mod binding;
 mod mapping;
+mod placeholder;
 mod problem;
 pub mod records;
+mod steps;
+mod survey;
 pub mod tables;
+mod zeros;
 
 pub use binding::{Binding, BoundField};
-pub use mapping::{Mapping, Rule, Source};
+pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::Error;
-pub use problem::RowError;
+pub use problem::{Notice, Place, RowError};

@@ -2,19 +2,12 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use precinto_tabular::{
-    Cell, DayOrder, DecimalSign, Error, Format, Misread, Options, Spelling, fold,
-};
+use precinto_tabular::{DayOrder, DecimalSign, Error, Format, Options, Spelling, ascii, fold};
 use serde::{
     Deserialize, Deserializer, Serialize,
     de::{self, MapAccess, Visitor, value::MapAccessDeserializer},
 };
 use serde_json::Value;
-
-use crate::problem::misread;
-
-/// In `codes`: as a key, every other value; as a translation, the value itself.
-const ANY: &str = "*";
 
 /// The options of an import. The default detects the file's form and matches columns to fields by their headings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -36,10 +29,28 @@ pub struct Mapping {
     pub zone: Option<String>,
     /// Decimal sign of numbers.
     pub decimal: Option<DecimalSign>,
-    /// Headings of columns that are not read.
+    /// What to do with the rows that a sheet hides.
+    pub hidden_rows: Option<Decision>,
+    /// What to do with the rows in which a value is struck through.
+    pub struck_rows: Option<Decision>,
+    /// What to do with a row that repeats an amount of its record.
+    pub equal_rows: Option<Decision>,
+    /// Texts that stand for an empty cell, such as `NULL`.
+    pub empty: Vec<String>,
+    /// Columns that are not read.
     pub ignore: Vec<String>,
     /// The source of each field.
     pub fields: BTreeMap<String, Source>,
+}
+
+/// The user's decision about doubtful rows. Without one, the rows are invalid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Decision {
+    /// The rows count like any others.
+    Read,
+    /// The rows are left out, and reported.
+    Skip,
 }
 
 /// The source of a field: a [`Rule`], which may be abbreviated to a heading.
@@ -51,8 +62,12 @@ pub struct Source(pub Rule);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rule {
-    /// Heading of the column.
+    /// Heading of the column, or its position, such as `#7`.
     pub column: Option<String>,
+    /// Columns whose values are joined, in place of one column.
+    pub columns: Vec<String>,
+    /// Text between the joined values; a space by default.
+    pub join: Option<String>,
     /// A constant in place of a column.
     pub value: Option<Value>,
     /// Translations of the column's values.
@@ -124,11 +139,30 @@ impl Mapping {
         Spelling::new(format, self.days.unwrap_or_default(), pattern, zone, self.decimal)
     }
 
+    /// Whether the user chose not to read a column.
+    pub(crate) fn ignores(&self, headings: &[String], at: usize) -> bool {
+        let names = |it: &String| {
+            position(it, headings).map_or_else(|| is_same(it, &headings[at]), |it| it == at)
+        };
+        self.ignore.iter().any(names)
+    }
+
     /// Whether the mapping names a heading, or `field` finds a field for it.
     pub fn is_known(&self, heading: &str, field: impl Fn(&str) -> Option<String>) -> bool {
-        let mut named = self.fields.values().filter_map(|it| it.0.column.as_deref());
+        let mut named = self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
         field(heading).is_some() || named.any(|column| is_same(column, heading))
     }
+}
+
+/// Returns the index that a name such as `#7` stands for, unless that name is a heading.
+pub(crate) fn position(name: &str, headings: &[String]) -> Option<usize> {
+    let at = name.strip_prefix('#')?.parse::<usize>().ok()?.checked_sub(1)?;
+    headings.iter().all(|it| it != name).then_some(at)
+}
+
+/// Returns the heading of a column, or its position if it has no heading.
+pub(crate) fn label(at: usize, heading: &str) -> String {
+    if heading.is_empty() { format!("#{}", at + 1) } else { heading.into() }
 }
 
 /// Whether two headings differ only in case, spaces, punctuation and accents.
@@ -139,6 +173,7 @@ pub(crate) fn is_same(one: &str, other: &str) -> bool {
 
 /// Returns the form in which coded values are compared. Punctuation between digits counts, so `4.0` is 4 and not 40.
 pub(crate) fn code_key(text: &str) -> String {
+    let text = &*ascii(text);
     let whole = text.strip_suffix(".0").unwrap_or(text);
     if whole.bytes().all(|it| it.is_ascii_digit()) {
         format!("#{}", whole.trim_start_matches('0'))
@@ -147,83 +182,4 @@ pub(crate) fn code_key(text: &str) -> String {
     } else {
         text.into()
     }
-}
-
-/// A [`Rule`] that is ready to apply.
-#[derive(Debug)]
-pub(crate) struct Steps {
-    rule: Rule,
-    /// Translations by [`code_key`]; `None` if several codes with different translations have that key.
-    by_key: BTreeMap<String, Option<String>>,
-}
-
-impl Steps {
-    pub(crate) fn new(rule: Rule) -> Steps {
-        let mut by_key = BTreeMap::new();
-        for (from, to) in rule.codes.iter().filter(|(from, _)| !from.is_empty()) {
-            let known = by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
-            known.take_if(|known| known != to);
-        }
-        Steps { rule, by_key }
-    }
-
-    pub(crate) fn apply(&self, cell: &Cell, spelling: &Spelling) -> Result<Cell, Misread> {
-        if let Cell::Error(error) = cell {
-            return Err(misread(format!("is a spreadsheet error ({error})"), "correct the cell"));
-        }
-        let mut cell = self.translate(cell)?;
-        if cell.is_empty() {
-            return Ok(cell);
-        }
-        let Rule { pad, take, round, prefix, .. } = &self.rule;
-        if pad.is_some() || take.is_some() {
-            cell = Cell::Text(reshape(&cell, *pad, *take)?);
-        }
-        if let Some(decimals) = round.map(usize::from) {
-            let written = spelling.decimal(&cell)?;
-            let has_more = written.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
-            let number = written.parse::<f64>().ok().filter(|it| has_more && it.abs() < 1e15);
-            cell = Cell::Number(number.map_or(written, |it| format!("{it:.decimals$}")));
-        }
-        Ok(match prefix {
-            Some(prefix) => Cell::Text(format!("{prefix}{}", cell.text())),
-            None => cell,
-        })
-    }
-
-    fn translate(&self, cell: &Cell) -> Result<Cell, Misread> {
-        let (codes, text) = (&self.rule.codes, cell.text());
-        if codes.is_empty() || (cell.is_empty() && !codes.contains_key("")) {
-            return Ok(cell.clone());
-        }
-        let found = codes.get(text).or_else(|| match self.by_key.get(&code_key(text)) {
-            Some(translation) => translation.as_ref(),
-            None => codes.get(ANY),
-        });
-        match found.map(String::as_str) {
-            Some(ANY) => Ok(cell.clone()),
-            Some("") => Ok(Cell::Empty),
-            Some(code) => Ok(Cell::Text(code.into())),
-            None => Err(misread("has no translation", "add the value to `codes` in the mapping")),
-        }
-    }
-}
-
-/// Restores the leading zeros of a code, and shortens the code.
-fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
-    let (text, width) = (cell.text(), usize::from(pad.unwrap_or(0)));
-    let text = text.strip_suffix(".0").filter(|it| it.len() > 4).unwrap_or(text);
-    let code: String = text.chars().filter(|it| it.is_alphanumeric()).collect();
-    let is_digits = text.bytes().all(|it| it.is_ascii_digit());
-    if matches!(cell, Cell::Number(_)) && (pad.is_none() || !is_digits) {
-        let hint =
-            "format the column as text, or give the code's full length as `pad` in the mapping";
-        return Err(misread("is stored as a number, and may have lost zeros", hint));
-    }
-    if !is_digits && code.chars().count() < width {
-        let hint = "write the whole code; zeros are restored only before plain digits";
-        return Err(misread(format!("has fewer than {width} characters"), hint));
-    }
-    let code = format!("{code:0>width$}");
-    Ok(code.chars().take(take.map_or(usize::MAX, usize::from)).collect())
 }

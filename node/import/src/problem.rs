@@ -1,4 +1,6 @@
-//! Errors of single rows.
+//! Places and errors of single rows, and notices about a file.
+
+use std::fmt;
 
 use precinto_tabular::Misread;
 use serde::{Deserialize, Serialize};
@@ -6,11 +8,73 @@ use serde::{Deserialize, Serialize};
 /// Characters of a bad value that an error repeats.
 const MAX_VALUE_SHOWN: usize = 60;
 
+/// Rows that a notice lists.
+const MAX_LISTED: usize = 20;
+
+/// The identity of a row in its file. Places sort in the order of the file.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Place {
+    /// Line on which the row begins, from 1.
+    pub line: u64,
+    /// Position among the rows, from 1, if rows share a line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<u32>,
+}
+
+impl From<u64> for Place {
+    fn from(line: u64) -> Place {
+        Place { line, position: None }
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.line)?;
+        self.position.map_or(Ok(()), |position| write!(f, " (row {position})"))
+    }
+}
+
+/// A fact about the reading of a file that the user should check. It does not stop the import.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Notice {
+    /// Stable name of the kind of notice.
+    pub code: &'static str,
+    /// The fact, for people.
+    pub detail: String,
+}
+
+/// The first of the rows or values that a notice concerns, and the number of the others.
+#[derive(Default)]
+pub(crate) struct Examples {
+    first: Vec<String>,
+    more: u64,
+}
+
+impl Examples {
+    pub(crate) fn add(&mut self, example: impl fmt::Display) {
+        if self.first.len() < MAX_LISTED {
+            self.first.push(example.to_string());
+        } else {
+            self.more += 1;
+        }
+    }
+
+    /// Returns a notice that ends with the examples, if there are any.
+    pub(crate) fn notice(&self, code: &'static str, start: &str) -> Option<Notice> {
+        let more = if self.more > 0 { format!(" and {} more", self.more) } else { String::new() };
+        let detail = format!("{start}: {}{more}", self.first.join(", "));
+        (!self.first.is_empty()).then_some(Notice { code, detail })
+    }
+}
+
 /// An error in a row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowError {
     /// Line of the file, from 1.
     pub line: u64,
+    /// Position among the rows, from 1, if rows share a line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<u32>,
     /// The column; empty if the error concerns the whole row.
     pub field: String,
     /// The start of the cell's text.
@@ -23,20 +87,35 @@ pub struct RowError {
 
 impl RowError {
     /// Returns an error of a whole row.
-    pub fn of_row(line: u64, reason: impl Into<String>, hint: impl Into<String>) -> RowError {
-        let (field, value) = (String::new(), String::new());
-        RowError { line, field, value, reason: reason.into(), hint: hint.into() }
+    pub fn of_row(
+        place: impl Into<Place>,
+        reason: impl Into<String>,
+        hint: impl Into<String>,
+    ) -> RowError {
+        RowError::of_cell(place, "", "", misread(reason, hint))
     }
 
     /// Returns an error of one cell.
-    pub fn of_cell(line: u64, column: &str, value: &str, misread: Misread) -> RowError {
-        let mut shown: String = value.chars().take(MAX_VALUE_SHOWN).collect();
-        if shown.len() < value.len() {
-            shown.push_str("...");
-        }
-        let Misread { reason, hint } = misread;
-        RowError { line, field: column.into(), value: shown, reason, hint }
+    pub fn of_cell(
+        place: impl Into<Place>,
+        column: &str,
+        value: &str,
+        misread: Misread,
+    ) -> RowError {
+        let (Place { line, position }, Misread { reason, hint }) = (place.into(), misread);
+        RowError { line, position, field: column.into(), value: shortened(value), reason, hint }
     }
+
+    /// Returns the place of the row.
+    pub fn place(&self) -> Place {
+        Place { line: self.line, position: self.position }
+    }
+}
+
+/// Returns the start of a value, for a message.
+pub(crate) fn shortened(value: &str) -> String {
+    let start: String = value.chars().take(MAX_VALUE_SHOWN).collect();
+    if start.len() < value.len() { start + "..." } else { start }
 }
 
 pub(crate) fn misread(reason: impl Into<String>, hint: impl Into<String>) -> Misread {

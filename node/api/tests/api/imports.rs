@@ -13,7 +13,10 @@ use precinto_api::{
 };
 use precinto_decoder::{Decoder, Entry, serve};
 use precinto_protocol::{
-    aeo::{Action, StandingAuthorization},
+    aeo::{
+        Action, StandingAuthorization,
+        query::{AsOf, FindAnswer, FoundOperator},
+    },
     hash::sha256,
 };
 use serde_json::{Value, json};
@@ -21,7 +24,7 @@ use tokio::{sync::mpsc, time::timeout};
 use tower::ServiceExt;
 
 use crate::{
-    aeo_changes,
+    aeo_changes, aeo_queries,
     audit::trail,
     support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, request},
 };
@@ -102,6 +105,19 @@ async fn every_bad_record_is_marked_and_the_others_can_be_filed() {
 }
 
 #[tokio::test]
+async fn rows_on_one_line_are_told_apart() {
+    let object = |reference| {
+        let row = result(reference, 1, "100630", "5");
+        RESULTS.trim().split(';').zip(row.trim().split(';')).collect::<Value>()
+    };
+    let file = json!(["A", "B", "A"].map(object)).to_string();
+    let answer = preview(&api(), "control-result", form(&file)).await.json();
+    let rows = answer["rows"].as_array().unwrap().iter();
+    let rows: Value = rows.map(|it| json!([it["position"], it["errors"][0]["position"]])).collect();
+    assert_eq!(rows, json!([[1, 1], [2, null], [3, 3]]), "{answer}");
+}
+
+#[tokio::test]
 async fn columns_that_do_not_fit_come_with_samples_and_can_be_mapped() {
     let api = api();
     let file = RESULTS.replace("reference", "Acta") + &result("A-1", 1, "100630", "24.000");
@@ -124,6 +140,18 @@ async fn columns_that_do_not_fit_come_with_samples_and_can_be_mapped() {
 async fn authorizations_are_compared_with_the_ledger() {
     let api = api();
     api.node.answer("number", &None::<StandingAuthorization>);
+    let padded = aeo_queries::authorization("UY-007", "2028-12-31");
+    let found = FoundOperator {
+        operator: padded.authorization.operator,
+        via: Vec::new(),
+        authorizations: vec![padded],
+    };
+    api.node.answer(
+        "find",
+        &FindAnswer { as_of: AsOf { effective_ms: 0, recorded_ms: 0 }, operators: vec![found] },
+    );
+    let twin = listed(&api, "UY-7", "2028-12-31", ("status", "valid")).await;
+    assert!(twin["errors"][0]["reason"].as_str().unwrap().contains("UY-007"), "{twin}");
     let new = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
     assert_eq!(new["verdict"], "new", "{new}");
     assert_eq!(new["understood"]["identifier"], "uy-rut 214033020011");

@@ -18,7 +18,7 @@ use precinto_protocol::{
 };
 
 use super::{
-    Options,
+    Options, asking,
     ledger::{self, Write},
     names::Names,
     report::{Report, Understood, print_errors},
@@ -94,12 +94,15 @@ impl Import {
             report.print_difference();
         }
         if !options.dry_run {
+            if talk && !report.new.is_empty() {
+                asking::confirm(&report.unknown)?;
+            }
             self.write(open, ledger, options, &mut report, talk).await?;
         }
         // A name is filed only for an authorization that the ledger has for this operator.
         let named = self.rows.iter().filter(|row| row.name.is_some());
-        let failed = report.failed_lines();
-        let named: Vec<&Row> = named.filter(|row| !failed.contains(&row.line)).collect();
+        let failed = report.failed_places();
+        let named: Vec<&Row> = named.filter(|row| !failed.contains(&row.place)).collect();
         if !named.is_empty() && report.unfinished == 0 {
             let names = Names::import(&self.client, &self.member, &named, options, talk).await;
             report.names = Some(names);
@@ -276,6 +279,6 @@ fn refused(row: &Row, problem: &Problem) -> RowError {
     RowError {
         field: "number".into(),
         value: row.number.clone(),
-        ..RowError::of_row(row.line, reason, problem.hint.clone())
+        ..RowError::of_row(row.place, reason, problem.hint.clone())
     }
 }

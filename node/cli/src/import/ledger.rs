@@ -42,8 +42,8 @@ pub async fn member_and_today(client: &Client) -> Result<(String, Date), ClientE
 /// If the node cannot be asked, or answers what this program does not know.
 pub async fn read(client: &Client, member: &str) -> Result<Ledger, ClientError> {
     let mut ledger = read_at(client, member, None).await?;
-    for (number, last) in read_at(client, member, Some(Date::LAST)).await? {
-        if let Some(present) = ledger.get_mut(&number) {
+    for (number, last) in read_at(client, member, Some(Date::LAST)).await?.iter() {
+        if let Some(present) = ledger.get_mut(number) {
             present.expect(last);
         }
     }

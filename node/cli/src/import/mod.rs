@@ -6,6 +6,7 @@
 //! ([`names`]). An interrupted import can therefore be run again.
 
 pub mod apply;
+mod asking;
 pub mod ledger;
 pub mod names;
 pub mod report;
@@ -18,7 +19,7 @@ use std::{
 
 use precinto_client::{Client, ClientError};
 use precinto_import::{
-    Mapping,
+    Mapping, RowError,
     aeo::{List, disagreement},
 };
 
@@ -30,8 +31,9 @@ use report::Report;
 /// The format of a list, for `--help` and docs/CLI.md.
 pub const HELP: &str = "\
 An import file is a table with the columns below in any order: CSV or TSV with any usual separator and encoding, XLSX,
-ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are
-reported and ignored; an unknown JSON field is an error. `aeo export` writes the format that `aeo import` reads.
+XLS, ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are
+reported and ignored, and on a terminal the import asks about each before it grants authorizations. An unknown JSON field
+is an error, and so are two columns for one field. `aeo export` writes the format that `aeo import` reads.
 
   scheme       identifier scheme (register), such as uy-rut, pe-ruc, br-cnpj, eori
   identifier   identifier of the operator; spaces, hyphens, dots and slashes are ignored
@@ -54,7 +56,8 @@ Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run 
 
 An import never changes a status. A row is invalid if its status differs from the status on the ledger, or if the row
 is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
-Any other column that looks like a status (\"Revoked on\") stops the import, unless you name it with --ignore-column.
+Any other column whose heading or cells look like a status (\"Revoked on\", \"Suspendido desde junio\") stops the import,
+unless you name it with --ignore-column.
 
 The import validates every row before writing anything. It then compares the file with the ledger and writes only the
 differences: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
@@ -131,6 +134,7 @@ pub async fn import(
     if talk && options.dry_run {
         output::line(format_args!("{name}: read as {read_as}; days are UTC"));
     }
+    reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
     report::print_errors(&name, &list.errors);
     if list.bad() > 0 && !options.skip_bad {
@@ -139,7 +143,7 @@ pub async fn import(
         let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
-    let List { rows, errors, unread, columns, unaddressed, .. } = list;
+    let List { rows, errors, unread, unknown, notices, columns, unaddressed, .. } = list;
     let found = Report {
         file: name,
         read_as,
@@ -148,6 +152,8 @@ pub async fn import(
         dry_run: options.dry_run,
         rows: rows.len(),
         unread,
+        unknown,
+        notices,
         errors,
         ..Report::default()
     };
@@ -178,7 +184,7 @@ async fn check_statuses(list: &mut List, client: &Client) -> Result<(), ClientEr
         let error = disagreement(row, ledger.get(&row.number).map(|it| it.standing), today);
         error.map(|error| list.errors.push(error)).is_none()
     });
-    list.errors.sort_by_key(|error| error.line);
+    list.errors.sort_by_key(RowError::place);
     Ok(())
 }
 

@@ -8,7 +8,10 @@ use precinto_client::{
     Client, ClientError,
     types::{BatchMode, ComparedFiling, Filing, FilingOptions, RecordFilter, Status},
 };
-use precinto_import::aeo::{Row, renamed};
+use precinto_import::{
+    Place,
+    aeo::{Row, renamed},
+};
 use serde::Serialize;
 use serde_json::{
     Value,
@@ -52,8 +55,9 @@ pub struct Names {
 /// A name that differs from the legal name in the operator's record.
 #[derive(Debug, Serialize)]
 pub struct Renaming {
-    /// Line of the row.
-    pub line: u64,
+    /// Place of the row.
+    #[serde(flatten)]
+    pub place: Place,
     /// Authorization number.
     pub number: String,
     /// The name in the record.
@@ -137,7 +141,7 @@ impl Names {
                 };
                 let from = record["names"][0]["name"].as_str().unwrap_or_default().to_owned();
                 let number = row.number.clone();
-                self.to_amend.push(Renaming { line: row.line, number, from, to });
+                self.to_amend.push(Renaming { place: row.place, number, from, to });
                 if !options.no_amend {
                     wanted.push((row, Some((kept.version, changed))));
                 }
@@ -148,7 +152,7 @@ impl Names {
             }
         }
         let mut new: Vec<&'a Row> = open.into_values().collect();
-        new.sort_unstable_by_key(|row| row.line);
+        new.sort_unstable_by_key(|row| row.place);
         for row in new {
             if row.identifier.is_none() {
                 let reason = "a new record needs the operator's identifier";
@@ -162,8 +166,8 @@ impl Names {
                 wanted.push((row, None));
             }
         }
-        self.to_amend.sort_unstable_by_key(|it| it.line);
-        wanted.sort_unstable_by_key(|(row, _)| row.line);
+        self.to_amend.sort_unstable_by_key(|it| it.place);
+        wanted.sort_unstable_by_key(|(row, _)| row.place);
         self.skip_earlier(client, &mut wanted, options.restore).await?;
         Ok(wanted)
     }
@@ -186,12 +190,12 @@ impl Names {
                     let reason = "the name may undo a later change of the operator's record";
                     let hint = "update the list, or restore the name with --restore";
                     self.skip(row, reason, reason, hint);
-                    skipped.insert(row.line);
+                    skipped.insert(row.place);
                 }
             }
         }
-        wanted.retain(|(row, _)| !skipped.contains(&row.line));
-        self.to_amend.retain(|it| !skipped.contains(&it.line));
+        wanted.retain(|(row, _)| !skipped.contains(&row.place));
+        self.to_amend.retain(|it| !skipped.contains(&it.place));
         Ok(())
     }
 
@@ -292,9 +296,9 @@ impl Names {
     /// Records that a row's name is not filed. Rows with the same `cause` are reported together.
     fn skip(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
         match self.not_kept.iter_mut().find(|it| it.cause == cause) {
-            Some(known) => known.lines.push(row.line),
+            Some(known) => known.lines.push(row.place.line),
             None => self.not_kept.push(NotKept {
-                lines: vec![row.line],
+                lines: vec![row.place.line],
                 reason: reason.into(),
                 hint: hint.into(),
                 cause: cause.into(),

@@ -11,8 +11,8 @@ use std::{
 
 use anyhow::Context;
 use precinto_import::{
-    RowError,
-    aeo::{Change, List, Row, Verdict},
+    Notice, Place, RowError,
+    aeo::{Change, List, Row, UnknownColumn, Verdict},
 };
 use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
@@ -50,8 +50,10 @@ impl Understood {
 impl Serialize for Understood {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let (row, understood) = (self.row(), self.values());
-        serde_json::json!({ "line": row.line, "number": row.number, "understood": understood })
-            .serialize(serializer)
+        let mut value = serde_json::json!(row.place);
+        (value["number"], value["understood"]) =
+            (row.number.as_str().into(), serde_json::json!(understood));
+        value.serialize(serializer)
     }
 }
 
@@ -83,7 +85,8 @@ pub struct Amendment {
 /// A row that cannot be done.
 #[derive(Debug, Serialize)]
 pub struct Conflict {
-    line: u64,
+    #[serde(flatten)]
+    place: Place,
     number: String,
     reason: String,
     hint: &'static str,
@@ -106,6 +109,11 @@ pub struct Report {
     pub errors: Vec<RowError>,
     /// Columns that were not read.
     pub unread: Vec<String>,
+    /// The columns about which a person is asked.
+    #[serde(skip)]
+    pub unknown: Vec<UnknownColumn>,
+    /// Facts about the reading that the user should check.
+    pub notices: Vec<Notice>,
     /// Lines whose city and country were not read, because they are not a complete address.
     pub unaddressed: Vec<u64>,
     /// Rows that the ledger did not have.
@@ -138,16 +146,16 @@ impl Report {
             Verdict::Unchanged => self.unchanged += 1,
             Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
             Verdict::Conflict { reason, hint } => {
-                let (line, number) = (row.row().line, row.row().number.clone());
-                self.conflicts.push(Conflict { line, number, reason, hint });
+                let (place, number) = (row.row().place, row.row().number.clone());
+                self.conflicts.push(Conflict { place, number, reason, hint });
             }
         }
     }
 
-    /// Returns the lines of the rows that are in conflict or that the ledger refused.
-    pub fn failed_lines(&self) -> BTreeSet<u64> {
-        let conflicts = self.conflicts.iter().map(|it| it.line);
-        conflicts.chain(self.refused.iter().map(|it| it.line)).collect()
+    /// Returns the places of the rows that are in conflict or that the ledger refused.
+    pub fn failed_places(&self) -> BTreeSet<Place> {
+        let conflicts = self.conflicts.iter().map(|it| it.place);
+        conflicts.chain(self.refused.iter().map(RowError::place)).collect()
     }
 
     /// Prints the names that were not kept, and with `talk` also the other names.
@@ -160,8 +168,8 @@ impl Report {
         if !talk {
             return;
         }
-        let renaming = |Renaming { line, number, from, to }: &Renaming| {
-            format!("{file}:{line}: {number}: to amend: name {from:?} -> {to:?}")
+        let renaming = |Renaming { place, number, from, to }: &Renaming| {
+            format!("{file}:{place}: {number}: to amend: name {from:?} -> {to:?}")
         };
         shown(&names.to_amend, renaming, output::line);
         let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
@@ -180,10 +188,10 @@ impl Report {
     /// Prints what the rows mean.
     pub fn print_difference(&self) {
         let file = &self.file;
-        let place = |line: u64, number: &str| format!("{file}:{line}: {number}");
+        let place = |at: Place, number: &str| format!("{file}:{at}: {number}");
         if self.dry_run {
             let new =
-                |it: &Understood| format!("{}: new: {it}", place(it.row().line, &it.row().number));
+                |it: &Understood| format!("{}: new: {it}", place(it.row().place, &it.row().number));
             shown(&self.new, new, output::line);
         }
         let amendment = |it: &Amendment| {
@@ -195,11 +203,11 @@ impl Report {
             let row = it.row.row();
             let result =
                 if self.dry_run { format!("\n  becomes {}", it.row) } else { String::new() };
-            format!("{}: to amend: {changes}{result}", place(row.line, &row.number))
+            format!("{}: to amend: {changes}{result}", place(row.place, &row.number))
         };
         shown(&self.to_amend, amendment, output::line);
         let conflict = |it: &Conflict| {
-            format!("{}: conflict: {}; {}", place(it.line, &it.number), it.reason, it.hint)
+            format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
         };
         shown(&self.conflicts, conflict, output::notice);
         if let Some(missing) = &self.missing {
@@ -245,10 +253,10 @@ fn rows_from(lines: &[u64]) -> String {
 /// Prints bad rows.
 pub fn print_errors(file: &str, errors: &[RowError]) {
     let text = |error: &RowError| {
-        let RowError { line, field, value, reason, hint } = error;
+        let RowError { field, value, reason, hint, .. } = error;
         let value = if value.is_empty() { String::new() } else { format!(" {value:?}") };
         let field = if field.is_empty() { String::new() } else { format!("{field}{value} ") };
-        format!("{file}:{line}: {field}{reason} ({hint})")
+        format!("{file}:{}: {field}{reason} ({hint})", error.place())
     };
     shown(errors, text, output::notice);
 }
@@ -277,9 +285,13 @@ pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut writer = CsvWriter::new(out);
-    writer.write_record(["line", "field", "value", "reason", "hint"])?;
-    for RowError { line, field, value, reason, hint } in errors {
-        writer.write_record([&line.to_string(), field, value, reason, hint])?;
+    let last = errors.first().and_then(|it| it.position).map(|_| "position");
+    writer.write_record(["line", "field", "value", "reason", "hint"].into_iter().chain(last))?;
+    for RowError { line, position, field, value, reason, hint } in errors {
+        let position = position.map(|it| it.to_string());
+        writer.write_record(
+            [&line.to_string(), field, value, reason, hint].into_iter().chain(&position),
+        )?;
     }
     writer.flush().with_context(context)
 }

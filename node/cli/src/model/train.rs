@@ -153,16 +153,17 @@ fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, b
         reference: String,
     }
     let [truth, declarations] = ["truth.jsonl", "declarations.jsonl"].map(|it| sample.join(it));
-    let at = |file: &Path, line: usize| format!("{}, line {line}", file.display());
+    let at =
+        |file: &Path, place: precinto_import::Place| format!("{}, line {place}", file.display());
     let mut irregular = BTreeSet::new();
     for it in documents::read(&truth)? {
         let read: Irregular =
-            serde_json::from_str(&it.text).with_context(|| at(&truth, it.line))?;
+            serde_json::from_str(&it.text).with_context(|| at(&truth, it.place))?;
         irregular.insert(read.reference);
     }
     let case = |it: documents::Document| {
         let declaration = read_declaration(it.text.as_bytes())
-            .map_err(|faults| anyhow::anyhow!("{}: {}", at(&declarations, it.line), faults[0]))?;
+            .map_err(|faults| anyhow::anyhow!("{}: {}", at(&declarations, it.place), faults[0]))?;
         let label = declaration["reference"].as_str().is_some_and(|it| irregular.contains(it));
         Ok((Consignment::of_declaration(&declaration, member), label))
     };

@@ -4,13 +4,14 @@ use std::path::Path;
 
 use anyhow::ensure;
 use precinto_client::types::KeptRecord;
+use precinto_import::Place;
 use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
 
 use crate::{exit::Failure, input, reading};
 
-/// A document, and the line on which it begins.
+/// A document, and its place in the file.
 pub(crate) struct Document {
-    pub(crate) line: usize,
+    pub(crate) place: Place,
     pub(crate) text: String,
 }
 
@@ -30,7 +31,12 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
         _ => reading::failure(file, error),
     })?;
     ensure!(!documents.is_empty(), "{name} contains no documents");
-    Ok(documents.into_iter().map(|(line, text)| Document { line: line as usize, text }).collect())
+    let shares_lines = documents.windows(2).any(|pair| pair[0].0 == pair[1].0);
+    let document = |(at, (line, text))| Document {
+        place: Place { line, position: shares_lines.then_some(at) },
+        text,
+    };
+    Ok((1..).zip(documents).map(document).collect())
 }
 
 /// Says that a partner's record is partial or no longer covered, where the output does not show that.
@@ -67,10 +73,10 @@ pub(super) fn of(record: &KeptRecord, is_lost: bool) -> Result<&str, Failure> {
 mod tests {
     use super::*;
 
-    fn documents(text: &str) -> Vec<(usize, String)> {
+    fn documents(text: &str) -> Vec<(u64, String)> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), text).unwrap();
-        read(file.path()).unwrap().into_iter().map(|it| (it.line, it.text)).collect()
+        read(file.path()).unwrap().into_iter().map(|it| (it.place.line, it.text)).collect()
     }
 
     #[test]

@@ -12,6 +12,7 @@ use precinto_client::{
     Client, ClientError,
     types::{BatchMode, ComparedFiling, Fault, Filing, FilingOptions},
 };
+use precinto_import::Place;
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
     Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
@@ -83,7 +84,8 @@ struct Report {
 #[derive(Debug, Serialize)]
 struct Refused {
     /// Where it begins.
-    line: usize,
+    #[serde(flatten)]
+    place: Place,
     /// Everything that is wrong with it.
     faults: Vec<Fault>,
     /// Why the node or the ledger refused it.
@@ -125,7 +127,7 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
         let fault =
             |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
         let faults = faults.into_iter().map(fault).collect();
-        Some(Refused { line: document.line, faults, error: None })
+        Some(Refused { place: document.place, faults, error: None })
     };
     documents.iter().filter_map(bad).collect()
 }
@@ -153,21 +155,28 @@ impl File {
         let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
         let mut refused = faults(self.record_type, &unfit);
         let (mut follows, mut warned) = (BTreeMap::new(), BTreeSet::new());
-        self.send(client, BatchMode::Check, &documents, &BTreeMap::new(), !json, |line, result| {
-            let restored =
-                result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
-            follows.extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (line, it)));
-            for Fault { pointer, hint, .. } in
-                result.comparison.into_iter().flat_map(|it| it.warnings)
-            {
-                if warned.insert(hint.clone()) {
-                    output::notice(format_args!("line {line}: warning: {pointer}: {hint}"));
+        self.send(
+            client,
+            BatchMode::Check,
+            &documents,
+            &BTreeMap::new(),
+            !json,
+            |place, result| {
+                let restored =
+                    result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
+                follows.extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (place, it)));
+                for Fault { pointer, hint, .. } in
+                    result.comparison.into_iter().flat_map(|it| it.warnings)
+                {
+                    if warned.insert(hint.clone()) {
+                        output::notice(format_args!("line {place}: warning: {pointer}: {hint}"));
+                    }
                 }
-            }
-            refused.extend(Refused::of(line, result.filing));
-        })
+                refused.extend(Refused::of(place, result.filing));
+            },
+        )
         .await?;
-        refused.sort_by_key(|it| it.line);
+        refused.sort_by_key(|it| it.place);
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);
             let example =
@@ -184,42 +193,42 @@ impl File {
             let message = format!("nothing was filed: {what}");
             return Err(Failure::failed("bad-records", message, hint).into());
         }
-        let bad: BTreeSet<usize> = refused.iter().map(|it| it.line).collect();
-        documents.retain(|it| !bad.contains(&it.line));
+        let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+        documents.retain(|it| !bad.contains(&it.place));
         let mut report = Report { refused, ..Report::default() };
-        self.send(client, BatchMode::SkipBad, &documents, &follows, !json, |line, result| {
-            report.add(line, result.filing, count == 1);
+        self.send(client, BatchMode::SkipBad, &documents, &follows, !json, |place, result| {
+            report.add(place, result.filing, count == 1);
         })
         .await?;
         report.seconds = began.elapsed().as_secs_f64();
         report.conclude(json)
     }
 
-    /// Sends documents in batches, and hands what became of each to `told`, with its line. `follows` is keyed by line.
+    /// Sends documents in batches, and hands what became of each to `told`, with its place.
     async fn send(
         &self,
         client: &Client,
         mode: BatchMode,
         documents: &[documents::Document],
-        follows: &BTreeMap<usize, u32>,
+        follows: &BTreeMap<Place, u32>,
         shown: bool,
-        mut told: impl FnMut(usize, ComparedFiling),
+        mut told: impl FnMut(Place, ComparedFiling),
     ) -> Result<(), ClientError> {
         let what = if mode == BatchMode::Check { "Checking" } else { "Filing" };
         let mut progress = Progress::new(what, Some(documents.len()), shown);
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
-            let follows = batch.iter().map(|it| follows.get(&it.line).copied()).collect();
+            let follows = batch.iter().map(|it| follows.get(&it.place).copied()).collect();
             send_batch(client, self.record_type, &records, FilingOptions::new(mode, follows)).await
         };
         let mut answers =
             stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
-        let mut lines = documents.iter().map(|it| it.line);
+        let mut places = documents.iter().map(|it| it.place);
         while let Some(answer) = answers.next().await {
-            for filing in answer? {
+            for (filing, place) in answer?.into_iter().zip(&mut places) {
                 progress.add(1);
-                told(lines.next().unwrap_or_default(), filing);
+                told(place, filing);
             }
         }
         Ok(())
@@ -247,13 +256,13 @@ pub(crate) fn is_fit(text: &str) -> bool {
 
 impl Refused {
     /// If that is what became of a document.
-    fn of(line: usize, Filing { outcome, faults, error, .. }: Filing) -> Option<Refused> {
-        (outcome == "refused").then_some(Refused { line, faults, error })
+    fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<Refused> {
+        (outcome == "refused").then_some(Refused { place, faults, error })
     }
 }
 
 impl Report {
-    fn add(&mut self, line: usize, filing: Filing, only: bool) {
+    fn add(&mut self, place: Place, filing: Filing, only: bool) {
         match filing.outcome.as_str() {
             "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
                 self.pending += 1;
@@ -262,7 +271,7 @@ impl Report {
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
             // Since it was checked.
-            _ => return self.refused.extend(Refused::of(line, filing)),
+            _ => return self.refused.extend(Refused::of(place, filing)),
         }
         self.record = only.then_some(filing);
     }
@@ -318,13 +327,13 @@ pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents:
 }
 
 fn print(refused: &[Refused]) {
-    for Refused { line, faults, error } in refused.iter().take(MAX_SHOWN) {
+    for Refused { place, faults, error } in refused.iter().take(MAX_SHOWN) {
         for fault in faults {
             let Fault { pointer, code, hint } = fault;
-            output::notice(format_args!("line {line}: {pointer} {hint} [{code}]"));
+            output::notice(format_args!("line {place}: {pointer} {hint} [{code}]"));
         }
         if let Some(error) = error {
-            output::notice(format_args!("line {line}: {error}"));
+            output::notice(format_args!("line {place}: {error}"));
         }
     }
     if refused.len() > MAX_SHOWN {
@@ -338,7 +347,7 @@ mod tests {
 
     #[test]
     fn requests_are_no_larger_than_a_node_reads() {
-        let document = |bytes| documents::Document { line: 1, text: "x".repeat(bytes) };
+        let document = |bytes| documents::Document { place: 1.into(), text: "x".repeat(bytes) };
         let documents: Vec<_> =
             [BATCH_BYTES + 1, 1, 1, BATCH_BYTES - 4, 1].map(document).into_iter().collect();
         let sizes: Vec<usize> = batches(&documents).iter().map(|it| it.len()).collect();

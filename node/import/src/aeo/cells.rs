@@ -9,7 +9,7 @@ use precinto_protocol::{
     },
     hash::Hash,
 };
-use precinto_tabular::{Cell, Misread, Spelling, composed, fold};
+use precinto_tabular::{Cell, Misread, composed, fold};
 
 use super::{
     columns::{Columns, OPERATOR, suggestion},
@@ -17,7 +17,7 @@ use super::{
     row::{ListedTerms, Row},
     status::{Listed, Status},
 };
-use crate::RowError;
+use crate::{Place, RowError, placeholder::is_placeholder, steps::is_bare_number};
 
 /// Hint for a value that a spreadsheet converted.
 const AS_TEXT: &str =
@@ -29,7 +29,6 @@ const MAX_EXACT_DIGITS: usize = 15;
 /// Checks the rows of one file.
 pub(super) struct Checker {
     pub(super) columns: Columns,
-    spelling: Spelling,
     accept_irregular_rfc: bool,
     terms: BTreeSet<Arc<ListedTerms>>,
     statuses: BTreeSet<Arc<Status>>,
@@ -39,10 +38,9 @@ pub(super) struct Checker {
 }
 
 impl Checker {
-    pub(super) fn new(columns: Columns, spelling: Spelling, accept_irregular_rfc: bool) -> Checker {
+    pub(super) fn new(columns: Columns, accept_irregular_rfc: bool) -> Checker {
         Checker {
             columns,
-            spelling,
             accept_irregular_rfc,
             terms: BTreeSet::new(),
             statuses: BTreeSet::new(),
@@ -52,8 +50,8 @@ impl Checker {
     }
 
     /// Checks every field of a row, and returns the row or all its errors.
-    pub(super) fn check(&mut self, line: u64, cells: &[Cell]) -> Result<Row, Vec<RowError>> {
-        let mut fields = Fields { checker: self, line, cells, errors: Vec::new() };
+    pub(super) fn check(&mut self, place: Place, cells: &[Cell]) -> Result<Row, Vec<RowError>> {
+        let mut fields = Fields { checker: self, place, cells, errors: Vec::new() };
         let operator = fields.operator();
         let identifier = fields.identifier(operator.is_some());
         let (number, types, roles) = (fields.number(), fields.types(), fields.roles());
@@ -70,9 +68,11 @@ impl Checker {
         let address = match (city, country) {
             _ if name.is_none() => None,
             (None, None) => None,
-            (Some(city), Some(country)) if is_code(&country) => Some(Address { city, country }),
+            (Some(city), Some(country)) if is_code(&country) && !is_placeholder(&city) => {
+                Some(Address { city, country })
+            }
             _ => {
-                self.unaddressed.push(line);
+                self.unaddressed.push(place.line);
                 None
             }
         };
@@ -81,7 +81,7 @@ impl Checker {
             let (consent, publish, valid_until) = (consent?, publish?, valid_until?);
             let terms = ListedTerms { types: types?, roles: roles?, valid_until, consent, publish };
             Some(Row {
-                line,
+                place,
                 accepts_irregular_rfc: self.accept_irregular_rfc
                     && identifier.as_ref().is_some_and(is_irregular),
                 identifier,
@@ -111,7 +111,7 @@ fn shared<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
 /// The fields of a row that is being checked.
 struct Fields<'a> {
     checker: &'a Checker,
-    line: u64,
+    place: Place,
     cells: &'a [Cell],
     errors: Vec<RowError>,
 }
@@ -139,7 +139,7 @@ impl<'a> Fields<'a> {
         let is_other = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
         let column = self.heading(field).filter(is_other).unwrap_or(field);
         let misread = Misread { reason: reason.into(), hint: hint.into() };
-        self.errors.push(RowError::of_cell(self.line, column, value, misread));
+        self.errors.push(RowError::of_cell(self.place, column, value, misread));
         None
     }
 
@@ -157,6 +157,7 @@ impl<'a> Fields<'a> {
     fn code(&mut self, field: &str, hint: &str) -> Option<&'a str> {
         match self.required(field, hint)? {
             Cell::Text(text) => Some(text.as_str()),
+            Cell::Shown(shown) if is_digits(&shown.value) && shown.scale == 0 => Some(&shown.text),
             Cell::Number(text) if is_digits(text) && text.len() <= MAX_EXACT_DIGITS => {
                 Some(text.as_str())
             }
@@ -196,7 +197,7 @@ impl<'a> Fields<'a> {
             scheme.and_then(|it| self.named("scheme", it.text(), Scheme::ALL, Scheme::name));
         let written = self.code("identifier", "write the operator's identifier")?;
         let scheme = scheme?;
-        let is_number = matches!(self.get("identifier"), Some(Cell::Number(_)));
+        let is_number = self.get("identifier").is_some_and(is_bare_number);
         if is_number && scheme == Scheme::Aeo {
             // This scheme has neither a fixed length nor a check digit that would reveal lost zeros.
             return self.wrong("identifier", "is a number, which has no leading zeros", AS_TEXT);
@@ -327,7 +328,7 @@ impl<'a> Fields<'a> {
 
     fn date(&mut self, field: &str) -> Option<Date> {
         let cell = self.required(field, "write a date as YYYY-MM-DD")?;
-        match self.checker.spelling.date(cell) {
+        match self.checker.columns.binding.spelling.date(cell) {
             Ok(day) => Date::parse(&day).or_else(|| {
                 let hint = format!("write a date from {} to {}", Date(0), Date::LAST);
                 self.wrong(field, "is out of range", &hint)
@@ -351,7 +352,7 @@ impl<'a> Fields<'a> {
 
     fn boolean(&mut self, field: &str) -> Option<bool> {
         let cell = self.required(field, "write yes or no")?;
-        match self.checker.spelling.boolean(cell) {
+        match self.checker.columns.binding.spelling.boolean(cell) {
             Ok(value) => Some(value),
             Err(Misread { reason, hint }) => self.wrong(field, &reason, &hint),
         }

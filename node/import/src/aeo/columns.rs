@@ -1,10 +1,14 @@
 //! The fields of a list, and the columns that hold them.
 
 use precinto_records::nearest;
-use precinto_tabular::{Cell, Format, Head, fold};
+use precinto_tabular::{Format, Head, Row, fold};
 
-use super::status::{self, Listed};
-use crate::{Binding, Error, Mapping, RowError};
+use super::{
+    status,
+    unread::{Watch, status_error},
+    vocabulary::words,
+};
+use crate::{Binding, Error, Mapping, RowError, steps::Class};
 
 /// Columns that every list has, in the order of an export.
 pub const COLUMNS: [&str; 9] = [
@@ -63,6 +67,27 @@ const FIELDS: [(&str, &str); 15] = [
     (OPERATOR, ""),
 ];
 
+/// Headings that match a field only if no other column suggests that they mean something else.
+pub(super) struct Rivals {
+    field: &'static str,
+    vague: &'static str,
+    /// Parts of the other column's folded heading.
+    others: &'static str,
+}
+
+/// Beside a surname or a company, a name is a person's.
+const NAME_RIVALS: Rivals = Rivals {
+    field: "name",
+    vague: "name nombre nome nom",
+    others: "surname lastname firstname familyname apellido sobrenome prenom cognome vorname denomina razonsocial \
+             razaosocial raisonsociale ragionesociale legalname businessname operatorname nombredelaempresa \
+             nomedaempresa nomeempresarial nomdelentreprise",
+};
+
+/// Applies if the numbers count the rows.
+pub(super) const NUMBER_RIVALS: Rivals =
+    Rivals { field: "number", vague: "number", others: "cert authori autori licen aeo oea" };
+
 /// Returns the fields of a list, and whether each is required.
 pub fn fields() -> Vec<(String, bool)> {
     FIELDS.iter().map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
@@ -86,7 +111,7 @@ pub fn field(heading: &str) -> Option<String> {
 fn likely_field(heading: &str) -> Option<String> {
     field(heading).or_else(|| {
         let folded = fold(heading);
-        let is_check_digit = status::words(heading).any(|word| word == "dv")
+        let is_check_digit = words(heading).any(|word| word == "dv")
             || ["checkdigit", "verificador", "digverif"].iter().any(|it| folded.contains(it))
             || folded == "digito";
         if is_check_digit {
@@ -116,36 +141,56 @@ pub(super) struct Columns {
     pub(super) unread: Vec<String>,
     /// Whether the rows are JSON objects, which may leave fields out.
     pub(super) is_json: bool,
+    /// The unread columns that the user did not ignore.
+    pub(super) watched: Vec<Watch>,
+}
+
+impl AsMut<Binding> for Columns {
+    fn as_mut(&mut self) -> &mut Binding {
+        &mut self.binding
+    }
+}
+
+fn class(field: &str) -> Class {
+    match field {
+        "identifier" => Class::Identifier,
+        "number" => Class::Key,
+        "name" => Class::Name,
+        "valid_from" | "valid_until" => Class::Date,
+        "city" | "country" => Class::Unchecked,
+        _ => Class::Choice,
+    }
 }
 
 impl Columns {
     /// Binds the columns, and reports all missing ones in one error.
     pub(super) fn bind(head: &Head, mapping: &Mapping) -> Result<Columns, Error> {
-        let is_ignored = |heading: &str| mapping.ignore.iter().any(|it| fold(it) == fold(heading));
-        let headings = head.headings.iter().filter(|it| !is_ignored(it));
-        let named: Vec<(&String, String)> =
-            headings.filter_map(|it| Some((it, likely_field(it)?))).collect();
-        // A field's own name wins over its synonyms. Of several synonyms of an optional field, the first wins.
-        let chosen = |heading: &str| {
-            let name = likely_field(heading)?;
-            let mut rivals = named.iter().filter(|(_, it)| *it == name).map(|(it, _)| it.as_str());
-            let is_chosen = match rivals.clone().find(|it| fold(it) == fold(&name)) {
-                Some(own) => fold(own) == fold(heading),
-                None if COLUMNS.contains(&name.as_str()) || name == "check_digit" => true,
-                None => rivals.next().is_none_or(|first| first == heading),
-            };
-            (is_chosen || fold(heading) == fold(&name)).then_some(name)
+        let read = head
+            .headings
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| !mapping.ignores(&head.headings, *at));
+        let has_name = read
+            .map(|it| it.1)
+            .chain(mapping.fields.keys())
+            .any(|it| field(it).as_deref() == Some("name"));
+        // An address is stored only together with a name.
+        let is_read = |heading: &str, field: &str| {
+            has_name || !matches!(field, "city" | "country") || mapping.fields.contains_key(heading)
         };
-        let mut binding = mapping.bind(head, chosen)?;
+        let mut binding =
+            mapping.bind(head, |it| likely_field(it).filter(|field| is_read(it, field)), class)?;
         binding.unread.retain(|(_, heading)| !is_status_since(heading));
         let is_unread = |(at, heading): &(usize, &String)| {
-            let is_other = is_ignored(heading) || binding.unread.iter().any(|(it, _)| it == at);
+            let is_other = mapping.ignores(&head.headings, *at)
+                || binding.unread.iter().any(|(it, _)| it == at);
             is_other && !heading.is_empty()
         };
         let unread = head.headings.iter().enumerate().filter(is_unread);
         let unread = unread.map(|(_, heading)| heading.clone()).collect();
         let is_json = matches!(head.format, Format::Json | Format::JsonLines);
-        let columns = Columns { binding, unread, is_json };
+        let watched = binding.unread.iter().map(|(at, _)| Watch::new(head, *at)).collect();
+        let columns = Columns { binding, unread, is_json, watched };
         columns.check().map_err(|error| error.at(head.line))?;
         Ok(columns)
     }
@@ -168,6 +213,7 @@ impl Columns {
             let hint = "add or rename the columns, or assign columns and constants to the fields with --mapping";
             return Err(Error::new("bad-columns", problems.join("; "), hint));
         }
+        self.check_rivals(&NAME_RIVALS)?;
         let mut marks = others.filter(|it| status::is_heading(it) || status::is_mark(it));
         match marks.next() {
             Some(heading) if !self.is_json => Err(status_error(heading, "looks like a status")),
@@ -184,32 +230,51 @@ impl Columns {
         fields.filter(move |(_, it)| is_it(&it.name)).map(|(at, _)| at)
     }
 
-    /// Checks the cells of a row that no field reads. Returns the unknown fields of a JSON object: a misspelt
-    /// `valid_until` would otherwise grant an authorization without an end.
+    /// Refuses a field that a vague heading matched, if an unread column casts doubt on the match.
+    pub(super) fn check_rivals(
+        &self,
+        Rivals { field, vague, others }: &Rivals,
+    ) -> Result<(), Error> {
+        let bound = self.binding.fields.iter().find(|it| it.name == *field && it.is_guessed());
+        let column =
+            bound.map(|it| &it.column).filter(|it| vague.split(' ').any(|word| word == fold(it)));
+        let rival = self
+            .binding
+            .unread
+            .iter()
+            .find(|it| others.split(' ').any(|part| fold(&it.1).contains(part)));
+        let Some((column, (_, rival))) = column.zip(rival) else { return Ok(()) };
+        let message =
+            format!("beside {rival:?}, the column {column:?} may not be the field {field}");
+        let hint =
+            "choose the field's column in a mapping, or skip one of the two with --ignore-column";
+        Err(Error::new("bad-columns", message, hint))
+    }
+
+    /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant an authorization
+    /// without an end.
+    pub(super) fn check_keys(&self, row: &Row) -> Result<(), Vec<RowError>> {
+        let is_unknown = |(at, heading): &&(usize, String)| {
+            self.is_json
+                && !row.cells[*at].is_empty()
+                && !matches!(field(heading).as_deref(), Some("city" | "country"))
+        };
+        let error = |(_, heading): &(usize, String)| {
+            let known = suggestion(heading, &FIELDS.map(|(name, _)| name));
+            let hint = format!("correct the name, or use --ignore-column {heading:?}; {known}");
+            let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint);
+            RowError { field: heading.clone(), ..error }
+        };
+        let errors: Vec<_> = self.binding.unread.iter().filter(is_unknown).map(error).collect();
+        if errors.is_empty() { Ok(()) } else { Err(errors) }
+    }
+
+    /// Examines the unread cells of a row that would be a valid authorization.
     ///
     /// # Errors
-    /// If such a cell of a table holds a status that the import would lose.
-    pub(super) fn check_unread(&self, line: u64, cells: &[Cell]) -> Result<Vec<RowError>, Error> {
-        let mut errors = Vec::new();
-        for (at, heading) in &self.binding.unread {
-            let Some(cell) = cells.get(*at).filter(|it| !it.is_empty()) else { continue };
-            if self.is_json {
-                let known = suggestion(heading, &FIELDS.map(|(name, _)| name));
-                let hint = format!("correct the name, or use --ignore-column {heading:?}; {known}");
-                let error = RowError::of_row(line, "is an unknown field", hint);
-                errors.push(RowError { field: heading.clone(), ..error });
-            } else if Listed::read(cell.text()).is_some_and(|it| it != Listed::Valid) {
-                let problem = format!("has the status {:?}", cell.text());
-                return Err(status_error(heading, &problem).at(line));
-            }
-        }
-        Ok(errors)
+    /// If such a cell may hold a status that the import would lose.
+    pub(super) fn check_unread(&mut self, row: &Row) -> Result<(), Error> {
+        let check = |watch: &mut Watch| watch.check(&row.cells[watch.at], &self.binding.spelling);
+        self.watched.iter_mut().try_for_each(check).map_err(|error| error.at(row.line))
     }
-}
-
-fn status_error(heading: &str, problem: &str) -> Error {
-    let hint = format!(
-        "write all statuses in one column named status, or use --ignore-column {heading:?}"
-    );
-    Error::new("bad-columns", format!("the column {heading:?} {problem}"), hint)
 }

@@ -1,6 +1,6 @@
 //! What a list says that the ledger does not.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use precinto_protocol::{
     aeo::{Date, Standing, StandingAuthorization, Terms},
@@ -9,6 +9,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::{
+    Ledger,
     row::{ListedTerms, Row},
     status::Listed,
 };
@@ -61,13 +62,10 @@ impl From<&StandingAuthorization> for Recorded {
 
 impl Recorded {
     /// Records the terms of `last`, the same authorization as of [`Date::LAST`], if they differ from today's.
-    pub fn expect(&mut self, last: Recorded) {
-        self.later = Some(last.terms).filter(|it| *it != self.terms);
+    pub fn expect(&mut self, last: &Recorded) {
+        self.later = (last.terms != self.terms).then(|| last.terms.clone());
     }
 }
-
-/// The member's authorizations by number.
-pub type Ledger = BTreeMap<String, Recorded>;
 
 /// What a row means for the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -117,6 +115,13 @@ impl Verdict {
             (tag, written) => tag.or(written),
         };
         let Some(recorded) = ledger.get(&row.number) else {
+            if let Some(twin) = operator.and_then(|it| ledger.twin(it, &row.number)) {
+                let reason = format!(
+                    "the operator has the number {twin}, which differs only by leading zeros or a prefix"
+                );
+                let hint = "write the number as the ledger has it, as text; grant a second authorization with `aeo certify`";
+                return Verdict::conflict(reason, hint);
+            }
             if row.identifier.is_some() {
                 return Verdict::New;
             }
@@ -253,7 +258,7 @@ mod tests {
     }
 
     fn verdict(row: &Row, recorded: Recorded) -> Verdict {
-        Verdict::of(row, Some(TAG), &Ledger::from([(row.number.clone(), recorded)]))
+        Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]))
     }
 
     #[test]
@@ -337,7 +342,7 @@ mod tests {
         let mut row = row();
         (row.identifier, row.operator) = (None, Some(TAG));
         let there = recorded(&row, Standing::Valid);
-        let ledger = Ledger::from([(row.number.clone(), there)]);
+        let ledger = Ledger::from_iter([(row.number.clone(), there)]);
         assert_eq!(Verdict::of(&row, None, &ledger), Verdict::Unchanged);
         assert!(matches!(Verdict::of(&row, None, &Ledger::new()), Verdict::Conflict { .. }));
         Arc::make_mut(&mut row.terms).consent = false;
@@ -347,7 +352,7 @@ mod tests {
     #[test]
     fn only_what_goes_on_is_missed() {
         let row = row();
-        let ledger = Ledger::from([
+        let ledger = Ledger::from_iter([
             ("A".to_owned(), recorded(&row, Standing::Valid)),
             ("B".to_owned(), recorded(&row, Standing::Revoked)),
             (row.number.clone(), recorded(&row, Standing::Valid)),

@@ -5,14 +5,17 @@ use std::{
     io::{Read, Seek},
 };
 
-use precinto_tabular::Head;
+use precinto_tabular::{Head, RowKind};
 
 use super::{
+    Listed,
     cells::Checker,
-    columns::{Columns, field},
+    columns::{Columns, NUMBER_RIVALS, field},
+    ledger::without_zeros,
     row::Row,
+    unread::{UnknownColumn, is_adverse},
 };
-use crate::{Error, Mapping, RowError};
+use crate::{Error, Mapping, Notice, RowError, problem::shortened, survey::Table};
 
 /// Number of errors after which a file is refused as a whole; bounds the memory that errors take.
 const MAX_ERRORS: usize = 500_000;
@@ -30,6 +33,10 @@ pub struct List {
     pub errors: Vec<RowError>,
     /// Headings of the columns that are not read.
     pub unread: Vec<String>,
+    /// The unread columns about which a person should be asked before authorizations are granted.
+    pub unknown: Vec<UnknownColumn>,
+    /// Facts about the reading that the user should check.
+    pub notices: Vec<Notice>,
     /// Lines with a name whose city and country are not a complete address, and are not read.
     pub unaddressed: Vec<u64>,
 }
@@ -45,37 +52,53 @@ impl List {
         accept_irregular_rfc: bool,
     ) -> Result<List, Error> {
         let (mut rows, mut errors) = (Vec::new(), Vec::<RowError>::new());
-        let (head, checker) = precinto_tabular::read::<(Head, Checker), Error>(
-            input,
-            &mapping.options()?,
-            |heading| mapping.is_known(heading, field),
-            |head| {
-                let (columns, spelling) =
-                    (Columns::bind(&head, mapping)?, mapping.spelling(head.format)?);
-                Ok((head, Checker::new(columns, spelling, accept_irregular_rfc)))
-            },
-            |(_, checker), row| {
-                let checked = match checker.columns.binding.cells(&row) {
-                    Ok(cells) => match checker.columns.check_unread(row.line, &row.cells)? {
-                        unknown if unknown.is_empty() => checker.check(row.line, &cells),
-                        unknown => Err(unknown),
-                    },
-                    Err(found) => Err(found),
-                };
-                match checked {
-                    Ok(row) => rows.push(row),
-                    Err(found) => errors.extend(found),
+        let mut table = Table { input, mapping, field: &field };
+        let (head, columns, notices) = table.survey(|head| Columns::bind(head, mapping))?;
+        let mut checker = Checker::new(columns, accept_irregular_rfc);
+        table.rows(&head, |row| {
+            let (columns, place) = (&checker.columns, checker.columns.binding.place(&row));
+            if columns.binding.skips(&row) {
+                return Ok(());
+            }
+            if row.kind == RowKind::Note {
+                if is_adverse(&row.text()) {
+                    let reason =
+                        format!("the note {:?} may state a status", shortened(&row.text()));
+                    errors.push(RowError::of_row(
+                        place,
+                        reason,
+                        "move the status into a column, and remove the note",
+                    ));
                 }
-                check_count(&errors)
-            },
-        )?;
+                return check_count(&errors);
+            }
+            let cells =
+                columns.binding.cells(&row).and_then(|it| columns.check_keys(&row).map(|()| it));
+            match cells.and_then(|cells| checker.check(place, &cells)) {
+                Ok(checked) => {
+                    // A remark may explain the status that the row states.
+                    if checked.status.as_ref().is_none_or(|it| it.listed == Listed::Valid) {
+                        checker.columns.check_unread(&row)?;
+                    }
+                    rows.push(checked);
+                }
+                Err(found) => errors.extend(found),
+            }
+            check_count(&errors)
+        })?;
         if rows.is_empty() && errors.is_empty() {
             let hint = "write one row for each authorization below the headings";
             return Err(Error::new("no-rows", "the file has no rows", hint));
         }
+        if errors.is_empty()
+            && (1..).zip(&rows).all(|(count, row): (u64, &Row)| row.number == count.to_string())
+        {
+            checker.columns.check_rivals(&NUMBER_RIVALS).map_err(|error| error.at(head.line))?;
+        }
         remove_repeated(&mut rows, &mut errors)?;
-        errors.sort_by_key(|error| error.line);
-        let Checker { columns: Columns { binding, mut unread, .. }, unaddressed, .. } = checker;
+        errors.sort_by_key(RowError::place);
+        let Checker { columns: Columns { binding, mut unread, watched, .. }, unaddressed, .. } =
+            checker;
         let mut columns: Vec<(String, String)> =
             binding.fields.into_iter().map(|it| (it.name, it.column)).collect();
         if columns.iter().all(|(field, _)| field != "name") {
@@ -84,38 +107,58 @@ impl List {
                 columns.extract_if(.., |(field, _)| field == "city" || field == "country");
             unread.extend(address.map(|(_, heading)| heading));
         }
-        Ok(List { head, columns, rows, errors, unread, unaddressed })
+        let unknown =
+            watched.into_iter().map(|it| it.column).filter(|it| !it.samples.is_empty()).collect();
+        Ok(List { head, columns, rows, errors, unread, unknown, notices, unaddressed })
     }
 
     /// Returns the number of invalid rows.
     pub fn bad(&self) -> usize {
-        self.errors.chunk_by(|one, next| one.line == next.line).count()
+        self.errors.chunk_by(|one, next| one.place() == next.place()).count()
     }
 }
 
 fn check_count(errors: &[RowError]) -> Result<(), Error> {
     let Some(first) = errors.first().filter(|_| errors.len() > MAX_ERRORS) else { return Ok(()) };
-    let RowError { line, field, value, reason, hint } = first;
+    let (RowError { field, value, reason, hint, .. }, line) = (first, first.place());
     let message = format!(
         "the file has more than {MAX_ERRORS} errors; the first is on line {line}: {field} {value:?} {reason}"
     );
     Err(Error::new("bad-rows", message, hint.as_str()))
 }
 
-/// Turns each row whose number an earlier row has into an error.
+/// Turns each row into an error whose number an earlier row has, for the same operator also with other leading zeros.
 fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<(), Error> {
-    let mut lines: HashMap<&str, u64> = HashMap::with_capacity(rows.len());
+    // Sorted indexes take far less memory than a map of the numbers without their zeros.
+    let key = |at: usize| (&rows[at].identifier, rows[at].operator);
+    let mut order: Vec<usize> = (0..rows.len()).collect();
+    order.sort_by_key(|at| key(*at));
+    let mut twins = HashMap::new();
+    for of_operator in order.chunk_by(|one, next| key(*one) == key(*next)).filter(|it| it.len() > 1)
+    {
+        let mut firsts = HashMap::new();
+        for &at in of_operator {
+            let first = *firsts.entry(without_zeros(&rows[at].number)).or_insert(at);
+            twins.extend((first != at).then_some((at, first)));
+        }
+    }
+    let mut firsts: HashMap<&str, usize> = HashMap::with_capacity(rows.len());
     let mut is_first = Vec::with_capacity(rows.len());
-    for row in rows.iter() {
-        let first = lines.get(row.number.as_str()).copied();
-        is_first.push(first.is_none());
-        let Some(first) = first else {
-            lines.insert(&row.number, row.line);
+    for (at, row) in rows.iter().enumerate() {
+        let first = *firsts.entry(&row.number).or_insert(at);
+        // An export has lookup tags, and may have both numbers because the ledger has both.
+        let first = twins.get(&at).filter(|_| row.operator.is_none()).map_or(first, |it| *it);
+        is_first.push(first == at);
+        if first == at {
             continue;
+        }
+        let Row { place, number, .. } = &rows[first];
+        let reason = match *number == row.number {
+            true => format!("is already used on line {place}"),
+            false => format!("differs only by leading zeros from {number} on line {place}"),
         };
-        let reason = format!("is already used on line {first}");
         let hint = "remove one of the two rows; authorization numbers must be unique";
-        let error = RowError::of_row(row.line, reason, hint);
+        let error = RowError::of_row(row.place, reason, hint);
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
         check_count(errors)?;
     }

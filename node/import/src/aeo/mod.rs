@@ -7,16 +7,21 @@ mod cells;
 mod columns;
 mod details;
 mod difference;
+mod ledger;
 mod list;
 mod row;
 mod status;
 #[cfg(test)]
 mod tests;
+mod unread;
+mod vocabulary;
 mod wire;
 
 pub use columns::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields};
 pub use details::{Address, renamed};
-pub use difference::{Change, Ledger, Recorded, Verdict, missing};
+pub use difference::{Change, Recorded, Verdict, missing};
+pub use ledger::Ledger;
 pub use list::List;
 pub use row::{ListedTerms, Row};
 pub use status::{Listed, Status, disagreement};
+pub use unread::UnknownColumn;

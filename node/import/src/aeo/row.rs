@@ -15,6 +15,7 @@ use super::{
     status::Status,
     wire::Wire,
 };
+use crate::Place;
 
 /// The terms of an authorization, as a list states them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -35,8 +36,8 @@ pub struct ListedTerms {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(into = "Wire", try_from = "Wire")]
 pub struct Row {
-    /// Line of the file on which the row begins, from 1.
-    pub line: u64,
+    /// Place of the row in its file.
+    pub place: Place,
     /// The operator's identifier, normalized. A row without an identifier has a lookup tag.
     pub identifier: Option<(Scheme, String)>,
     /// Whether the identifier is an RFC with an irregular check digit, which the user accepted.

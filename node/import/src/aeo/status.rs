@@ -1,10 +1,12 @@
 //! Statuses in an import file. An import never changes a status, so a row whose status disagrees with the ledger stops it.
 
 use precinto_protocol::aeo::{Date, Standing};
-use precinto_tabular::fold;
 use serde::{Deserialize, Serialize};
 
-use super::row::Row;
+use super::{
+    row::Row,
+    vocabulary::{self, words},
+};
 use crate::RowError;
 
 /// The status that a row states.
@@ -41,28 +43,6 @@ const MARKS: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ i
 /// Whole words of such headings.
 const FLAGS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
 
-/// Statuses by their words, without accents.
-const WORDS: [(Listed, &str); 4] = [
-    (
-        Listed::Valid,
-        "valid,not yet valid,active,in force,valido,valida,vigente,activo,activa,ativo,ativa,certificado,certificada,\
-         valide,actif,en vigueur",
-    ),
-    (Listed::Suspended, "suspended,suspendido,suspendida,suspenso,suspensa,suspendu,suspendue"),
-    (Listed::Expired, "expired,vencido,vencida,caducado,caducada,expirado,expirada,expire,expiree"),
-    (
-        Listed::Ended,
-        "revoked,withdrawn,annulled,cancelled,canceled,revocado,revocada,revogado,revogada,retirado,retirada,anulado,\
-         anulada,cancelado,cancelada,excluido,excluida,revoque,revoquee,retire,retiree,annule,annulee",
-    ),
-];
-
-/// Returns the words of a text in lower case and without accents.
-pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
-    let is_letter = |it: char| it.is_alphabetic() || ('\u{300}'..='\u{36f}').contains(&it);
-    text.split(move |it: char| !is_letter(it)).filter(|it| !it.is_empty()).map(fold)
-}
-
 fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|it| it == word)
 }
@@ -92,8 +72,7 @@ impl Listed {
 
     /// Reads a status.
     pub fn read(text: &str) -> Option<Listed> {
-        let text = words(text).collect::<Vec<_>>().join(" ");
-        WORDS.into_iter().find(|(_, all)| all.split(',').any(|it| it == text)).map(|(it, _)| it)
+        vocabulary::status(text)
     }
 }
 
@@ -127,7 +106,7 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
     Some(RowError {
         field: column.clone(),
         value: text.clone(),
-        ..RowError::of_row(row.line, reason, hint)
+        ..RowError::of_row(row.place, reason, hint)
     })
 }
 

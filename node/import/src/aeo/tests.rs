@@ -184,8 +184,7 @@ fn a_misspelt_json_field_does_not_remove_the_end_date() {
 
 #[test]
 fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
-    let text =
-        csv(",Empresa,Name,Ciudad,País", &format!("{GOOD},Group,Lanas  del Sur SA,Salto,uy"));
+    let text = csv(",Grupo,Name,Ciudad,País", &format!("{GOOD},Group,Lanas  del Sur SA,Salto,uy"));
     let record = only_row(&text).details().unwrap();
     let expected = json!({
         "number": "UY-1",
@@ -202,7 +201,7 @@ fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
     assert_eq!(changed["addresses"], record["addresses"]);
 
     let list = read(&text.replace(",uy\n", ",Uruguay\n")).unwrap();
-    assert_eq!((list.unread, list.unaddressed), (vec!["Empresa".to_owned()], vec![2]));
+    assert_eq!((list.unread, list.unaddressed), (vec!["Grupo".to_owned()], vec![2]));
     assert_eq!(list.rows[0].details().unwrap().get("addresses"), None);
     assert_eq!(row(GOOD).details(), None);
 }

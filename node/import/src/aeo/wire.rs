@@ -10,10 +10,11 @@ use super::{
     row::{ListedTerms, Row},
     status::Status,
 };
+use crate::Place;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Wire {
-    line: u64,
+    place: Place,
     identifier: Option<(String, String)>,
     irregular: bool,
     operator: Option<String>,
@@ -32,7 +33,7 @@ pub(super) struct Wire {
 impl From<Row> for Wire {
     fn from(row: Row) -> Wire {
         Wire {
-            line: row.line,
+            place: row.place,
             identifier: row.identifier.map(|(scheme, it)| (scheme.to_string(), it)),
             irregular: row.accepts_irregular_rfc,
             operator: row.operator.map(|it| it.to_hex()),
@@ -57,7 +58,7 @@ impl TryFrom<Wire> for Row {
         let identifier =
             wire.identifier.map(|(scheme, it)| parse(scheme).map(|scheme| (scheme, it)));
         Ok(Row {
-            line: wire.line,
+            place: wire.place,
             identifier: identifier.transpose()?,
             accepts_irregular_rfc: wire.irregular,
             operator: wire.operator.map(parse).transpose()?,

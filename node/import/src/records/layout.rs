@@ -1,14 +1,14 @@
 //! The columns of one table of records.
 
 use precinto_records::{RecordType, nearest};
-use precinto_tabular::{Error, Head, Row, Spelling};
+use precinto_tabular::{Error, Head, Row};
 
 use super::{
     shape::{Shape, Step, name},
-    tree::{Origin, Tree},
+    tree::{Origin, Source, Tree},
     value::Kind,
 };
-use crate::{Binding, Mapping, RowError, binding::bad_columns};
+use crate::{Binding, Mapping, RowError, binding::bad_columns, steps::Class};
 
 /// Unknown columns that an error names.
 const MAX_NAMED: usize = 30;
@@ -19,7 +19,12 @@ pub(super) struct Layout {
     fields: Vec<(Vec<Step>, Kind)>,
     /// Index of the field that identifies a record.
     pub key: usize,
-    spelling: Spelling,
+}
+
+impl AsMut<Binding> for Layout {
+    fn as_mut(&mut self) -> &mut Binding {
+        &mut self.binding
+    }
 }
 
 /// Returns the field that identifies a record of a type.
@@ -54,7 +59,12 @@ impl Layout {
         mapping: &Mapping,
         head: &Head,
     ) -> Result<Layout, Error> {
-        let binding = mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)))?;
+        let key = key_of(record_type);
+        let class = |name: &str| {
+            shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
+        };
+        let binding =
+            mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)), class)?;
         let found = binding.fields.iter().filter_map(|it| shape.find(&it.name));
         let fields: Vec<_> = found.map(|(path, kind)| (path, kind.clone())).collect();
         // Without a mapping, an unknown column is probably a misspelt field, whose data must not get lost.
@@ -72,10 +82,8 @@ impl Layout {
         if !missing.is_empty() {
             problems.insert(0, format!("no column for the required fields {}", missing.join(", ")));
         }
-        match binding.fields.iter().position(|it| it.name == key_of(record_type)) {
-            Some(key) if problems.is_empty() => {
-                Ok(Layout { binding, fields, key, spelling: mapping.spelling(head.format)? })
-            }
+        match binding.fields.iter().position(|it| it.name == key) {
+            Some(key) if problems.is_empty() => Ok(Layout { binding, fields, key }),
             _ => {
                 let hint = "rename the columns, describe them in a mapping file (--mapping), or skip one with --ignore-column";
                 Err(bad_columns(head, problems, hint))
@@ -86,29 +94,32 @@ impl Layout {
     /// Returns the text that identifies a row's record, even if the row is invalid.
     pub(super) fn reference(&self, row: &Row) -> Option<String> {
         let cell = self.binding.cell(row, self.key).ok().filter(|it| !it.is_empty())?;
-        Some(self.fields[self.key].1.read(&cell, &self.spelling).ok()?.as_str()?.into())
+        Some(self.fields[self.key].1.read(&cell, &self.binding.spelling).ok()?.as_str()?.into())
     }
 
     pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
         let (cells, mut tree, mut errors) = (self.binding.cells(row)?, Tree::new(), Vec::new());
+        let place = self.binding.place(row);
         for (field, cell) in cells.iter().enumerate().filter(|(_, cell)| !cell.is_empty()) {
             let (path, kind) = &self.fields[field];
-            match kind.read(cell, &self.spelling) {
-                Ok(value) => tree.insert(path, value, Origin { line: row.line, field }),
+            let source = match self.binding.fields[field].columns() {
+                [] => Source::Constant,
+                columns if columns.iter().all(|at| row.copies.contains(at)) => Source::Copy,
+                _ => Source::Own,
+            };
+            let is_amount = matches!(kind, Kind::Decimal(Class::Number));
+            match kind.read(cell, &self.binding.spelling) {
+                Ok(value) => tree.insert(path, value, Origin { place, field, source, is_amount }),
                 Err(misread) => {
                     let column = &self.binding.fields[field].column;
-                    errors.push(RowError::of_cell(row.line, column, cell.text(), misread));
+                    errors.push(RowError::of_cell(place, column, cell.text(), misread));
                 }
             }
         }
         let nameless = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
         for (at, _) in nameless.filter(|(at, _)| !row.cells[*at].is_empty()) {
             let reason = format!("column {} has a value but no heading", at + 1);
-            errors.push(RowError::of_row(
-                row.line,
-                reason,
-                "give the column a heading, or remove it",
-            ));
+            errors.push(RowError::of_row(place, reason, "give the column a heading, or remove it"));
         }
         if errors.is_empty() { Ok(tree) } else { Err(errors) }
     }

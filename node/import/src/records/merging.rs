@@ -7,9 +7,12 @@ use serde_json::Value;
 use super::{
     Record, Refused,
     shape::Step,
-    tree::{Origin, Tree},
+    tree::{LINES, Merge, Origin, Source, Tree},
 };
-use crate::{RowError, problem::misread};
+use crate::{
+    Decision, Place, RowError,
+    problem::{Examples, misread},
+};
 
 /// Rows of one record: more than the 999 lines of the longest declaration.
 const MAX_ROWS: usize = 2_000;
@@ -17,26 +20,25 @@ const MAX_ROWS: usize = 2_000;
 /// The rows of one record that have been read so far.
 pub(super) struct Group {
     pub reference: Option<String>,
+    place: Place,
     pub lines: Vec<u64>,
     pub errors: Vec<RowError>,
     trees: Vec<Tree>,
 }
 
 impl Group {
-    pub(super) fn new(reference: Option<String>) -> Group {
-        Group { reference, lines: Vec::new(), errors: Vec::new(), trees: Vec::new() }
+    pub(super) fn new(reference: Option<String>, place: Place) -> Group {
+        Group { reference, place, lines: Vec::new(), errors: Vec::new(), trees: Vec::new() }
     }
 
-    pub(super) fn add(&mut self, line: u64, row: Result<Tree, Vec<RowError>>) {
-        self.lines.push(line);
+    pub(super) fn add(&mut self, place: Place, row: Result<Tree, Vec<RowError>>) {
+        self.lines.push(place.line);
         match row {
             _ if self.lines.len() == MAX_ROWS + 1 => {
-                let reason = format!(
-                    "more than {MAX_ROWS} rows have the reference of line {}",
-                    self.lines[0]
-                );
+                let reason =
+                    format!("more than {MAX_ROWS} rows have the reference of line {}", self.place);
                 self.errors.push(RowError::of_row(
-                    line,
+                    place,
                     reason,
                     "check the column of the reference",
                 ));
@@ -48,60 +50,117 @@ impl Group {
     }
 
     /// Returns the record. One bad row refuses all of it, because the others alone would be a different record.
-    pub(super) fn finish(mut self, columns: &Arc<[String]>) -> Result<Record, Refused> {
+    /// Adds to `repeated` the rows that count only once.
+    pub(super) fn finish(
+        mut self,
+        columns: &Arc<[String]>,
+        equal_rows: Option<Decision>,
+        repeated: &mut Examples,
+    ) -> Result<Record, Refused> {
+        self.remove_copies(columns);
         self.number_lines();
-        let (mut tree, mut conflicts) = (Tree::new(), Vec::new());
-        self.trees.drain(..).for_each(|row| tree.merge(row, &mut conflicts));
-        for [(first, earlier), (second, Origin { line, field })] in conflicts {
+        let mut rows = std::mem::take(&mut self.trees).into_iter();
+        let (mut tree, mut conflicts) = (rows.next().unwrap_or_else(Tree::new), Vec::new());
+        for row in rows {
+            let own = row.find(&|it| it.source == Source::Own);
+            let mut merge =
+                Merge { counts_repeats: equal_rows == Some(Decision::Read), ..Merge::default() };
+            tree.merge(row, false, &mut merge);
+            let is_equal = !merge.has_added && merge.conflicts.is_empty();
+            conflicts.append(&mut merge.conflicts);
+            let Some(Origin { place, .. }) = own else { continue };
+            if is_equal && merge.has_dropped && equal_rows.is_none() {
+                let reason =
+                    format!("the row repeats an amount of the record on line {}", self.place);
+                let hint = "count every row with --equal-rows read, or only the first with --equal-rows skip";
+                self.errors.push(RowError::of_row(place, reason, hint));
+            } else if is_equal || merge.has_dropped {
+                repeated.add(place);
+            }
+        }
+        for [(first, earlier), (second, Origin { place, field, .. })] in conflicts {
             let reason = format!(
                 "differs from {first} on line {}, which has the same reference",
-                earlier.line
+                earlier.place
             );
             let hint = "rows with one reference are one record: give them the same value, or different references";
             let value = second.as_str().map_or_else(|| second.to_string(), Into::into);
             self.errors.push(RowError::of_cell(
-                line,
+                place,
                 &columns[field],
                 &value,
                 misread(reason, hint),
             ));
         }
         if !self.errors.is_empty() {
-            self.errors.sort_by_key(|it| it.line);
-            return Err(Refused { lines: self.lines, errors: self.errors });
+            self.errors.sort_by_key(RowError::place);
+            return Err(Refused { place: self.place, lines: self.lines, errors: self.errors });
         }
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {
             // A cell cannot hold the empty list that a dismissal requires.
             document["controls"] = Value::Array(Vec::new());
         }
-        Ok(Record { lines: self.lines, document, tree, columns: columns.clone() })
+        Ok(Record {
+            place: self.place,
+            lines: self.lines,
+            document,
+            tree,
+            columns: columns.clone(),
+        })
+    }
+
+    /// Makes an amount in a merged cell count once.
+    fn remove_copies(&mut self, columns: &[String]) {
+        let (mut rows, mut shared) = (&mut self.trees[..], Vec::new());
+        while let Some((row, earlier)) = rows.split_last_mut() {
+            if let Some(previous) = earlier.last() {
+                row.remove_copies(previous, false, &mut shared);
+            }
+            rows = earlier;
+        }
+        for Origin { place, field, .. } in shared {
+            let reason = "is one merged amount for rows that differ";
+            let error = misread(reason, "unmerge the cell, and write the amount of each row");
+            self.errors.push(RowError::of_cell(place, &columns[field], "", error));
+        }
     }
 
     /// Numbers declaration lines that have no number. In a table with one row for each line, an irregularity concerns
     /// the line of its row.
     fn number_lines(&mut self) {
         let (path, is_merged) = ([Step::Name("line".into())], self.trees.len() > 1);
-        let mut seen: BTreeMap<String, (Value, u64)> = BTreeMap::new();
+        let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
+        // The previous row's lines as they were written, with their numbers.
+        let mut written: Vec<(Value, Value)> = Vec::new();
         for tree in &mut self.trees {
-            let mut numbers = Vec::new();
-            for entry in tree.entries("lines") {
+            let (mut numbers, previous) = (Vec::new(), std::mem::take(&mut written));
+            for entry in tree.entries(LINES) {
                 let Some(origin) = entry.origin() else { continue };
-                entry.insert(&path, (seen.len() + 1).into(), origin);
+                let (origin, unnumbered) = (Origin { is_amount: false, ..origin }, entry.value());
+                let continued = previous
+                    .get(written.len())
+                    .filter(|it| it.0 == unnumbered && entry.is_continued());
+                entry.insert(
+                    &path,
+                    continued.map_or((seen.len() + 1).into(), |it| it.1.clone()),
+                    origin,
+                );
                 let value = entry.value();
                 let number = value["line"].clone();
                 let (first, line) =
-                    seen.entry(number.to_string()).or_insert((value.clone(), origin.line));
+                    seen.entry(number.to_string()).or_insert((value.clone(), origin.place));
                 if *first != value {
                     let reason = format!(
                         "declaration line {number} is also on line {line}, with other values"
                     );
                     self.errors.push(RowError::of_row(
-                        origin.line,
+                        origin.place,
                         reason,
                         "give each declaration line its own number",
                     ));
                 }
+                written.push((unnumbered, number.clone()));
                 numbers.push((number, origin));
             }
             if let ([(number, origin)], true) = (&numbers[..], is_merged) {

@@ -17,16 +17,22 @@ use std::{
 
 use precinto_protocol::hash::sha256;
 use precinto_records::RecordType;
-use precinto_tabular::{Error, Head, Row};
+use precinto_tabular::{Error, Head, Row, RowKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::{layout::Layout, merging::Group, shape::Shape, tree::Tree};
-use crate::{Mapping, RowError, problem::misread};
+use crate::{
+    Mapping, Notice, Place, RowError,
+    problem::{Examples, misread},
+    survey::Table,
+};
 
 /// A document that was built from one row or from several. It has not been checked against its schema.
 #[derive(Debug)]
 pub struct Record {
+    /// Place of the first row.
+    pub place: Place,
     /// Lines of the rows.
     pub lines: Vec<u64>,
     /// The document, possibly without the fields that the node fills in.
@@ -40,13 +46,13 @@ impl Record {
     pub fn origins(&self) -> Origins {
         let mut cells = Vec::new();
         self.tree.each_origin(String::new(), &mut |pointer, origin| {
-            cells.push((pointer, origin.line, self.columns[origin.field].clone()));
+            cells.push((pointer, origin.place, self.columns[origin.field].clone()));
         });
-        Origins { first_line: self.lines[0], cells }
+        Origins { first: self.place, cells }
     }
 
     /// Returns the result of [`Origins::locate`].
-    pub fn locate(&self, pointer: &str) -> (u64, String) {
+    pub fn locate(&self, pointer: &str) -> (Place, String) {
         self.origins().locate(pointer)
     }
 }
@@ -54,15 +60,15 @@ impl Record {
 /// The cells from which the values of a document come.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Origins {
-    first_line: u64,
-    /// JSON pointer, line and column of each value.
-    cells: Vec<(String, u64, String)>,
+    first: Place,
+    /// JSON pointer, row and column of each value.
+    cells: Vec<(String, Place, String)>,
 }
 
 impl Origins {
-    /// Returns the line and the column of a JSON pointer into the document. For a field that has no cell, the line is
+    /// Returns the row and the column of a JSON pointer into the document. For a field that has no cell, the row is
     /// the first of its nearest values, and the column is the field's name.
-    pub fn locate(&self, pointer: &str) -> (u64, String) {
+    pub fn locate(&self, pointer: &str) -> (Place, String) {
         let shared = |other: &str| {
             other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
         };
@@ -71,7 +77,7 @@ impl Origins {
                 (*line, column.clone())
             }
             nearest => {
-                (nearest.map_or(self.first_line, |it| it.1), pointer.trim_start_matches('/').into())
+                (nearest.map_or(self.first, |it| it.1), pointer.trim_start_matches('/').into())
             }
         }
     }
@@ -80,6 +86,8 @@ impl Origins {
 /// The rows of a record that cannot be built.
 #[derive(Debug)]
 pub struct Refused {
+    /// Place of the first row.
+    pub place: Place,
     /// Lines of the rows.
     pub lines: Vec<u64>,
     /// The errors, by line.
@@ -95,11 +103,13 @@ pub struct Summary {
     pub columns: Vec<(String, String)>,
     /// Headings of the columns that the mapping does not use.
     pub unread: Vec<String>,
-    /// Number of rows.
+    /// Facts about the reading that the user should check.
+    pub notices: Vec<Notice>,
+    /// Number of rows, without those that a notice reports as skipped.
     pub rows: u64,
-    /// First lines of the records whose reference appears again further down. These records are incomplete, and must
+    /// Places of the records whose reference appears again further down. These records are incomplete, and must
     /// not be filed.
-    pub spoiled: BTreeSet<u64>,
+    pub spoiled: BTreeSet<Place>,
 }
 
 /// Returns the fields of a record type, each with whether a table must supply it.
@@ -120,18 +130,20 @@ pub fn read<E: From<Error>>(
     mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
 ) -> Result<Summary, E> {
     let shape = Shape::of(record_type);
-    let is_known =
-        |it: &str| mapping.is_known(it, |it| shape.find(it).map(|it| shape::name(&it.0)));
-    let start =
-        |head: Head| Ok(Reader::new(Layout::new(record_type, &shape, mapping, &head)?, head));
-    let row = |reader: &mut Reader, row: Row| reader.add(&row).map_or(Ok(()), &mut see);
-    let reader = precinto_tabular::read::<_, E>(input, &mapping.options()?, is_known, start, row)?;
-    let Some(last) = reader.group else {
+    let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
+    let mut table = Table { input, mapping, field: &field };
+    let (head, layout, notices) =
+        table.survey(|head| Layout::new(record_type, &shape, mapping, head))?;
+    let mut reader = Reader::new(layout, head.clone(), notices);
+    table.rows(&head, |row| reader.add(&row).map_or(Ok(()), &mut see))?;
+    let Some(last) = reader.group.take() else {
         return Err(
             Error::new("no-rows", "the table has no rows", "add rows below the headings").into()
         );
     };
-    see(last.finish(&reader.columns))?;
+    see(reader.finish(last))?;
+    let repeated = "these lines repeat values of their record, which count once (see --equal-rows)";
+    reader.summary.notices.extend(reader.repeated.notice("equal-rows", repeated));
     Ok(reader.summary)
 }
 
@@ -140,48 +152,65 @@ struct Reader {
     columns: Arc<[String]>,
     group: Option<Group>,
     /// The first line of each reference, by a digest, so that memory does not depend on the references' length.
-    first_lines: BTreeMap<[u8; 16], u64>,
+    first_lines: BTreeMap<[u8; 16], Place>,
+    repeated: Examples,
     summary: Summary,
 }
 
 impl Reader {
-    fn new(layout: Layout, head: Head) -> Reader {
+    fn new(layout: Layout, head: Head, notices: Vec<Notice>) -> Reader {
         let (fields, unread) = (&layout.binding.fields, &layout.binding.unread);
         let summary = Summary {
             head,
             columns: fields.iter().map(|it| (it.name.clone(), it.column.clone())).collect(),
             unread: unread.iter().map(|it| it.1.clone()).filter(|it| !it.is_empty()).collect(),
+            notices,
             rows: 0,
             spoiled: BTreeSet::new(),
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
-        Reader { layout, columns, group: None, first_lines: BTreeMap::new(), summary }
+        Reader {
+            layout,
+            columns,
+            group: None,
+            first_lines: BTreeMap::new(),
+            repeated: Examples::default(),
+            summary,
+        }
     }
 
     /// Adds a row. Returns the previous record if this row starts another.
     fn add(&mut self, row: &Row) -> Option<Result<Record, Refused>> {
+        if row.kind == RowKind::Note || self.layout.binding.skips(row) {
+            return None;
+        }
         self.summary.rows += 1;
+        let place = self.layout.binding.place(row);
         let reference = self.layout.reference(row);
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
-        let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, row.line));
-        group.add(row.line, self.layout.tree(row));
+        let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, place));
+        group.add(place, self.layout.tree(row));
         self.group = Some(group);
-        finished.map(|it| it.finish(&self.columns))
+        finished.map(|it| self.finish(it))
     }
 
-    fn begin(&mut self, reference: Option<String>, line: u64) -> Group {
-        let mut group = Group::new(reference);
+    fn finish(&mut self, group: Group) -> Result<Record, Refused> {
+        group.finish(&self.columns, self.layout.binding.mapping.equal_rows, &mut self.repeated)
+    }
+
+    fn begin(&mut self, reference: Option<String>, place: Place) -> Group {
+        let mut group = Group::new(reference, place);
         let Some(reference) = &group.reference else { return group };
         let digest =
             *sha256(&[reference.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
-        let first = *self.first_lines.entry(digest).or_insert(line);
-        if first != line {
+        let first = *self.first_lines.entry(digest).or_insert(place);
+        if first != place {
             self.summary.spoiled.insert(first);
             let reason = format!("is also on line {first}, so neither row is filed");
             let hint =
                 "sort the table by this column: only adjacent rows are merged into one record";
             let column = &self.columns[self.layout.key];
-            group.errors.push(RowError::of_cell(line, column, reference, misread(reason, hint)));
+            group.errors.push(RowError::of_cell(place, column, reference, misread(reason, hint)));
         }
         group
     }

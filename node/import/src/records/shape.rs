@@ -7,7 +7,7 @@ use precinto_tabular::fold;
 use serde_json::Value;
 
 use super::value::Kind;
-use crate::mapping::code_key;
+use crate::{mapping::code_key, steps::Class};
 
 /// One step of the path to a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,14 +60,19 @@ impl Shape {
                     .as_array()
                     .is_some_and(|it| it.iter().any(|it| it == name)),
                 // A reference may narrow a property of its definition.
-                shape: Shape::read(root, place["properties"].get(name).unwrap_or(general)),
+                shape: Shape::read(root, place["properties"].get(name).unwrap_or(general))
+                    .named(name),
             };
             return Shape::Object(properties.iter().map(property).collect());
         }
         Shape::Value(match (definition, base["type"].as_str()) {
             (_, Some("integer")) => Kind::Integer,
             (_, Some("boolean")) => Kind::Boolean,
-            ("decimal" | "percentage" | "share", _) => Kind::Decimal,
+            ("decimal", _) => Kind::Decimal(Class::Number),
+            ("percentage", _) => Kind::Decimal(Class::Percentage),
+            ("share", _) => Kind::Decimal(Class::Share),
+            ("reference", _) => Kind::Text(Class::Code),
+            ("identifier", _) => Kind::Text(Class::Identifier),
             ("time", _) => Kind::Time,
             ("date", _) => Kind::Date,
             ("hs", _) => Kind::Hs,
@@ -76,8 +81,20 @@ impl Shape {
             ("country" | "currency" | "place" | "unit", _) => Kind::Capitals,
             ("pseudonym" | "sha256", _) => Kind::Hex,
             ("authorization_number", _) => Kind::Number,
-            _ => choices(place, base).map_or(Kind::Text, Kind::Choice),
+            _ => choices(place, base).map_or(Kind::Text(Class::Text), Kind::Choice),
         })
+    }
+
+    /// Adds what the schema says only in words: the value `found` is "written as the field is".
+    fn named(mut self, name: &str) -> Shape {
+        if let (Shape::Object(properties), "value" | "quantity" | "duty_rate" | "tax_rate") =
+            (&mut self, name)
+        {
+            for property in properties.iter_mut().filter(|it| &*it.name == "found") {
+                property.shape = Shape::Value(Kind::Figure);
+            }
+        }
+        self
     }
 
     /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need not be written.

@@ -105,8 +105,8 @@ fn adjacent_rows_of_a_reference_become_its_lines() {
         record.document["irregularities"],
         json!([{"type": "wrong-hs", "severity": "major", "line": 2}])
     );
-    assert_eq!(record.locate("/lines/1/hs"), (3, "lines/0/hs".into()));
-    assert_eq!(record.locate("/lines/1/origin"), (3, "lines/1/origin".into()));
+    assert_eq!(record.locate("/lines/1/hs"), (3.into(), "lines/0/hs".into()));
+    assert_eq!(record.locate("/lines/1/origin"), (3.into(), "lines/1/origin".into()));
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn rows_of_a_reference_that_disagree_or_are_apart_are_refused_with_both_lines() 
     let text = table(&["A-1", "A-2", "A-1"].map(|it| (it, "A1,640399,,,")));
     let (all, summary) = import(RecordType::ControlResult, &text, "").unwrap();
     assert!(all[2].as_ref().unwrap_err().errors[0].reason.contains("line 2"));
-    assert_eq!((summary.rows, summary.spoiled), (3, BTreeSet::from([2])));
+    assert_eq!((summary.rows, summary.spoiled), (3, BTreeSet::from([2.into()])));
 }
 
 const NATIONAL: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\

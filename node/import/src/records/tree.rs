@@ -1,17 +1,46 @@
 //! A document in which each value knows its row and column.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 use super::shape::Step;
+use crate::Place;
 
 /// The cell from which a value comes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
-    pub line: u64,
+    pub place: Place,
     /// Index among the bound fields.
     pub field: usize,
+    pub source: Source,
+    /// Whether the value is a quantity, a mass or a sum of money, which adds up over the entries of a list.
+    pub is_amount: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Source {
+    /// A cell of the row.
+    Own,
+    /// A merged cell that starts in an earlier row.
+    Copy,
+    /// The mapping.
+    Constant,
+}
+
+/// The list whose entries have numbers. An entry that appears again is the same entry.
+pub(super) const LINES: &str = "lines";
+
+/// The merging of one row into its record.
+#[derive(Default)]
+pub(super) struct Merge {
+    /// Whether a repeated entry with an amount is a further entry.
+    pub counts_repeats: bool,
+    pub conflicts: Vec<Conflict>,
+    /// Whether the record gained a value.
+    pub has_added: bool,
+    /// Whether an entry with an amount was left out as a repetition.
+    pub has_dropped: bool,
 }
 
 #[derive(Debug)]
@@ -23,6 +52,10 @@ pub(super) enum Tree {
 
 /// Two values for one field: the earlier and the later one.
 pub(super) type Conflict = [(Value, Origin); 2];
+
+fn is_lines(step: &Step) -> bool {
+    matches!(step, Step::Name(name) if &**name == LINES)
+}
 
 impl Tree {
     pub(super) fn new() -> Tree {
@@ -57,29 +90,66 @@ impl Tree {
     }
 
     /// Adds the values of another row. Lists gain the entries that they lack; other fields must agree.
-    pub(super) fn merge(&mut self, other: Tree, conflicts: &mut Vec<Conflict>) {
+    pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
         match (self, other) {
             (Tree::Leaf(first, at), Tree::Leaf(second, origin)) if *first != second => {
-                conflicts.push([(first.clone(), *at), (second, origin)]);
+                merge.conflicts.push([(first.clone(), *at), (second, origin)]);
             }
             (Tree::Branch(own), Tree::Branch(others)) => {
+                let earlier = own.len();
                 for (step, tree) in others {
-                    match (&step, own.last_key_value()) {
-                        (Step::Entry(_), Some((&Step::Entry(last), _))) => {
-                            if !own.values().any(|it| it.is_like(&tree)) {
-                                own.insert(Step::Entry(last + 1), tree);
-                            }
+                    if let Some((&Step::Entry(last), _)) = own.last_key_value() {
+                        let adds_up = !is_numbered && tree.find(&|it| it.is_amount).is_some();
+                        let is_further = adds_up && merge.counts_repeats;
+                        if is_further || !own.values().take(earlier).any(|it| it.is_like(&tree)) {
+                            own.insert(Step::Entry(last + 1), tree);
+                        } else {
+                            merge.has_dropped |= adds_up;
                         }
-                        _ => match own.entry(step) {
-                            Entry::Occupied(known) => known.into_mut().merge(tree, conflicts),
-                            Entry::Vacant(free) => {
-                                free.insert(tree);
-                            }
-                        },
+                    } else if let Some(known) = own.get_mut(&step) {
+                        known.merge(tree, is_lines(&step), merge);
+                    } else {
+                        own.insert(step, tree);
                     }
                 }
+                merge.has_added |= own.len() > earlier;
             }
             _ => {}
+        }
+    }
+
+    /// Removes the entries whose merged cells continue an amount of the `previous` row. Adds to `shared` the merged
+    /// amounts of entries that differ, each of which would count the whole amount.
+    pub(super) fn remove_copies(
+        &mut self,
+        previous: &Tree,
+        is_numbered: bool,
+        shared: &mut Vec<Origin>,
+    ) {
+        let (Tree::Branch(own), Tree::Branch(previous)) = (self, previous) else { return };
+        own.retain(|step, tree| {
+            let amount = tree.find(&|it| it.is_amount && it.source == Source::Copy);
+            let Some((amount, before)) = amount.zip(previous.get(step)) else { return true };
+            match step {
+                Step::Name(_) => tree.remove_copies(before, is_lines(step), shared),
+                Step::Entry(_) if tree.is_like(before) => return is_numbered,
+                Step::Entry(_) => shared.push(amount),
+            }
+            true
+        });
+    }
+
+    /// Whether merged cells make this entry the same one as an equal entry of the previous row.
+    pub(super) fn is_continued(&self) -> bool {
+        let is_whole = || self.find(&|it| it.source == Source::Own).is_none();
+        self.find(&|it| it.source == Source::Copy && (it.is_amount || is_whole())).is_some()
+    }
+
+    /// Returns the first origin that meets a condition.
+    pub(super) fn find(&self, is_it: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
+        match self {
+            Tree::Leaf(_, origin) => Some(*origin).filter(is_it),
+            Tree::Branch(below) => below.values().find_map(|it| it.find(is_it)),
         }
     }
 
@@ -114,7 +184,9 @@ impl Tree {
     pub(super) fn origin(&self) -> Option<Origin> {
         match self {
             Tree::Leaf(_, origin) => Some(*origin),
-            Tree::Branch(below) => below.values().filter_map(Tree::origin).min_by_key(|it| it.line),
+            Tree::Branch(below) => {
+                below.values().filter_map(Tree::origin).min_by_key(|it| it.place)
+            }
         }
     }
 

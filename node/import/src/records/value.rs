@@ -6,15 +6,24 @@ use precinto_protocol::aeo::normalize_number;
 use precinto_tabular::{Cell, Misread, Spelling, fold};
 use serde_json::Value;
 
-use crate::{mapping::code_key, problem::misread};
+use crate::{
+    mapping::code_key,
+    problem::misread,
+    steps::{Class, without_fraction},
+};
+
+/// Decimals that a number of a record can have.
+const MAX_DECIMALS: usize = 9;
 
 /// The type of a field.
 #[derive(Clone)]
 pub(super) enum Kind {
-    Text,
+    Text(Class),
+    /// A text that is usually a number, possibly with its unit.
+    Figure,
     Integer,
     Boolean,
-    Decimal,
+    Decimal(Class),
     Time,
     Date,
     /// A chapter, heading or subheading of the Harmonized System.
@@ -33,12 +42,25 @@ pub(super) enum Kind {
 }
 
 impl Kind {
+    pub(super) fn class(&self) -> Class {
+        match self {
+            Kind::Text(class) | Kind::Decimal(class) => *class,
+            Kind::Figure => Class::Text,
+            Kind::Integer => Class::Number,
+            Kind::Time | Kind::Date => Class::Date,
+            Kind::Hs | Kind::TariffLine => Class::Commodity,
+            Kind::Number => Class::Key,
+            Kind::Boolean | Kind::Choice(_) => Class::Choice,
+            Kind::Edition | Kind::Capitals | Kind::Hex => Class::Code,
+        }
+    }
+
     pub(super) fn read(&self, cell: &Cell, spelling: &Spelling) -> Result<Value, Misread> {
         let text = cell.text();
         Ok(Value::String(match self {
             Kind::Integer => return spelling.integer(cell).map(Value::from),
             Kind::Boolean => return spelling.boolean(cell).map(Value::from),
-            Kind::Decimal => spelling.decimal(cell)?,
+            Kind::Decimal(_) => without_noise(spelling.decimal(cell)?),
             Kind::Time => spelling.time(cell)?,
             Kind::Date => spelling.date(cell)?,
             Kind::Hs => subheading(cell)?,
@@ -47,14 +69,51 @@ impl Kind {
             Kind::Capitals => text.replace(char::is_whitespace, "").to_uppercase(),
             Kind::Hex => text.to_ascii_lowercase(),
             Kind::Number => normalize_number(text).unwrap_or_else(|| text.into()),
-            Kind::Choice(codes) => codes.get(&code_key(text)).map_or(text, String::as_str).into(),
-            Kind::Text if matches!(cell, Cell::Time(_)) => {
+            Kind::Choice(codes) => {
+                let stored = if let Cell::Shown(it) = cell { &it.value } else { text };
+                let code = [text, stored].into_iter().find_map(|it| codes.get(&code_key(it)));
+                code.map_or(text, String::as_str).into()
+            }
+            Kind::Text(_) | Kind::Figure if matches!(cell, Cell::Time(_)) => {
                 let hint = "format the column as text, and enter the value again";
                 return Err(misread("is stored as a date, but the field is text", hint));
             }
-            Kind::Text => text.into(),
+            Kind::Text(_) => text.into(),
+            Kind::Figure => figure(cell, spelling)?,
         }))
     }
+}
+
+/// Reads a number. Beside a unit or a currency, the number is rewritten only in a file with decimal commas, where it
+/// would otherwise change its meaning. Any other text stays as it is.
+fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
+    let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
+    let number = text.trim_matches(|it: char| !it.is_numeric());
+    let is_number = !number.is_empty()
+        && number.chars().all(|it| it.is_numeric() || ".,\u{66b}\u{66c}".contains(it));
+    if is_number && number == text {
+        return spelling.decimal(cell).map(without_noise);
+    }
+    let is_rewritten = spelling.has_decimal_comma() && number.contains(['.', ',']);
+    Ok(match spelling.decimal(&Cell::Text(number.into())) {
+        Ok(plain) if is_rewritten => text.replacen(number, &plain, 1),
+        _ => text.clone(),
+    })
+}
+
+/// Removes the error of binary floating point from a number that has too many decimals: `3.3000000000000003` is 3.3.
+fn without_noise(number: String) -> String {
+    let fits = |text: &str| text.split_once('.').is_none_or(|it| it.1.len() <= MAX_DECIMALS);
+    let digits =
+        number.trim_start_matches(['-', '0', '.']).bytes().filter(u8::is_ascii_digit).count();
+    if fits(&number) || !(15..=17).contains(&digits) {
+        return number;
+    }
+    let shorter = number.parse::<f64>().ok().and_then(|value| match value as f32 {
+        single if f64::from(single) == value => Some(single.to_string()),
+        _ => format!("{value:.14e}").parse::<f64>().ok().map(|it| it.to_string()),
+    });
+    shorter.filter(|it| fits(it)).unwrap_or(number)
 }
 
 const LOST_ZEROS: &str =
@@ -62,8 +121,7 @@ const LOST_ZEROS: &str =
 
 /// Returns the digits of a commodity code. A spreadsheet turns `0803.90` into `803.9`, so groups must be whole pairs.
 fn commodity_code(cell: &Cell) -> Result<String, Misread> {
-    let text = cell.text();
-    let text = text.strip_suffix(".0").filter(|it| it.len() > 4).unwrap_or(text);
+    let text = without_fraction(cell.text());
     let (groups, mut digits) = (text.split(['.', ' ', '\u{a0}', '-']), String::new());
     for group in groups {
         if !group.bytes().all(|it| it.is_ascii_digit()) {

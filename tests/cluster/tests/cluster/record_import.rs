@@ -59,7 +59,8 @@ async fn tables_are_filed_once_and_never_misread() {
     let (status, report) = import(&network, &table, &[]);
     assert_eq!((status, counts(&report)), (Some(1), [0, 4, 0, 0]), "{report}");
     let errors = report["errors"].to_string();
-    assert!(errors.contains("--zone") && errors.contains("--decimal"), "{errors}");
+    assert!(errors.contains("--zone"), "{errors}");
+    assert!(report["notices"].to_string().contains("decimal comma"), "{report}");
     assert_eq!(
         (&report["errors"][0]["field"], &report["errors"][0]["count"]),
         (&json!("Controlled"), &json!(5))
@@ -105,9 +106,33 @@ async fn tables_are_filed_once_and_never_misread() {
     assert_eq!((&record["lines"][0], &record["result"]), (&line, &json!("B1")));
     assert_eq!(record["operators"].as_array().unwrap().len(), 2);
 
+    one_bad_record_on_a_line_spoils_no_other(&network, &record);
     an_old_table_does_not_undo_a_correction(&network).await;
     corrections::only_one_of_two_concurrent_writes_succeeds(&network).await;
     corrections::an_old_list_does_not_undo_a_new_name(&network).await;
+}
+
+fn one_bad_record_on_a_line_spoils_no_other(network: &Network, record: &Value) {
+    let file = network.root().join("compact.json");
+    for (command, errors) in [("import", "errors"), ("file", "refused")] {
+        let mut all = [1, 2, 3].map(|at| {
+            let mut record = record.clone();
+            record["reference"] = format!("{command}-{at}").into();
+            record
+        });
+        all[1]["direction"] = "sideways".into();
+        std::fs::write(&file, json!(all).to_string()).unwrap();
+        let output = run(
+            network,
+            &["--json", "record", command, "control-result", file.to_str().unwrap(), "--skip-bad"],
+        );
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(
+            (&report["filed"], &report[errors][0]["position"]),
+            (&json!(2), &json!(2)),
+            "{report}"
+        );
+    }
 }
 
 async fn an_old_table_does_not_undo_a_correction(network: &Network) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::{Error, RowError};
+use precinto_import::{Error, Notice, Place, RowError};
 use precinto_tabular::Head;
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
@@ -39,6 +39,12 @@ pub(crate) struct ImportPreviewAnswer {
     fields: Vec<ImportFieldAnswer>,
     /// Headings of the columns that are not read.
     pub(super) unread: Vec<String>,
+    /// For authorizations: the unread columns with values that the mapping does not ignore. Ask the user about each before granting.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) unknown: Vec<ImportColumnAnswer>,
+    /// Facts about the reading that the user should check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) notices: Vec<ImportNoticeAnswer>,
     /// Present if the columns do not fit. There are no rows then: map the columns and try again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
@@ -62,8 +68,23 @@ fn no_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D
 pub(crate) struct ImportColumnAnswer {
     /// Heading of the column.
     pub(super) heading: String,
-    /// The start of up to three different values; empty for a reference table.
+    /// The start of a few different values; empty for a reference table.
     pub(super) samples: Vec<String>,
+}
+
+/// A fact about the reading of a file.
+#[derive(Serialize, ToSchema, Deserialize)]
+pub(crate) struct ImportNoticeAnswer {
+    /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`, `hidden-columns` or `notes`.
+    code: String,
+    /// The fact, for people.
+    detail: String,
+}
+
+impl From<Notice> for ImportNoticeAnswer {
+    fn from(notice: Notice) -> ImportNoticeAnswer {
+        ImportNoticeAnswer { code: notice.code.into(), detail: notice.detail }
+    }
 }
 
 /// A field that a column can fill.
@@ -95,6 +116,9 @@ pub(crate) struct ImportProblemAnswer {
 pub(crate) struct ImportRowAnswer {
     /// Lines of the file, from 1.
     pub(super) lines: Vec<u64>,
+    /// Position of the first row among the rows, from 1. Present if rows share a line, as in compact JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) position: Option<u32>,
     /// The errors. A row with errors has neither `request` nor `document`.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
@@ -124,6 +148,9 @@ pub(crate) struct ImportRowAnswer {
 pub(crate) struct ImportErrorAnswer {
     /// Line of the file, from 1.
     line: u64,
+    /// Position of the row among the rows, from 1. Present if rows share a line, as in compact JSON.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<u32>,
     /// Heading of the column; empty if the error concerns the whole row.
     field: String,
     /// The start of the cell's text; empty if `reason` describes the value.
@@ -150,6 +177,8 @@ impl ImportPreviewAnswer {
             columns: head.headings.iter().map(column).collect(),
             fields: Vec::new(),
             unread: Vec::new(),
+            unknown: Vec::new(),
+            notices: Vec::new(),
             problem: None,
             rows: Vec::new(),
             total_rows: 0,
@@ -178,9 +207,14 @@ impl From<Error> for ImportProblemAnswer {
 }
 
 impl ImportRowAnswer {
-    pub(super) fn refused(lines: Vec<u64>, errors: Vec<RowError>) -> ImportRowAnswer {
+    pub(super) fn refused(place: Place, lines: Vec<u64>, errors: Vec<RowError>) -> ImportRowAnswer {
         let errors = errors.into_iter().map(ImportErrorAnswer::from).collect();
-        ImportRowAnswer { lines, errors, ..ImportRowAnswer::default() }
+        ImportRowAnswer { lines, position: place.position, errors, ..ImportRowAnswer::default() }
+    }
+
+    /// Returns the place of the first row.
+    pub(super) fn place(&self) -> Option<Place> {
+        self.lines.first().map(|&line| Place { line, position: self.position })
     }
 
     /// Adds an error, after which the row cannot be imported.
@@ -208,18 +242,18 @@ impl ImportRowAnswer {
 impl ImportErrorAnswer {
     /// Returns the error for a validation error of a document, at a line and a column.
     pub(super) fn of_fault(
-        (line, field): (u64, String),
+        (Place { line, position }, field): (Place, String),
         fault: precinto_records::Problem,
     ) -> ImportErrorAnswer {
         let (value, hint, code) = (String::new(), String::new(), Some(fault.code.code()));
-        ImportErrorAnswer { line, field, value, reason: fault.hint, hint, code }
+        ImportErrorAnswer { line, position, field, value, reason: fault.hint, hint, code }
     }
 }
 
 impl From<RowError> for ImportErrorAnswer {
     fn from(error: RowError) -> ImportErrorAnswer {
-        let RowError { line, field, value, reason, hint } = error;
-        ImportErrorAnswer { line, field, value, reason, hint, code: None }
+        let RowError { line, position, field, value, reason, hint } = error;
+        ImportErrorAnswer { line, position, field, value, reason, hint, code: None }
     }
 }
 
@@ -243,7 +277,7 @@ impl Rows {
     }
 
     pub(super) fn into_sorted(mut self) -> Vec<ImportRowAnswer> {
-        self.rows.sort_by_key(|row| row.lines.first().copied());
+        self.rows.sort_by_key(ImportRowAnswer::place);
         self.rows
     }
 }

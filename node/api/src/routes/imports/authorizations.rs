@@ -7,11 +7,17 @@ use precinto_import::{
     Mapping, RowError,
     aeo::{self, Ledger, List, Recorded, Row, Verdict, disagreement},
 };
-use precinto_protocol::aeo::{Date, StandingAuthorization, query::NumberQuery};
+use precinto_protocol::{
+    aeo::{
+        Date, StandingAuthorization,
+        query::{FindAnswer, FindQuery, NumberQuery},
+    },
+    hash::Hash,
+};
 use tokio::task::yield_now;
 
 use super::{
-    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    answers::{ImportColumnAnswer, ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
     decoding::{Message, send_errors},
     names::Names,
     survey::Survey,
@@ -62,8 +68,13 @@ pub(super) fn read(
         Err(error) => return survey.refused(error, mapping, aeo::fields(), aeo::field),
     };
     let mut answer = survey.answer(&list.head);
+    answer.total_rows = (list.rows.len() + list.bad()) as u64;
     answer.set_fields(aeo::fields(), list.columns);
     answer.unread = list.unread;
+    let unknown = list.unknown.into_iter();
+    answer.unknown =
+        unknown.map(|it| ImportColumnAnswer { heading: it.heading, samples: it.samples }).collect();
+    answer.notices = list.notices.into_iter().map(Into::into).collect();
     send_errors(&list.errors, output);
     list.rows.into_iter().for_each(|row| output.message(&Message::Authorization(row)));
     Ok(answer)
@@ -74,11 +85,13 @@ async fn compare(
     row: &Row,
     consistency: ConsistencyParam,
 ) -> Result<ImportRowAnswer, ApiError> {
-    let (ledger, today) = recorded(node, &row.number, consistency).await?;
+    let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
+    let (ledger, today) = recorded(node, &row.number, tag.or(row.operator), consistency).await?;
     let recorded = ledger.get(&row.number);
     let understood = row.understood().into_iter().map(|(name, it)| (name.to_owned(), it));
     let mut answer = ImportRowAnswer {
-        lines: vec![row.line],
+        lines: vec![row.place.line],
+        position: row.place.position,
         verdict: Some("conflict"),
         understood: Some(understood.collect()),
         ..ImportRowAnswer::default()
@@ -87,7 +100,6 @@ async fn compare(
         answer.refuse(error);
         return Ok(answer);
     }
-    let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
     let verdict = match Verdict::of(row, tag, &ledger) {
         Verdict::New => "new",
         Verdict::Amend(changes) => {
@@ -101,7 +113,7 @@ async fn compare(
             return Ok(answer);
         }
         Verdict::Conflict { reason, hint } => {
-            answer.refuse(RowError::of_row(row.line, reason, hint));
+            answer.refuse(RowError::of_row(row.place, reason, hint));
             return Ok(answer);
         }
     };
@@ -112,16 +124,17 @@ async fn compare(
         Ok(_) => answer.verdict = Some(verdict),
         Err(error) => {
             let problem = error.problem();
-            answer.refuse(RowError::of_row(row.line, problem.detail, "correct the row"));
+            answer.refuse(RowError::of_row(row.place, problem.detail, "correct the row"));
         }
     }
     Ok(answer)
 }
 
-/// Returns a ledger with the member's authorization of this number, if there is one, and the ledger's day.
+/// Returns a ledger with the member's authorization of this number, or else those of the operator, and the ledger's day.
 async fn recorded(
     node: &dyn NodePort,
     number: &str,
+    operator: Option<Hash>,
     consistency: ConsistencyParam,
 ) -> Result<(Ledger, Date), ApiError> {
     let query = NumberQuery { member: node.member(), number: number.into(), as_of: None };
@@ -135,6 +148,14 @@ async fn recorded(
         recorded.versions = read.map(|it| (&it.transition.authorization.terms).into()).collect();
         recorded.later = recorded.versions.last().filter(|it| **it != recorded.terms).cloned();
         ledger.insert(query.number, recorded);
+    } else if let Some(tag) = operator {
+        let find = FindQuery { tag, viewer: None, as_of: None };
+        let (found, _): (FindAnswer, _) = ask(node, "find", &find, ConsistencyParam::Local).await?;
+        let all = found.operators.iter().flat_map(|it| &it.authorizations);
+        let others = all.filter(|it| {
+            it.authorization.member == query.member && it.authorization.number != number
+        });
+        ledger = others.map(|it| (it.authorization.number.clone(), it.into())).collect();
     }
     Ok((ledger, Date::of_ms(at.time_ms)))
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_decoder::{Child, Failure, Job, Limits, Output};
-use precinto_import::{Mapping, RowError, aeo};
+use precinto_import::{Mapping, Place, RowError, aeo};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -27,14 +27,14 @@ pub struct ImportJob {
 /// A message of the decoder process.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Message {
-    /// Lines with their errors.
-    Refused(Vec<u64>, Vec<RowError>),
+    /// The place of the first row, and the lines with their errors.
+    Refused(Place, Vec<u64>, Vec<RowError>),
     /// A line of a reference table, with its codes by column.
     Codes(u64, BTreeMap<String, String>),
     Authorization(aeo::Row),
     Record(Unchecked),
-    /// First lines of the records whose reference appears again further down.
-    Spoiled(BTreeSet<u64>),
+    /// Places of the records whose reference appears again further down.
+    Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Result<ImportPreviewAnswer, ApiError>),
 }
@@ -57,10 +57,10 @@ impl Job for ImportJob {
     }
 }
 
-/// Sends one message for each line of errors that are sorted by line.
+/// Sends one message for each row of errors that are sorted by place.
 pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
-    for errors in errors.chunk_by(|one, next| one.line == next.line) {
-        output.message(&Message::Refused(vec![errors[0].line], errors.to_vec()));
+    for errors in errors.chunk_by(|one, next| one.place() == next.place()) {
+        output.message(&Message::Refused(errors[0].place(), vec![errors[0].line], errors.to_vec()));
     }
 }
 
@@ -73,8 +73,8 @@ pub(super) fn receive(
     let (mut rows, mut listed) = (Rows::default(), Vec::new());
     loop {
         match child.message()? {
-            Message::Refused(lines, errors) => {
-                rows.push(ImportRowAnswer::refused(lines, errors))?
+            Message::Refused(place, lines, errors) => {
+                rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
             Message::Codes(line, codes) => {
                 let (lines, understood) = (vec![line], Some(codes));

@@ -41,7 +41,7 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ImportForm {
-    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, ODS, JSON or JSON Lines.
+    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines.
     #[schema(example = "Y29kZQpVWU1WRAo=")]
     file: String,
     /// Reading options and the source of each field, with the keys of a mapping file (docs/IMPORT.md).

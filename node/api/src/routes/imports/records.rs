@@ -9,7 +9,7 @@ use std::{
 
 use precinto_decoder::{Failure, Output};
 use precinto_import::{
-    Error, Mapping, RowError,
+    Error, Mapping, Place, RowError,
     records::{self, Origins, Record, Refused},
 };
 use precinto_records::RecordType;
@@ -43,6 +43,7 @@ const PSEUDONYM: &str = "00000000000000000000000000000000";
 /// A record that is not validated yet.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Unchecked {
+    place: Place,
     lines: Vec<u64>,
     document: Box<RawValue>,
     /// The [`Origins`], which are parsed only for an invalid record.
@@ -64,9 +65,14 @@ pub(super) fn read(
         output.message(&match record {
             Ok(record) => {
                 let (document, origins) = (raw(&record.document), raw(&record.origins()));
-                Message::Record(Unchecked { lines: record.lines, document, origins })
+                Message::Record(Unchecked {
+                    place: record.place,
+                    lines: record.lines,
+                    document,
+                    origins,
+                })
             }
-            Err(refused) => Message::Refused(refused.lines, refused.errors),
+            Err(refused) => Message::Refused(refused.place, refused.lines, refused.errors),
         });
         Ok::<(), Error>(())
     };
@@ -78,6 +84,7 @@ pub(super) fn read(
     let mut answer = survey.answer(&summary.head);
     answer.set_fields(known, summary.columns);
     (answer.unread, answer.total_rows) = (summary.unread, summary.rows);
+    answer.notices = summary.notices.into_iter().map(Into::into).collect();
     Ok(answer)
 }
 
@@ -106,19 +113,19 @@ impl Checker {
         }
     }
 
-    /// Validates the last records, and refuses those that begin on a `spoiled` line.
+    /// Validates the last records, and refuses those that begin at a `spoiled` place.
     pub(super) fn finish(
         mut self,
-        spoiled: &BTreeSet<u64>,
+        spoiled: &BTreeSet<Place>,
         rows: &mut Rows,
     ) -> Result<(), ApiError> {
         self.check_open(rows)?;
         for row in rows.iter_mut() {
-            if let Some(line) = row.lines.first().copied().filter(|it| spoiled.contains(it)) {
+            if let Some(place) = row.place().filter(|it| spoiled.contains(it)) {
                 let reason = "the record's reference appears again further down";
                 let hint =
                     "sort the table by reference: only adjacent rows are merged into one record";
-                row.refuse(RowError::of_row(line, reason, hint));
+                row.refuse(RowError::of_row(place, reason, hint));
             }
         }
         Ok(())
@@ -133,8 +140,10 @@ impl Checker {
             open.iter().map(|it| Submission::new(record_type, it.document.get(), completion, None));
         let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
         for (record, checked) in open.into_iter().zip(checked) {
-            let (lines, document) = (record.lines, Some(record.document));
-            let mut row = ImportRowAnswer { lines, document, ..ImportRowAnswer::default() };
+            let (lines, position, document) =
+                (record.lines, record.place.position, Some(record.document));
+            let mut row =
+                ImportRowAnswer { lines, position, document, ..ImportRowAnswer::default() };
             match checked {
                 Ok(comparison) => row.comparison = Some(comparison.into()),
                 Err(Unfiled::Invalid(faults)) => {

@@ -81,7 +81,7 @@ impl Survey {
         let mut answer = self.answer(&head);
         let mut bound = Vec::new();
         // The columns that do match spare the user some of the mapping.
-        if let Ok(binding) = mapping.bind(&head, field) {
+        if let Ok(binding) = mapping.bind_partly(&head, field) {
             bound.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
             answer
                 .unread

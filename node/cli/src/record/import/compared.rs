@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use precinto_client::types::Comparison;
+use precinto_import::Place;
 use serde::Serialize;
 
 use crate::{output, record::history::print_changes};
@@ -18,36 +19,37 @@ pub(super) struct Compared {
     differences: Vec<Difference>,
     /// Each warning, with the first line that it concerns.
     warnings: BTreeMap<String, u64>,
-    /// Verdicts by first line, until the check ends: a later row can still invalidate a record.
+    /// Verdicts by place, until the check ends: a later row can still invalidate a record.
     #[serde(skip)]
-    lines: BTreeMap<String, Vec<u64>>,
+    places: BTreeMap<String, Vec<Place>>,
 }
 
 #[derive(Serialize)]
 struct Difference {
-    line: u64,
+    #[serde(flatten)]
+    place: Place,
     #[serde(flatten)]
     comparison: Comparison,
 }
 
 impl Compared {
-    pub(super) fn add(&mut self, line: u64, comparison: Comparison, shown: usize) {
+    pub(super) fn add(&mut self, place: Place, comparison: Comparison, shown: usize) {
         for warning in &comparison.warnings {
-            self.warnings.entry(warning.hint.clone()).or_insert(line);
+            self.warnings.entry(warning.hint.clone()).or_insert(place.line);
         }
-        let lines = self.lines.entry(comparison.verdict.clone()).or_default();
-        lines.push(line);
+        let places = self.places.entry(comparison.verdict.clone()).or_default();
+        places.push(place);
         let differs = !["new", "unchanged"].contains(&comparison.verdict.as_str());
-        if differs && lines.len() <= shown.max(MAX_LISTED) {
-            self.differences.push(Difference { line, comparison });
+        if differs && places.len() <= shown.max(MAX_LISTED) {
+            self.differences.push(Difference { place, comparison });
         }
     }
 
-    /// Ends the check, and counts the records whose first lines are valid.
-    pub(super) fn finish(&mut self, is_valid: impl Fn(&u64) -> bool) {
-        self.differences.retain(|it| is_valid(&it.line));
-        for (verdict, lines) in std::mem::take(&mut self.lines) {
-            self.verdicts.insert(verdict, lines.into_iter().filter(&is_valid).count());
+    /// Ends the check, and counts the records whose places are valid.
+    pub(super) fn finish(&mut self, is_valid: impl Fn(&Place) -> bool) {
+        self.differences.retain(|it| is_valid(&it.place));
+        for (verdict, places) in std::mem::take(&mut self.places) {
+            self.verdicts.insert(verdict, places.into_iter().filter(&is_valid).count());
         }
     }
 
@@ -65,7 +67,7 @@ impl Compared {
         for (warning, line) in &self.warnings {
             output::notice(format_args!("{file}:{line}: warning: {warning}"));
         }
-        for Difference { line, comparison } in &self.differences {
+        for Difference { place, comparison } in &self.differences {
             let newest = comparison.newest;
             let text = match (comparison.verdict.as_str(), comparison.repeats) {
                 ("correction", _) if !is_check => continue,
@@ -78,7 +80,7 @@ impl Compared {
                     format!("may repeat an earlier version; --restore replaces version {newest}")
                 }
             };
-            output::line(format_args!("{file}:{line}: {text}"));
+            output::line(format_args!("{file}:{place}: {text}"));
             print_changes(&comparison.changes, comparison.more_changes);
         }
         if is_check && !self.verdicts.is_empty() {

@@ -21,7 +21,7 @@ use precinto_client::{
     types::{BatchMode, ComparedFiling, FilingOptions},
 };
 use precinto_import::{
-    Error, Mapping, RowError,
+    Error, Mapping, Place, RowError,
     records::{self, Record, Refused, Summary},
 };
 use precinto_protocol::commitment::RecordType;
@@ -41,7 +41,7 @@ use crate::{
 /// The format of a table of records, for `--help`.
 pub(super) const HELP: &str = "\
 Each row is a record, and each heading is the place of a field in the document: reference, selection/reason, lines/0/hs.
-Adjacent rows with the same reference become one record with several lines. The file may be CSV, XLSX, ODS, JSON or
+Adjacent rows with the same reference become one record with several lines. The file may be CSV, XLSX, XLS, ODS, JSON or
 JSON Lines. A table with other headings or national codes needs a mapping file: see docs/IMPORT.md.
 
 The node checks every row before it files any. A row whose reference is already on record with other values files a
@@ -85,8 +85,8 @@ struct Batch {
     refused: Vec<Refused>,
 }
 
-/// The versions that the check saw, each with the first line of its record, sorted by line.
-type Versions = Vec<(u64, u32)>;
+/// The versions that the check saw, each with the place of its record, in order.
+type Versions = Vec<(Place, u32)>;
 
 impl Import {
     /// Checks the table, and files it unless this is a dry run.
@@ -122,13 +122,13 @@ impl Import {
         if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
     }
 
-    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the first lines of the
+    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the places of the
     /// records to skip, and the versions that the other records follow.
     async fn pass(
         &self,
         client: &Client,
         (input, mapping): (&File, &Mapping),
-        checked: Option<(BTreeSet<u64>, Versions)>,
+        checked: Option<(BTreeSet<Place>, Versions)>,
         report: &mut Report,
         mut progress: Progress,
     ) -> anyhow::Result<(Summary, Versions)> {
@@ -142,7 +142,7 @@ impl Import {
         let reader = spawn_blocking(move || read(input, record_type, &mapping, skipped, &sender));
         let send = |batch: Batch| async move {
             let follows = batch.records.iter().map(|record| {
-                let found = versions.binary_search_by_key(&record.lines[0], |it| it.0);
+                let found = versions.binary_search_by_key(&record.place, |it| it.0);
                 found.ok().map(|index| versions[index].1)
             });
             let options = FilingOptions::new(mode, follows.collect());
@@ -160,13 +160,10 @@ impl Import {
                 "the node's response is incomplete"
             );
             progress.add(results.len());
-            batch
-                .refused
-                .into_iter()
-                .try_for_each(|it| report.add_invalid(it.lines[0], it.errors))?;
+            batch.refused.into_iter().try_for_each(|it| report.add_invalid(it.place, it.errors))?;
             for (record, filing) in batch.records.into_iter().zip(results) {
                 let follows = filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
-                seen.extend(follows.map(|version| (record.lines[0], version)));
+                seen.extend(follows.map(|version| (record.place, version)));
                 report.add(record, filing, mode)?;
             }
         }
@@ -183,7 +180,7 @@ fn read(
     input: File,
     record_type: RecordType,
     mapping: &Mapping,
-    skipped: Option<BTreeSet<u64>>,
+    skipped: Option<BTreeSet<Place>>,
     batches: &mpsc::Sender<Batch>,
 ) -> Result<Summary, Error> {
     let mut batch = Batch::default();
@@ -193,7 +190,7 @@ fn read(
     };
     let summary = records::read::<Error>(BufReader::new(input), record_type, mapping, |item| {
         match (item.and_then(encode), &skipped) {
-            (Ok((record, _)), Some(skipped)) if skipped.contains(&record.lines[0]) => {}
+            (Ok((record, _)), Some(skipped)) if skipped.contains(&record.place) => {}
             (Ok((record, document)), _) => {
                 batch.bytes += document.get().len();
                 batch.records.push(record);
@@ -220,6 +217,6 @@ fn encode(record: Record) -> Result<(Record, Box<RawValue>), Refused> {
         return Ok((record, document));
     }
     let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
-    let errors = vec![RowError::of_row(record.lines[0], reason, "split it into several records")];
-    Err(Refused { lines: record.lines, errors })
+    let errors = vec![RowError::of_row(record.place, reason, "split it into several records")];
+    Err(Refused { place: record.place, lines: record.lines, errors })
 }

@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context;
 use precinto_client::types::{BatchMode, ComparedFiling, Filing};
 use precinto_import::{
-    RowError,
+    Notice, Place, RowError,
     records::{Record, Summary},
 };
 use serde::Serialize;
@@ -31,6 +31,7 @@ pub(super) struct Report {
     rows: u64,
     /// Headings of the columns that the mapping does not use.
     unread: Vec<String>,
+    notices: Vec<Notice>,
     /// Records that passed the check.
     pub valid: usize,
     pub invalid: usize,
@@ -56,9 +57,9 @@ pub(super) struct Report {
     seconds: f64,
     #[serde(skip)]
     shown: usize,
-    /// First lines of the invalid records.
+    /// Places of the invalid records.
     #[serde(skip)]
-    bad: BTreeSet<u64>,
+    bad: BTreeSet<Place>,
     #[serde(skip)]
     log: Option<BufWriter<File>>,
 }
@@ -73,6 +74,8 @@ struct Repeated {
 
 #[derive(Serialize)]
 struct Understood {
+    #[serde(flatten)]
+    place: Place,
     lines: Vec<u64>,
     document: Value,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -92,8 +95,12 @@ impl Report {
         Ok(Report { file: file.display().to_string(), shown, log, ..Report::default() })
     }
 
-    pub(super) fn add_invalid(&mut self, line: u64, errors: Vec<RowError>) -> anyhow::Result<()> {
-        self.bad.insert(line);
+    pub(super) fn add_invalid(
+        &mut self,
+        place: Place,
+        errors: Vec<RowError>,
+    ) -> anyhow::Result<()> {
+        self.bad.insert(place);
         self.add_errors(errors)
     }
 
@@ -128,10 +135,11 @@ impl Report {
                 self.valid += 1;
                 let verdict = comparison.as_ref().map(|it| it.verdict.clone());
                 if let Some(comparison) = comparison {
-                    self.compared.add(record.lines[0], comparison, self.shown);
+                    self.compared.add(record.place, comparison, self.shown);
                 }
                 if self.understood.len() < self.shown {
                     self.understood.push(Understood {
+                        place: record.place,
                         lines: record.lines,
                         document: record.document,
                         verdict,
@@ -148,7 +156,7 @@ impl Report {
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
             _ if mode == BatchMode::Check => {
-                return self.add_invalid(record.lines[0], errors(&record, filing));
+                return self.add_invalid(record.place, errors(&record, filing));
             }
             _ => {
                 self.refused += 1;
@@ -158,14 +166,15 @@ impl Report {
         Ok(())
     }
 
-    /// Ends the check. Returns the first lines of the records that must not be filed.
-    pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<u64> {
+    /// Ends the check. Returns the places of the records that must not be filed.
+    pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
         self.valid -= summary.spoiled.difference(&self.bad).count();
-        self.understood.retain(|it| !summary.spoiled.contains(&it.lines[0]));
-        self.compared.finish(|line| !summary.spoiled.contains(line));
+        self.understood.retain(|it| !summary.spoiled.contains(&it.place));
+        self.compared.finish(|place| !summary.spoiled.contains(place));
         self.bad.extend(summary.spoiled);
         (self.format, self.rows) = (reading::describe(&summary.head), summary.rows);
         (self.unread, self.invalid) = (summary.unread, self.bad.len());
+        self.notices = summary.notices;
         std::mem::take(&mut self.bad)
     }
 
@@ -176,7 +185,7 @@ impl Report {
         json: bool,
     ) -> anyhow::Result<()> {
         self.log.as_mut().map(BufWriter::flush).transpose().context("cannot write the errors")?;
-        self.errors.sort_by_key(|it| it.first.line);
+        self.errors.sort_by_key(|it| it.first.place());
         self.seconds = took.as_secs_f64();
         if json {
             output::json(self);
@@ -185,12 +194,13 @@ impl Report {
         let Report { file, rows, valid, invalid, filed, corrected, unchanged, seconds, .. } =
             &*self;
         output::line(format_args!("{file}: read as {}", self.format));
+        reading::print_notices(file, &self.notices);
         if !self.unread.is_empty() {
             output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
         }
-        for Understood { lines, document, verdict } in &self.understood {
+        for Understood { place, document, verdict, .. } in &self.understood {
             let verdict = verdict.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
-            output::line(format_args!("{file}:{}: {verdict}{document}", lines[0]));
+            output::line(format_args!("{file}:{place}: {verdict}{document}"));
         }
         self.compared.print(file, is_check);
         self.errors.iter().for_each(|it| it.print(file));
@@ -222,24 +232,27 @@ impl Report {
 
 impl Repeated {
     fn print(&self, file: &str) {
-        let RowError { line, field, value, reason, hint } = &self.first;
+        let RowError { field, value, reason, hint, .. } = &self.first;
         let value = (!value.is_empty()).then(|| format!("{value:?}"));
         let hint = (!hint.is_empty()).then(|| format!("({hint})"));
         let more = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
         let words = [Some(field.clone()), value, Some(reason.clone()), hint, more];
         let words: Vec<String> = words.into_iter().flatten().filter(|it| !it.is_empty()).collect();
-        output::notice(format_args!("{file}:{line}: {}", words.join(" ")));
+        output::notice(format_args!("{file}:{}: {}", self.first.place(), words.join(" ")));
     }
 }
 
 /// Places the node's objections in the table.
 fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
     let faults = filing.faults.into_iter().map(|fault| {
-        let (line, field) = record.locate(&fault.pointer);
-        RowError { field, ..RowError::of_row(line, format!("{} [{}]", fault.hint, fault.code), "") }
+        let (place, field) = record.locate(&fault.pointer);
+        RowError {
+            field,
+            ..RowError::of_row(place, format!("{} [{}]", fault.hint, fault.code), "")
+        }
     });
-    let refusal = filing.error.map(|it| {
-        RowError::of_row(record.lines[0], format!("{} [{}]", it.detail, it.code), it.hint)
-    });
+    let refusal = filing
+        .error
+        .map(|it| RowError::of_row(record.place, format!("{} [{}]", it.detail, it.code), it.hint));
     faults.chain(refusal).collect()
 }

@@ -1,0 +1,74 @@
+//! The member's authorizations, and numbers that a spreadsheet may have changed.
+
+use std::{borrow::Cow, collections::BTreeMap, ops::Deref};
+
+use precinto_protocol::hash::Hash;
+
+use super::Recorded;
+
+/// The member's authorizations by number.
+#[derive(Default, Debug)]
+pub struct Ledger {
+    by_number: BTreeMap<String, Recorded>,
+    /// The numbers with leading zeros, by their operator and their spelling without the zeros.
+    padded: BTreeMap<(Hash, String), String>,
+}
+
+impl Ledger {
+    /// Returns a ledger without authorizations.
+    pub fn new() -> Ledger {
+        Ledger::default()
+    }
+
+    /// Adds an authorization.
+    pub fn insert(&mut self, number: String, recorded: Recorded) {
+        if let Cow::Owned(bare) = without_zeros(&number) {
+            self.padded.insert((recorded.operator, bare), number.clone());
+        }
+        self.by_number.insert(number, recorded);
+    }
+
+    /// Returns an authorization, to add its other versions.
+    pub fn get_mut(&mut self, number: &str) -> Option<&mut Recorded> {
+        self.by_number.get_mut(number)
+    }
+
+    /// Returns a number of the operator that is `number` with other leading zeros, or without the text that a
+    /// display format puts before it.
+    pub(super) fn twin(&self, operator: Hash, number: &str) -> Option<&String> {
+        let bare = without_zeros(number);
+        let stored = bare.trim_start_matches(|it: char| !it.is_ascii_digit());
+        let mut known =
+            [&*bare, stored].into_iter().filter_map(|it| self.by_number.get_key_value(it));
+        let plain = known.find(|it| it.1.operator == operator).map(|it| it.0);
+        plain.or_else(|| self.padded.get(&(operator, bare.to_string())))
+    }
+}
+
+impl Deref for Ledger {
+    type Target = BTreeMap<String, Recorded>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.by_number
+    }
+}
+
+impl FromIterator<(String, Recorded)> for Ledger {
+    fn from_iter<I: IntoIterator<Item = (String, Recorded)>>(all: I) -> Ledger {
+        let mut ledger = Ledger::new();
+        all.into_iter().for_each(|(number, recorded)| ledger.insert(number, recorded));
+        ledger
+    }
+}
+
+/// Removes the leading zeros of each run of digits. The result is borrowed if there are none.
+pub(super) fn without_zeros(number: &str) -> Cow<'_, str> {
+    let (mut bare, mut rest) = (String::new(), number.chars().peekable());
+    while let Some(next) = rest.next() {
+        let is_leading = next == '0' && !bare.ends_with(|it: char| it.is_ascii_digit());
+        if !(is_leading && rest.peek().is_some_and(char::is_ascii_digit)) {
+            bare.push(next);
+        }
+    }
+    if bare == number { number.into() } else { bare.into() }
+}

@@ -1,0 +1,115 @@
+//! The columns of a list that no field reads. They must not hide a status.
+
+use precinto_tabular::{Cell, Head, Spelling, fold};
+
+use super::{
+    Listed, status,
+    vocabulary::{ADVERSE, DOUBTFUL, FILLERS, HEADINGS, LEVELS, Phrases, SINCE, words},
+};
+use crate::{Error, mapping::label, placeholder::is_marker, problem::shortened};
+
+/// Different values that are kept of an unknown column.
+const SAMPLES: usize = 5;
+
+/// A column with values that the import does not understand, and that the user has neither mapped nor ignored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnknownColumn {
+    /// The heading, or the position if there is none.
+    pub heading: String,
+    /// The start of the first different values.
+    pub samples: Vec<String>,
+}
+
+/// What a heading says about its column.
+#[derive(Clone, Copy, PartialEq)]
+enum Subject {
+    /// A status, such as `Condición`.
+    Status,
+    /// A mark or the date of a suspension or a revocation.
+    Mark,
+    /// A level or a place.
+    Level,
+    Other,
+}
+
+/// An unread column whose cells are examined.
+pub(super) struct Watch {
+    pub at: usize,
+    pub column: UnknownColumn,
+    subject: Subject,
+}
+
+impl Watch {
+    pub(super) fn new(head: &Head, at: usize) -> Watch {
+        let (heading, group) =
+            (head.headings[at].as_str(), head.groups.get(at).map_or("", String::as_str));
+        let subject =
+            if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
+                Subject::Mark
+            } else if is_only(&HEADINGS, words(heading)) {
+                Subject::Status
+            } else if words(heading).any(|it| LEVELS.finds(&it)) {
+                Subject::Level
+            } else {
+                Subject::Other
+            };
+        Watch {
+            at,
+            column: UnknownColumn { heading: label(at, heading), samples: Vec::new() },
+            subject,
+        }
+    }
+
+    /// Examines a cell of a row that would be a valid authorization.
+    ///
+    /// # Errors
+    /// If the cell may say that the authorization is not valid.
+    pub(super) fn check(&mut self, cell: &Cell, spelling: &Spelling) -> Result<(), Error> {
+        let (text, samples) = (cell.text(), &mut self.column.samples);
+        if cell.is_empty() || samples.iter().any(|it| it == text) {
+            return Ok(());
+        }
+        let is_doubtful = match self.subject {
+            Subject::Status => {
+                Listed::read(text) != Some(Listed::Valid) && spelling.boolean(cell) != Ok(true)
+            }
+            Subject::Mark => spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text),
+            Subject::Level if fold(text) == "baja" => false,
+            Subject::Level | Subject::Other => is_adverse(text),
+        };
+        if is_doubtful {
+            return Err(status_error(
+                &self.column.heading,
+                &format!("may hold a status: {:?}", shortened(text)),
+            ));
+        }
+        if samples.len() < SAMPLES && !samples.contains(&shortened(text)) {
+            samples.push(shortened(text));
+        }
+        Ok(())
+    }
+}
+
+/// Whether a text may say that an authorization is not valid.
+pub(super) fn is_adverse(text: &str) -> bool {
+    let all = words(text).collect::<Vec<_>>().join(" ");
+    let is_status =
+        |clause: &str| is_only(&DOUBTFUL, words(clause).take_while(|it| !SINCE.finds(it)));
+    ADVERSE.finds(&all)
+        || Listed::read(text).is_some_and(|it| it != Listed::Valid)
+        // A comma does not end a clause, because it also separates the parts of an address.
+        || (DOUBTFUL.finds(&all) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
+}
+
+/// Whether there are words of a list, and no others except fillers.
+fn is_only(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
+    let mut words = words.filter(|it| !FILLERS.finds(it)).peekable();
+    words.peek().is_some() && words.all(|it| list.finds(&it))
+}
+
+pub(super) fn status_error(heading: &str, problem: &str) -> Error {
+    let hint = format!(
+        "write all statuses in one column named status, or use --ignore-column {heading:?}"
+    );
+    Error::new("bad-columns", format!("the column {heading:?} {problem}"), hint)
+}

@@ -1,0 +1,143 @@
+//! Words for the status of an authorization, in the languages of the WCO and its larger members.
+//!
+//! The lists are model-written and cannot be complete. Commas separate their entries, and `*` stands for the rest of
+//! a word. Case, accents, digits and punctuation do not count.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use aho_corasick::AhoCorasick;
+use precinto_tabular::fold;
+
+use super::Listed;
+
+/// The values of a status column.
+const STATUSES: [(Listed, &str); 4] = [
+    (
+        Listed::Valid,
+        "valid,not yet valid,active,in force,certified,authorized,authorised,válido,válida,vigente,activo,activa,\
+         habilitado,habilitada,autorizado,autorizada,ativo,ativa,certificado,certificada,valide,actif,en vigueur,\
+         ساري,سارية,ساري المفعول,نشط,فعال,действует,действующий,действующее,действительно,активен,активный,чинний,\
+         有效,正常,有効,유효,정상,gültig,aktiv,attivo,attiva,geçerli,aktif,geldig,actief,ważne,aktywny,berlaku,còn hiệu lực,सक्रिय",
+    ),
+    (
+        Listed::Suspended,
+        "suspended,suspendido,suspendida,suspenso,suspensa,suspendu,suspendue,معلق,معلقة,موقوف,موقوفة,\
+         приостановлен,приостановлено,приостановлена,зупинено,暂停,暫停,中止,停止,一時停止,정지,효력정지,ausgesetzt,suspendiert,\
+         sospeso,sospesa,askıda,askıya alındı,geschorst,zawieszone,dibekukan,tạm đình chỉ,निलंबित,ระงับ",
+    ),
+    (
+        Listed::Expired,
+        "expired,vencido,vencida,caducado,caducada,expirado,expirada,expiré,expirée,منتهي,منتهية,منتهي الصلاحية,истек,\
+         истек срок,过期,已过期,期限切れ,만료,abgelaufen,scaduto,scaduta,süresi doldu,verlopen,kedaluwarsa,hết hạn,หมดอายุ",
+    ),
+    (
+        Listed::Ended,
+        "revoked,withdrawn,annulled,cancelled,canceled,revocado,revocada,revogado,revogada,retirado,retirada,anulado,\
+         anulada,cancelado,cancelada,excluido,excluida,révoqué,révoquée,retiré,retirée,annulé,annulée,ملغى,ملغي,ملغاة,مسحوب,\
+         отозвано,аннулировано,исключен,исключено,анульовано,撤销,撤銷,注销,取消,취소,철회,widerrufen,zurückgenommen,revocato,revocata,\
+         annullato,annullata,iptal,iptal edildi,ingetrokken,cofnięte,dicabut,thu hồi,रद्द,เพิกถอน",
+    ),
+];
+
+/// Words that speak against a valid authorization wherever they are in a text.
+pub(super) static ADVERSE: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "suspended,revoked,annulled,cancelled,canceled,withdrawn,inactive,deactivated,terminated,not valid,not active,\
+         no longer valid,on hold,suspendid*,suspende,suspendió,revocad*,anulad*,cancelad*,inactiv*,inhabilitad*,no vigente,\
+         dado de baja,dada de baja,suspenso,suspensa,revogad*,inativ*,cassado,cassada,desabilitad*,suspendu*,révoqué*,\
+         annulé,annulée,inactif,abrogé*,non valide,معلق,معلقة,موقوف*,ملغى,ملغي,ملغاة,مسحوب*,غير نشط,غير ساري*,تم تعليق,\
+         تم إيقاف,تم إلغاء,приостанов*,отозван*,аннулир*,исключен,исключена,исключено,прекращен*,недейств*,не действует,\
+         неактив*,зупинен*,призупинен*,анульован*,*暂停*,*暫停*,*中止*,*停止*,*撤销*,*撤銷*,*注销*,*吊销*,*取消*,*取り消*,*失效*,*失効*,\
+         *无效*,*無効*,*廃止*,*廢止*,*정지,정지됨,정지되*,정지중,*취소*,*철회*,*무효*,ausgesetzt,suspendiert,widerrufen,entzogen,\
+         inaktiv,ungültig,sospeso,sospesa,revocato,revocata,annullat*,inattiv*,askıda,askıya,iptal*,geçersiz,geri alındı,\
+         geschorst,ingetrokken,zawieszon*,cofnięt*,dibekukan,dicabut,tidak aktif,tạm đình chỉ,bị đình chỉ,निलंबित,रद्द,\
+         *ระงับ*,*เพิกถอน*,*ยกเลิก*",
+    )
+});
+
+/// Words that also occur in addresses, names and goods: `Baja California`, `suspension parts`. They count only if
+/// the rest of their clause is [`FILLERS`].
+pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "suspension,susp,revocation,cancellation,withdrawal,expired,lapsed,invalid,blocked,disabled,closed,baja,\
+         revocación,cancelación,anulación,vencido,vencida,caducado,caducada,expirado,expirada,retirado,retirada,excluido,\
+         excluida,bloqueado,bloqueada,suspensão,revogação,cancelamento,baixado,baixada,inapta,retrait,retiré,retirée,radié,\
+         radiée,annulation,إيقاف,الإيقاف,إلغاء,الإلغاء,истек,Aussetzung,Widerruf,abgelaufen,gesperrt,erloschen,ruhend,\
+         sospensione,revoca,scaduto,scaduta,cessata,pasif",
+    )
+});
+
+/// Words that date or qualify a status, or name the authorization.
+pub(super) static FILLERS: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "aeo,oea,уэо,certific*,authori*,autori*,licen*,opera*,agrément,current,actual,atual,tempor*,provis*,defin*,\
+         volunt*,preventiv*,date,fecha,data,datum,the,of,in,under,is,de,del,do,da,du,di,der,des,dell,en,em,el,la,le,l,d,\
+         свидетельства,сертификата,Zertifikat*,Bewilligung*,belge,sertifika,تاريخ,الشهادة,공인,인증",
+    )
+});
+
+/// Words after which a clause gives the date or the reason of a status.
+pub(super) static SINCE: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "since,from,until,on,due,pending,desde,hasta,por,según,res,resolución,até,depuis,jusqu,seit,ab,am,bis,dal",
+    )
+});
+
+/// Headings of a column in which only a valid status or a yes is harmless.
+pub(super) static HEADINGS: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "status,estado,statut,situação,situación,condition,condición,condição,valid,enabled,válido,habilitado,حالة,الحالة,\
+         الوضع,статус,состояние,стан,действует,*状态,*狀態,*状態,*状況,ステータス,是否有效,*상태,Zustand,aktiv,gültig,stato,attivo,\
+         durum,durumu,aktif,स्थिति,สถานะ",
+    )
+});
+
+/// Headings of a column in which `Baja` is a level or a place.
+pub(super) static LEVELS: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "riesgo,risk,prioridad,nivel,criticidad,frecuencia,planta,piso,city,town,ciudad,localidad,zona",
+    )
+});
+
+/// Returns the words of a text in lower case, without accents and Arabic vowel signs.
+pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
+    let is_letter = |it: char| it.is_alphabetic() || ('\u{300}'..='\u{36f}').contains(&it);
+    let plain = |it: char| match it {
+        '\u{640}' | '\u{64b}'..='\u{652}' => None,
+        'أ' | 'إ' | 'آ' => Some('ا'),
+        'ı' => Some('i'),
+        other => Some(other),
+    };
+    let words = text.split(move |it: char| !is_letter(it)).filter(|it| !it.is_empty()).map(fold);
+    words.map(move |it| if it.is_ascii() { it } else { it.chars().filter_map(plain).collect() })
+}
+
+/// Returns the status that a whole text names.
+pub(super) fn status(text: &str) -> Option<Listed> {
+    static BY_WORDS: LazyLock<BTreeMap<Vec<String>, Listed>> = LazyLock::new(|| {
+        let entries = |(listed, all): (Listed, &'static str)| {
+            all.split(',').map(move |it| (words(it).collect(), listed))
+        };
+        STATUSES.into_iter().flat_map(entries).collect()
+    });
+    BY_WORDS.get(&words(text).collect::<Vec<_>>()).copied()
+}
+
+/// A list of words and phrases. Each has a space at the ends where a word must end.
+pub(super) struct Phrases(AhoCorasick);
+
+impl Phrases {
+    fn new(list: &str) -> Phrases {
+        let edge = |is_open: bool| if is_open { "" } else { " " };
+        let pattern = |it: &str| {
+            let phrase = words(it).collect::<Vec<_>>().join(" ");
+            [edge(it.starts_with('*')), &phrase, edge(it.ends_with('*'))].concat()
+        };
+        Phrases(AhoCorasick::new(list.split(',').map(pattern)).expect("the lists are small"))
+    }
+
+    /// Whether an entry occurs in these [`words`], which are separated by spaces.
+    pub(super) fn finds(&self, words: &str) -> bool {
+        self.0.is_match(&[" ", words, " "].concat())
+    }
+}

@@ -1,0 +1,44 @@
+//! Texts that stand in a cell where there is no value.
+
+use precinto_tabular::fold;
+
+/// What databases and data frames write for a missing value.
+const NULLS: [&str; 11] =
+    ["NULL", "null", "Null", "(null)", "<null>", "[NULL]", "\\N", "NaN", "nan", "NaT", "<NA>"];
+
+/// Spreadsheet errors that end without `!` or `?`, in several languages.
+const ERRORS: [&str; 10] =
+    ["#N/A", "#N/D", "#NV", "#N/B", "#Н/Д", "#YOK", "#N/DISP", "#GETTING_DATA", "#Error", "#ERROR"];
+
+/// What people write for a missing value, folded.
+const WORDS: &str = "null none undefined unknown missing pending tbd tba tbc notavailable notapplicable nodata \
+    pendiente entramite desconocido ninguno sindato sindatos sinnumero sininformacion noaplica nodisponible notiene \
+    pendente desconhecido nenhum semnumero naoinformado naoseaplica inconnu aucun neant enattente encours sansobjet \
+    unbekannt keine sconosciuto bilinmiyor нет нетданных неизвестно отсутствует لايوجد غيرمتوفر 无 無 暂无 未知 待定 不明 なし 未定 없음 미정";
+
+/// Abbreviations for a missing value. Without punctuation they are codes: `NA` is Namibia, and `SN` is Senegal.
+const ABBREVIATIONS: [&str; 9] = ["n/a", "n.a", "n/d", "n.d", "s/n", "s/d", "k.a", "б/н", "н/д"];
+
+/// Whether a program wrote the text in place of a value.
+pub(crate) fn is_marker(text: &str) -> bool {
+    let is_error = |rest: &str| {
+        let is_name = !rest.contains(|it: char| it.is_lowercase() || it.is_whitespace());
+        (is_name && rest.ends_with(['!', '?']))
+            || (rest.len() > 1 && rest.bytes().all(|it| it == b'#'))
+    };
+    NULLS.contains(&text)
+        || text.strip_prefix('#').is_some_and(|rest| is_error(rest) || ERRORS.contains(&text))
+        || text.strip_prefix("Err:").is_some_and(|it| it.parse::<u16>().is_ok())
+}
+
+/// Whether a program or a person wrote the text in place of a code or a name.
+pub(crate) fn is_placeholder(text: &str) -> bool {
+    if text.contains(|it: char| it.is_ascii_digit()) {
+        return is_marker(text);
+    }
+    let folded = fold(text);
+    is_marker(text)
+        || folded.is_empty()
+        || WORDS.split(' ').any(|it| it == folded)
+        || ABBREVIATIONS.contains(&text.to_lowercase().trim_end_matches('.'))
+}

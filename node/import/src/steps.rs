@@ -1,0 +1,255 @@
+//! Turns the cells of a field into one value, by the steps of its [`Rule`].
+
+use std::collections::BTreeMap;
+
+use precinto_tabular::{Cell, Misread, Spelling, ascii};
+
+use crate::{
+    Rule,
+    mapping::code_key,
+    placeholder::{is_marker, is_placeholder},
+    problem::misread,
+    zeros::Lengths,
+};
+
+/// In `codes`: as a key, every other value; as a translation, the value itself.
+const ANY: &str = "*";
+
+const RESTORE_ZEROS: &str =
+    "format the column as text, or give the code's full length as `pad` in the mapping";
+
+/// What a field holds, as far as the reading of its column depends on that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Class {
+    /// The import handles the field's placeholders itself.
+    Unchecked,
+    /// Free text, in which `pending` is a value.
+    Text,
+    /// A name, which is never a placeholder.
+    Name,
+    /// One of a few known words, which may include `unknown`.
+    Choice,
+    Code,
+    /// A code that identifies an authorization or a record.
+    Key,
+    /// A code that identifies an operator or a consignment.
+    Identifier,
+    /// An HS code, or a national code that extends one.
+    Commodity,
+    Number,
+    /// A number from 0 to 100.
+    Percentage,
+    /// A number from 0 to 1.
+    Share,
+    /// A date or a time.
+    Date,
+}
+
+/// A [`Rule`] that is ready to apply.
+#[derive(Debug)]
+pub(crate) struct Steps {
+    pub rule: Rule,
+    pub class: Class,
+    /// Translations by [`code_key`]; `None` if several codes with different translations have that key.
+    by_key: BTreeMap<String, Option<String>>,
+    /// Present if a step would hide a lost zero.
+    lengths: Option<Lengths>,
+}
+
+impl Steps {
+    pub(crate) fn new(rule: Rule, class: Class) -> Steps {
+        let mut by_key = BTreeMap::new();
+        for (from, to) in rule.codes.iter().filter(|(from, _)| !from.is_empty()) {
+            let known = by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
+            known.take_if(|known| known != to);
+        }
+        let hides = rule.take.is_some() || (rule.prefix.is_some() && class == Class::Identifier);
+        let lengths =
+            (hides && rule.pad.is_none()).then(|| Lengths::new(class == Class::Commodity));
+        Steps { rule, class, by_key, lengths }
+    }
+
+    /// Takes note of a cell of the column, before any cell is converted.
+    pub(crate) fn observe(&mut self, cell: &Cell) {
+        if let Some(lengths) = &mut self.lengths {
+            lengths.add(&digits(cell));
+        }
+    }
+
+    /// Joins the cells of several columns.
+    pub(crate) fn join(&self, cells: &[&Cell]) -> Result<Cell, Misread> {
+        let filled = cells.iter().filter(|it| !it.is_empty());
+        let parts =
+            filled.map(|it| self.check(it).map(|()| it.text())).collect::<Result<Vec<_>, _>>()?;
+        if parts.is_empty() {
+            return Ok(Cell::Empty);
+        }
+        if parts.len() < cells.len()
+            && !matches!(self.class, Class::Text | Class::Name | Class::Choice | Class::Date)
+        {
+            return Err(misread("lacks one of the joined values", "fill in each of the columns"));
+        }
+        Ok(Cell::Text(parts.join(self.rule.join.as_deref().unwrap_or(" "))))
+    }
+
+    pub(crate) fn apply(&self, cell: &Cell, spelling: &Spelling) -> Result<Cell, Misread> {
+        let cell = match self.translate(cell)? {
+            Some(translation) => translation,
+            None if self.rule.value.is_some() => cell.clone(),
+            None => self.checked(cell)?,
+        };
+        if cell.is_empty() {
+            return Ok(cell);
+        }
+        let Rule { pad, take, round, prefix, .. } = &self.rule;
+        let mut cell = self.plain(cell);
+        if pad.is_some() || take.is_some() {
+            cell = Cell::Text(reshape(&cell, *pad, *take)?);
+        }
+        if let Some(decimals) = round.map(usize::from) {
+            let written = spelling.decimal(&cell)?;
+            let has_more = written.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
+            let number = written.parse::<f64>().ok().filter(|it| has_more && it.abs() < 1e15);
+            cell = Cell::Number(number.map_or(written, |it| format!("{it:.decimals$}")));
+        }
+        Ok(match prefix {
+            Some(prefix) => Cell::Text(format!("{prefix}{}", cell.text())),
+            None => cell,
+        })
+    }
+
+    /// Refuses a cell that holds no value although it is not empty.
+    fn check(&self, cell: &Cell) -> Result<(), Misread> {
+        let Rule { pad, take, prefix, .. } = &self.rule;
+        let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
+        let is_void = match (cell, self.class) {
+            (Cell::Error(error), _) => {
+                return Err(misread(
+                    format!("is a spreadsheet error ({error})"),
+                    "correct the cell",
+                ));
+            }
+            (_, Class::Unchecked) if !is_reshaped => false,
+            (Cell::Text(text), Class::Text | Class::Choice) if !is_reshaped => is_marker(text),
+            (Cell::Text(text), _) => is_placeholder(text),
+            _ => false,
+        };
+        if is_void { Err(placeholder()) } else { Ok(()) }
+    }
+
+    fn checked(&self, cell: &Cell) -> Result<Cell, Misread> {
+        self.check(cell)?;
+        if matches!(self.class, Class::Key | Class::Identifier)
+            && cell.text().eq_ignore_ascii_case("NA")
+        {
+            return Err(placeholder());
+        }
+        let is_padded = matches!(cell, Cell::Shown(it) if it.padded);
+        if !is_padded && self.lengths.as_ref().is_some_and(|it| it.suspects(&digits(cell))) {
+            return Err(misread("may have lost a leading zero", RESTORE_ZEROS));
+        }
+        Ok(cell.clone())
+    }
+
+    /// Removes what is not part of the value: a per cent sign, a shown prefix, and the script of the digits.
+    fn plain(&self, cell: Cell) -> Cell {
+        match (cell, self.class) {
+            (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
+            (Cell::Shown(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
+            (Cell::Shown(mut it), _) => {
+                // A mapping may add the text that the format shows.
+                let prefix = self
+                    .rule
+                    .prefix
+                    .as_ref()
+                    .filter(|it| it.contains(|it: char| !it.is_ascii_digit()));
+                if let Some(rest) = prefix.and_then(|prefix| it.text.strip_prefix(prefix)) {
+                    it.text = rest.to_owned();
+                }
+                Cell::Shown(it)
+            }
+            (Cell::Text(text), Class::Percentage) => {
+                let text = ascii(&text);
+                Cell::Text(text.strip_suffix(['%', '\u{66a}']).unwrap_or(&text).trim_end().into())
+            }
+            (cell, Class::Unchecked | Class::Text | Class::Name) => cell,
+            (Cell::Text(text), _) if !text.is_ascii() => Cell::Text(ascii(&text).into()),
+            (cell, _) => cell,
+        }
+    }
+
+    /// Returns the translation of a cell, or `None` if the cell keeps its value.
+    fn translate(&self, cell: &Cell) -> Result<Option<Cell>, Misread> {
+        let codes = &self.rule.codes;
+        if codes.is_empty()
+            || matches!(cell, Cell::Error(_))
+            || (cell.is_empty() && !codes.contains_key(""))
+        {
+            return Ok(None);
+        }
+        let find = |text: &str| {
+            codes
+                .get(text)
+                .map(Some)
+                .or_else(|| self.by_key.get(&code_key(text)).map(Option::as_ref))
+        };
+        let listed = match cell {
+            Cell::Shown(it) => find(&it.text).or_else(|| find(&it.value)),
+            _ => find(cell.text()),
+        };
+        match listed.unwrap_or(codes.get(ANY)).map(String::as_str) {
+            Some(ANY) => Ok(None),
+            Some("") => Ok(Some(Cell::Empty)),
+            // A default for all other values must not give a missing value a meaning.
+            Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder()),
+            Some(code) => Ok(Some(Cell::Text(code.into()))),
+            None => Err(misread("has no translation", "add the value to `codes` in the mapping")),
+        }
+    }
+}
+
+fn placeholder() -> Misread {
+    misread(
+        "is a placeholder, not a value",
+        "write the value, or read this text as an empty cell with --empty TEXT",
+    )
+}
+
+/// Returns the letters and digits of a code.
+fn digits(cell: &Cell) -> String {
+    without_fraction(&ascii(cell.text())).chars().filter(|it| it.is_alphanumeric()).collect()
+}
+
+/// Removes the `.0` that a data frame appends to a code.
+pub(crate) fn without_fraction(text: &str) -> &str {
+    text.strip_suffix(".0").filter(|it| it.len() > 4).unwrap_or(text)
+}
+
+/// Whether a cell is a number whose format does not restore its leading zeros.
+pub(crate) fn is_bare_number(cell: &Cell) -> bool {
+    match cell {
+        Cell::Shown(it) => !it.padded,
+        other => matches!(other, Cell::Number(_)),
+    }
+}
+
+/// Restores the leading zeros of a code, and shortens the code.
+fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
+    let (code, width) = (digits(cell), usize::from(pad.unwrap_or(0)));
+    let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
+    if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
+        return Err(misread("is stored as a number, and may have lost zeros", RESTORE_ZEROS));
+    }
+    if cell.text().contains("E+") || cell.text().contains("e+") {
+        return Err(misread(
+            "is in scientific notation, and has lost digits",
+            "format the column as text",
+        ));
+    }
+    if !is_digits && code.chars().count() < width {
+        let hint = "write the whole code; zeros are restored only before plain digits";
+        return Err(misread(format!("has fewer than {width} characters"), hint));
+    }
+    let code = format!("{code:0>width$}");
+    Ok(code.chars().take(take.map_or(usize::MAX, usize::from)).collect())
+}

@@ -1,0 +1,138 @@
+//! The two passes over a file. The first decides what no single row can show, and the second yields the rows.
+
+use std::{
+    collections::BTreeSet,
+    io::{Read, Seek},
+};
+
+use precinto_tabular::{Cell, Error, Evidence, Head, Row, RowKind};
+
+use crate::{
+    Binding, Mapping, Notice,
+    problem::{Examples, shortened},
+};
+
+/// Values that show how a guessed encoding reads.
+const MAX_DECODED: usize = 8;
+
+/// A file and the way to read it. `field` returns the field that a heading names.
+pub(crate) struct Table<'a, R> {
+    pub input: R,
+    pub mapping: &'a Mapping,
+    pub field: &'a dyn Fn(&str) -> Option<String>,
+}
+
+impl<R: Read + Seek> Table<'_, R> {
+    /// Binds the columns with `bind`, and settles the binding's conventions from all rows.
+    pub(crate) fn survey<C: AsMut<Binding>>(
+        &mut self,
+        bind: impl FnOnce(&Head) -> Result<C, Error>,
+    ) -> Result<(Head, C, Vec<Notice>), Error> {
+        let mut seen = Seen::default();
+        let (head, mut columns, evidence) = self.pass::<_, Error>(
+            |head| {
+                let mut columns = bind(&head)?;
+                let evidence = Evidence::new(columns.as_mut().spelling.clone());
+                Ok((head, columns, evidence))
+            },
+            |(head, columns, evidence), row| {
+                let binding = columns.as_mut();
+                if binding.skips(&row) {
+                    seen.skipped.add(row.line);
+                } else if row.kind == RowKind::Note {
+                    seen.notes.add(format_args!("line {} {:?}", row.line, shortened(&row.text())));
+                } else if row.problem.is_none() {
+                    binding.observe(&row, evidence);
+                    if head.encoding_guessed {
+                        seen.sample(binding, &row);
+                    }
+                }
+                Ok(())
+            },
+        )?;
+        let (binding, (spelling, reasons)) = (columns.as_mut(), evidence.decide());
+        binding.spelling = spelling;
+        let mut notices = seen.notices(&head, binding);
+        notices.extend(reasons.into_iter().map(|detail| Notice { code: "spelling", detail }));
+        Ok((head, columns, notices))
+    }
+
+    /// Passes every row to `see`, including those that the survey reported as skipped.
+    pub(crate) fn rows<E: From<Error>>(
+        &mut self,
+        head: &Head,
+        mut see: impl FnMut(Row) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let start = |again: Head| match again.headings == head.headings {
+            true => Ok(()),
+            false => {
+                Err(Error::new("unreadable", "the file changed while it was read", "try again")
+                    .into())
+            }
+        };
+        self.pass(start, |(), row| see(row))
+    }
+
+    fn pass<S, E: From<Error>>(
+        &mut self,
+        start: impl FnOnce(Head) -> Result<S, E>,
+        mut see: impl FnMut(&mut S, Row) -> Result<(), E>,
+    ) -> Result<S, E> {
+        let Table { input, mapping, field } = self;
+        let empty: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
+        let is_known = |heading: &str| mapping.is_known(heading, *field);
+        precinto_tabular::read(input, &mapping.options()?, is_known, start, |state, mut row| {
+            if !empty.is_empty() {
+                row.cells
+                    .iter_mut()
+                    .filter(|it| empty.contains(it.text()))
+                    .for_each(|it| *it = Cell::Empty);
+            }
+            see(state, row)
+        })
+    }
+}
+
+/// What the first pass reports to the user.
+#[derive(Default)]
+struct Seen {
+    skipped: Examples,
+    notes: Examples,
+    decoded: Vec<String>,
+}
+
+impl Seen {
+    /// Keeps the values that show a further letter of the guessed encoding.
+    fn sample(&mut self, binding: &Binding, row: &Row) {
+        let columns = binding.fields.iter().flat_map(|it| it.columns());
+        for text in columns.map(|at| row.cells[*at].text()).filter(|it| !it.is_ascii()) {
+            let is_new = |letter: char| {
+                !letter.is_ascii() && self.decoded.iter().all(|it| !it.contains(letter))
+            };
+            if self.decoded.len() < MAX_DECODED && text.contains(is_new) {
+                self.decoded.push(shortened(text));
+            }
+        }
+    }
+
+    fn notices(&self, head: &Head, binding: &Binding) -> Vec<Notice> {
+        let (mut decoded, mut hidden) = (Examples::default(), Examples::default());
+        self.decoded.iter().for_each(|it| decoded.add(format_args!("{it:?}")));
+        for field in &binding.fields {
+            if field.columns().iter().any(|at| head.hidden_columns.contains(at)) {
+                hidden.add(format_args!("{:?}", field.column));
+            }
+        }
+        let encoding = head.encoding.unwrap_or_default();
+        let guess = format!(
+            "the encoding {encoding} is a guess; pass --encoding if these values look wrong"
+        );
+        let notices = [
+            decoded.notice("guessed-encoding", &guess),
+            hidden.notice("hidden-columns", "hidden columns are read"),
+            self.skipped.notice("skipped-rows", "skipped hidden or struck lines"),
+            self.notes.notice("notes", "skipped notes below the table"),
+        ];
+        notices.into_iter().flatten().collect()
+    }
+}

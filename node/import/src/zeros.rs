@@ -1,0 +1,54 @@
+//! Finds codes that have lost a leading zero, by comparing them with the rest of their column.
+
+/// The last heading of each of the HS chapters 01 to 09.
+const LAST_HEADINGS: [u8; 9] = [6, 10, 9, 10, 11, 4, 14, 14, 10];
+
+/// Codes with this many digits are not examined.
+const MAX_DIGITS: usize = 40;
+
+/// The lengths of the codes of one column that have only digits.
+#[derive(Debug)]
+pub(crate) struct Lengths {
+    /// Whether the codes extend the Harmonized System.
+    is_commodity: bool,
+    /// Number of codes of each length. Commodity codes count only if they cannot have lost a zero.
+    counts: [u32; MAX_DIGITS + 1],
+    keeps_zeros: bool,
+}
+
+fn is_code(text: &str) -> bool {
+    (1..MAX_DIGITS).contains(&text.len()) && text.bytes().all(|it| it.is_ascii_digit())
+}
+
+/// Whether a zero before these digits gives a heading of the Harmonized System.
+fn fits_after_zero(code: &str) -> bool {
+    let [chapter @ b'1'..=b'9', tens, units, ..] = *code.as_bytes() else { return false };
+    (1..=LAST_HEADINGS[usize::from(chapter - b'1')])
+        .contains(&((tens - b'0') * 10 + (units - b'0')))
+}
+
+impl Lengths {
+    pub(crate) fn new(is_commodity: bool) -> Lengths {
+        Lengths { is_commodity, counts: [0; MAX_DIGITS + 1], keeps_zeros: false }
+    }
+
+    pub(crate) fn add(&mut self, code: &str) {
+        if is_code(code) && !(self.is_commodity && fits_after_zero(code)) {
+            self.counts[code.len()] += 1;
+            self.keeps_zeros |= code.starts_with('0');
+        }
+    }
+
+    /// Whether a code of the column may have lost a zero.
+    pub(crate) fn suspects(&self, code: &str) -> bool {
+        if !is_code(code) {
+            return false;
+        }
+        let (alike, longer) = (self.counts[code.len()], self.counts[code.len() + 1]);
+        match self.is_commodity {
+            // Most tariffs have an even number of digits, but Japan's has nine and Argentina's eleven.
+            true => fits_after_zero(code) && alike == 0 && (longer > 0 || code.len() % 2 == 1),
+            false => !self.keeps_zeros && longer >= alike.max(1),
+        }
+    }
+}
