@@ -34,9 +34,9 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
   const duns = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e6) * 100 + at);
   const rows = Array.from({ length: 53 }, (_, at) => {
     const day = at === 1 ? "31/02/2026" : "04/03/2026";
-    return `"${name(at).replaceAll('"', '""')}";${duns(at)};PE ${id}/${at};AEOF;Importación;${day};;Sí`;
+    return `"${name(at).replaceAll('"', '""')}";${duns(at)};PE ${id}/${at};AEOF;Importación;${day};;Sí;planta baja`;
   });
-  const headings = "Razón social;DUNS;Certificado;Tipo;Actividad;Válido desde;Válido hasta;Consentimiento";
+  const headings = "Razón social;DUNS;Certificado;Tipo;Actividad;Válido desde;Válido hasta;Consentimiento;Oficina";
   const list = Buffer.from(["Operadores autorizados 2026", "", headings, ...rows].join("\r\n"), "latin1");
 
   await step("a Spanish list is mapped, and the mapping survives a wrong file and a reload", async () => {
@@ -87,6 +87,9 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(officer, "Import 52 rows");
     await see(officer, "52 of 53 rows can be imported");
     await officer.getByLabel("Skip the row that cannot be imported").check();
+    await press(officer, "Import 52 rows");
+    await see(officer, "The encoding was guessed.");
+    await officer.getByLabel("Ignore the column “Oficina” (planta baja)").check();
     await officer.route(
       "**/v1/aeo/authorizations/batch?*",
       async (route) => {
@@ -135,10 +138,10 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await follow(inspector, "Controls");
     await follow(inspector, "Import results");
     const table = [
-      "Acta;Día;Partida;País;Kilos;Dictamen",
-      `${id}-1;04/03/2026 09:30;0901.11.90;co;24.000;Sin novedad`,
-      `${id}-1;04/03/2026 09:30;1801.00.19;ec;310,5;Sin novedad`,
-      `${id}-2;05/03/2026 10:00;6403.99.90;cn;80;En trámite`,
+      "Acta;Día;Hora;Partida;País;Kilos;Dictamen",
+      `${id}-1;04/03/2026;09:30;0901.11.90;co;24.000;Sin novedad`,
+      `${id}-1;04/03/2026;09:30;1801.00.19;ec;310,5;Sin novedad`,
+      `${id}-2;05/03/2026;10:00;6403.99.90;cn;80;En trámite`,
     ];
     await choose(inspector, "actas.csv", Buffer.from(table.join("\n")));
     await see(inspector, "The columns do not fit yet");
@@ -169,6 +172,10 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await inspector.getByLabel("Another field").selectOption("lines/0/net_mass");
     await press(inspector, "Add the field");
     await inspector.getByLabel(/^Source of .*Net mass/).selectOption({ label: "Kilos" });
+    const time = inspector.getByRole("row").filter({ has: inspector.getByText("controlled", { exact: true }) });
+    await time.getByRole("button").click();
+    await inspector.getByLabel("Column to join as part 2").selectOption("Hora");
+    await press(inspector, "Apply");
     await inspect(inspector, "import-columns-results");
     await press(inspector, "Show the preview");
     await see(inspector, "2 of 3 rows can be imported: 1 new.");

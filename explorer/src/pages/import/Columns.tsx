@@ -7,7 +7,18 @@ import { Table } from "../../ui/tables";
 import { CodeInput, Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
 import css from "./import.module.css";
-import { fieldKey, fold, hasSteps, type Mapping, type Rule, ruleOf, withRule } from "./mapping";
+import {
+  columnNames,
+  columnsOf,
+  fieldKey,
+  fold,
+  hasSteps,
+  type Mapping,
+  type Rule,
+  ruleOf,
+  withColumns,
+  withRule,
+} from "./mapping";
 import { messages } from "./messages";
 import type { Reading, RowKind } from "./reading";
 
@@ -28,9 +39,12 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
   const [t, words] = [useText(messages), useFieldWords(kind)];
   const [added, setAdded] = useState<string[]>([]);
   const [converting, setConverting] = useState<string>();
-  const headings = [...new Set(reading.columns.map((it) => it.heading).filter(Boolean))];
+  const named = columnNames(reading.columns);
+  const headings = named.map(([name]) => name);
   const inFile = (heading: string): string | undefined =>
-    headings.find((it) => it === heading) ?? headings.find((it) => fold(it) === fold(heading));
+    headings.find((it) => it === heading) ??
+    headings.find((_, at) => heading === `#${at + 1}`) ??
+    headings.find((it) => fold(it) === fold(heading));
 
   // A list has few fields, and shows all. A record has many, and shows those that are needed or used.
   const isShown = ({ name, required, column }: Reading["fields"][number]): boolean =>
@@ -51,10 +65,10 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
   }
   function columnOf(field: string): string | undefined {
     const rule = ruleOf(mapping, field);
-    return rule ? rule.column && (inFile(rule.column) ?? rule.column) : matched(field);
+    const first = rule && columnsOf(rule)[0];
+    return rule ? first && (inFile(first) ?? first) : matched(field);
   }
-  const samples = (field: string): string[] =>
-    reading.columns.find((it) => it.heading === columnOf(field))?.samples ?? [];
+  const samples = (field: string): string[] => reading.columns[headings.indexOf(columnOf(field) ?? "")]?.samples ?? [];
   const set = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
 
   /** Returns the samples, and the values that the node refused. */
@@ -69,7 +83,7 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
     function choose(choice: string): void {
       if (choice === AUTOMATIC) set(field, undefined);
       else if (choice === CONSTANT) set(field, { value: "", when: rule?.when });
-      else set(field, { ...rule, value: undefined, column: choice.slice(1) });
+      else set(field, withColumns(rule ?? {}, [choice.slice(1)]));
     }
     const isMissing = rule && column && !inFile(column);
     return (
@@ -83,9 +97,9 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
         <option value={CONSTANT}>{t("constant")}</option>
         <optgroup label={t("fileColumns")}>
           {isMissing && <option value={`=${column}`}>{t("notInFile", { column })}</option>}
-          {headings.map((it) => (
+          {named.map(([it, label]) => (
             <option key={it} value={`=${it}`}>
-              {it}
+              {label}
             </option>
           ))}
         </optgroup>
@@ -95,6 +109,7 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
 
   function content(field: string): ReactElement {
     const rule = ruleOf(mapping, field);
+    if (rule?.columns) return <span className={css.samples}>{rule.columns.join(" + ")}</span>;
     if (!rule || rule.column) return <span className={css.samples}>{samples(field).join(" · ")}</span>;
     return (
       <CodeInput
@@ -145,6 +160,7 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
         <Conversion
           title={words.title(converting)}
           rule={ruleOf(mapping, converting) ?? { column: matched(converting) }}
+          columns={named}
           values={values(converting)}
           choices={words.choices(converting)}
           others={shown.filter((it) => it !== converting).map((it) => [it, words.title(it)])}

@@ -6,7 +6,7 @@ import { FormDialog } from "../../ui/forms";
 import { Actions, Row } from "../../ui/layout";
 import { Table } from "../../ui/tables";
 import css from "./import.module.css";
-import { fieldKey, type Rule } from "./mapping";
+import { columnsOf, fieldKey, type Rule, withColumns } from "./mapping";
 import { messages } from "./messages";
 
 /** As a value in the file: every other value. As a translation: the value itself. */
@@ -43,6 +43,8 @@ export function CodeInput({ label, value, onChange, choices = [] }: CodeProps): 
 interface Props {
   title: string;
   rule: Rule;
+  /** The columns of the file. */
+  columns: Options;
   /** Values that the column is known to have. */
   values: string[];
   choices: Options;
@@ -91,11 +93,32 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
       />
     ),
   });
+  const joined = columnsOf(rule);
+  const appended = (at: number): ReactElement => {
+    const name = joined[at] ?? "";
+    const isListed = !name || props.columns.some(([it]) => it === name);
+    return (
+      <Select
+        key={at}
+        label={t("rule.columns", { count: at + 1 })}
+        blank={t("noColumn")}
+        options={isListed ? props.columns : [[name, name], ...props.columns]}
+        value={name}
+        onChange={(it) => setRule(withColumns(rule, joined.toSpliced(at, 1, it).filter(Boolean)))}
+      />
+    );
+  };
   const when = others.find(([name]) => fieldKey(name) === fieldKey(rule.when ?? ""))?.[0] ?? "";
   return (
     <FormDialog title={`${t("convert")}: ${title}`} submit={t("apply")} onSubmit={apply} onClose={onClose}>
-      {rule.column !== undefined && (
+      {joined.length > 0 && (
         <>
+          <Row>
+            {joined.map((_, at) => appended(at + 1))}
+            {rule.columns && (
+              <Input label={t("rule.join")} value={rule.join ?? " "} onChange={(join) => setRule({ ...rule, join })} />
+            )}
+          </Row>
           <div className={css.pairs}>
             <h3>{t("translations")}</h3>
             <Table<[number, Pair]>

@@ -7,34 +7,41 @@ import { Button, Checks, Input, Select } from "../../ui/fields";
 import { download } from "../../ui/files";
 import { Actions, Stack } from "../../ui/layout";
 import css from "./import.module.css";
-import { fold, fromToml, type Mapping, toToml } from "./mapping";
+import { columnNames, fold, fromToml, type Mapping, toToml } from "./mapping";
 import { messages } from "./messages";
 import { Problem } from "./parts";
+import type { Reading, RowKind } from "./reading";
 
 interface Props {
   mapping: Mapping;
   onChange: (mapping: Mapping) => void;
 }
 
-const ENCODINGS = ["utf-8", "utf-16le", "windows-1252", "iso-8859-15", "macintosh", "euc-kr", "gb18030", "shift_jis"];
+const ENCODINGS = [
+  ...["utf-8", "utf-16le", "windows-1250", "windows-1251", "windows-1252", "windows-1256", "iso-8859-15"],
+  ...["macintosh", "cp437", "cp850", "cp852", "euc-kr", "gb18030", "shift_jis"],
+];
 
 /** Each option shows its flag, because the node's hints name the flags. */
 export function Options({
-  headings,
+  columns,
+  kind,
   mapping,
   onChange,
   children,
-}: Props & { headings: string[]; children: ReactNode }): ReactElement {
+}: Props & { columns: Reading["columns"]; kind: RowKind; children: ReactNode }): ReactElement {
   const t = useText(messages);
-  const bind = (name: Exclude<keyof Mapping, "fields" | "ignore">) => ({
+  const bind = (name: Exclude<keyof Mapping, "fields" | "ignore" | "empty">) => ({
     label: t(`option.${name}`),
     hint: `--${name.replace("_", "-")}`,
     value: String(mapping[name] ?? ""),
     onChange: (it: string) =>
       onChange({ ...mapping, [name]: it === "" ? undefined : name === "heading_row" ? Number(it) : it }),
   });
-  const named = [...new Set(headings.filter(Boolean))];
-  const ignored = (mapping.ignore ?? []).map((name) => named.find((it) => fold(it) === fold(name)) ?? name);
+  const named = columnNames(columns);
+  const ignored = (mapping.ignore ?? []).map(
+    (name) => named.find(([it], at) => fold(it) === fold(name) || name === `#${at + 1}`)?.[0] ?? name,
+  );
   const suggestions = { zones: ["UTC", ...Intl.supportedValuesOf("timeZone")], encodings: ENCODINGS };
   return (
     <Stack>
@@ -47,6 +54,17 @@ export function Options({
         <Input placeholder={t("automatic")} list="import-encodings" {...bind("encoding")} />
         <Input placeholder={t("automatic")} {...bind("separator")} />
         <Input placeholder={t("automatic")} type="number" min={1} {...bind("heading_row")} />
+        <Select blank={t("undecided")} options={t.options("decision")} {...bind("hidden_rows")} />
+        <Select blank={t("undecided")} options={t.options("decision")} {...bind("struck_rows")} />
+        {kind !== "authorizations" && (
+          <Select blank={t("undecided")} options={t.options("decision")} {...bind("equal_rows")} />
+        )}
+        <Input
+          label={t("option.empty")}
+          hint="--empty"
+          value={mapping.empty?.join(";") ?? ""}
+          onChange={(it) => onChange({ ...mapping, empty: it ? it.split(/; */) : undefined })}
+        />
       </div>
       {Object.entries(suggestions).map(([name, values]) => (
         <datalist key={name} id={`import-${name}`}>
@@ -59,7 +77,7 @@ export function Options({
       {named.length > 0 && (
         <Checks
           label={t("ignore")}
-          options={named.map((it) => [it, it])}
+          options={named}
           value={ignored}
           onChange={(it) => onChange({ ...mapping, ignore: it.length > 0 ? it : undefined })}
         />

@@ -33,10 +33,17 @@ function changeOf(row: ReadRow): string {
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
-export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: Props): ReactElement {
+export function Preview({
+  kind,
+  reading: { rows, unread, unknown = [], notices = [] },
+  onBack,
+  onImport,
+}: Props): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
   const [skip, setSkip] = useState(false);
   const [restore, setRestore] = useState(false);
+  const [harmless, setHarmless] = useState<Record<number, boolean>>({});
+  const asked = rows.some((it) => it.verdict === "new") ? unknown : [];
   const tasks = useMemo(() => plan(rows, restore), [rows, restore]);
   const writes = countRows(tasks.filter(isOpen));
   const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
@@ -59,6 +66,12 @@ export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: P
       </Verdict>
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
+      {notices.map(({ code, detail }) => (
+        <Note key={detail} tone="suspended">
+          <p>{t.code("notice", code)}</p>
+          <small lang="en">{detail}</small>
+        </Note>
+      ))}
       {[...warnings].map((it) => (
         <Note key={it} tone="suspended">
           {t("warning")} <span lang="en">{it}</span>
@@ -77,6 +90,15 @@ export function Preview({ kind, reading: { rows, unread }, onBack, onImport }: P
           cancel={t("back")}
           onCancel={onBack}
         >
+          {asked.map(({ heading, samples }, at) => (
+            <Check
+              key={at}
+              required
+              label={t("harmless", { column: heading, samples: samples.join(" · ") })}
+              checked={harmless[at] ?? false}
+              onChange={(it) => setHarmless({ ...harmless, [at]: it })}
+            />
+          ))}
           {bad.length > 0 && (
             <Check required label={t("skipBad", { count: total - good })} checked={skip} onChange={setSkip} />
           )}

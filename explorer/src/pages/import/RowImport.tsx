@@ -52,7 +52,10 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     setIrregular(false);
     setStep(chosen ? "columns" : "file");
     reader.reset();
-    if (chosen) reader.mutate({ file: chosen, mapping, accept_irregular_rfc: undefined }, { onSuccess: setLast });
+    // A decision about the rows of one file does not hold for another.
+    const kept = { ...mapping, hidden_rows: undefined, struck_rows: undefined, equal_rows: undefined };
+    draft.set({ mapping: kept });
+    if (chosen) reader.mutate({ file: chosen, mapping: kept, accept_irregular_rfc: undefined }, { onSuccess: setLast });
   }
   function preview(): void {
     if (!file || reader.isPending) return;
@@ -109,7 +112,8 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                 </Section>
                 <Section title={t("options")}>
                   <Options
-                    headings={last?.reading.columns.map((it) => it.heading) ?? []}
+                    kind={kind}
+                    columns={last?.reading.columns ?? []}
                     mapping={mapping}
                     onChange={(mapping) => draft.set({ mapping })}
                   >

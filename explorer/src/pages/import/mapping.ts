@@ -4,6 +4,8 @@ import { isObject } from "../controls/json";
 /** A column or a constant, and the steps that convert its values. */
 export interface Rule {
   column?: string;
+  columns?: string[];
+  join?: string;
   value?: string | number | boolean;
   codes?: Record<string, string>;
   pad?: number;
@@ -22,6 +24,10 @@ export interface Mapping {
   date_format?: string;
   zone?: string;
   decimal?: string;
+  hidden_rows?: string;
+  struck_rows?: string;
+  equal_rows?: string;
+  empty?: string[];
   ignore?: string[];
   /** A string is the heading of a column. */
   fields?: Record<string, Rule | string>;
@@ -33,6 +39,23 @@ export const fold = (text: string): string =>
     .normalize("NFD")
     .replace(/[^\p{L}\p{N}]/gu, "")
     .toLowerCase() || text;
+
+/** Returns the name of each column in a mapping: its heading, or its position if the heading is empty or repeated. */
+export function columnNames(columns: { heading: string }[]): [name: string, label: string][] {
+  const counts = new Map<string, number>();
+  for (const { heading } of columns) counts.set(heading, (counts.get(heading) ?? 0) + 1);
+  return columns.map(({ heading }, at) =>
+    heading && counts.get(heading) === 1 ? [heading, heading] : [`#${at + 1}`, `${heading} #${at + 1}`.trim()],
+  );
+}
+
+/** Returns the columns of a rule; none for a constant. */
+export const columnsOf = ({ column, columns }: Rule): string[] => columns ?? (column === undefined ? [] : [column]);
+
+export const withColumns = (rule: Rule, columns: string[]): Rule =>
+  columns.length > 1
+    ? { ...rule, value: undefined, column: undefined, columns }
+    : { ...rule, value: undefined, column: columns[0], columns: undefined, join: undefined };
 
 /** A mapping file may leave out entry 0 of a list, and separate steps with dots. */
 export const fieldKey = (name: string): string =>
@@ -65,8 +88,11 @@ export async function toToml(mapping: Mapping): Promise<string> {
 type Test = (value: unknown) => boolean;
 const isText: Test = (it) => typeof it === "string";
 const isCount: Test = (it) => Number.isInteger(it) && Number(it) >= 0;
+const isTexts: Test = (it) => Array.isArray(it) && it.every(isText);
+const isDecision: Test = (it) => it === "read" || it === "skip";
 const RULE: Record<keyof Rule, Test> = {
   ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
+  ...{ columns: isTexts, join: isText },
   value: (it) => ["string", "number", "boolean"].includes(typeof it),
   codes: (it) => isObject(it) && Object.values(it).every(isText),
 };
@@ -74,7 +100,7 @@ const MAPPING: Record<keyof Mapping, Test> = {
   ...{ encoding: isText, separator: isText, sheet: isText, heading_row: isCount, date_format: isText, zone: isText },
   days: (it) => ["year-first", "day-first", "month-first"].includes(it as string),
   decimal: (it) => it === "point" || it === "comma",
-  ignore: (it) => Array.isArray(it) && it.every(isText),
+  ...{ hidden_rows: isDecision, struck_rows: isDecision, equal_rows: isDecision, empty: isTexts, ignore: isTexts },
   fields: isObject,
 };
 

@@ -9,7 +9,7 @@ import { Actions, Facts } from "../../ui/layout";
 import { type Column, type Span, Table } from "../../ui/tables";
 import css from "./import.module.css";
 import { messages } from "./messages";
-import { MAX_FILE_MIB, type Reading, type RowError, type Upload } from "./reading";
+import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
 
 export type Step = "file" | "columns" | "preview" | "write" | "publish";
 
@@ -94,9 +94,9 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   const t = useText(messages);
   return (
     <ul className={css.errors}>
-      {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, field, value, reason, hint }, at) => (
+      {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, position, field, value, reason, hint }, at) => (
         <li key={at}>
-          {lines.length > 1 && `${t("line")} ${line}: `}
+          {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
           {value && <q>{value}</q>} <span lang="en">{reason}</span>
           <small lang="en">{hint}</small>
@@ -110,8 +110,10 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 export function DownloadErrors({ rows }: { rows: readonly { errors: RowError[] }[] }): ReactElement {
   const t = useText(messages);
   function save(): void {
-    const cells = rows.flatMap((row) => row.errors.map((it) => [it.line, it.field, it.value, it.reason, it.hint]));
-    download("errors.csv", csv([["line", "field", "value", "reason", "hint"], ...cells]), "text/csv");
+    const errors = rows.flatMap((row) => row.errors);
+    const names: (keyof RowError)[] = ["line", "field", "value", "reason", "hint"];
+    if (errors[0]?.position) names.push("position");
+    download("errors.csv", csv([names, ...errors.map((it) => names.map((name) => it[name] ?? ""))]), "text/csv");
   }
   return (
     <Button kind="link" onClick={save}>
@@ -129,12 +131,20 @@ interface RowsProps<T> {
   span?: Span<T>;
 }
 
-/** Rows of the file with their line numbers, one page at a time. */
-export function Rows<T extends { lines: number[] }>({ label, rows, columns, span }: RowsProps<T>): ReactElement {
+/** Rows of the file with their lines, or their positions if they share a line, one page at a time. */
+export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
+  label,
+  rows,
+  columns,
+  span,
+}: RowsProps<T>): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
   const [page, setPage] = useState(0);
   const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
-  const lines = ({ lines }: T): string => (lines.length > 1 ? `${lines[0]}–${lines.at(-1)}` : String(lines[0]));
+  const lines = ({ lines, position }: T): string => {
+    const [from, to] = position ? [position, position + lines.length - 1] : [lines[0], lines.at(-1)];
+    return lines.length > 1 ? `${from}–${to}` : String(from);
+  };
   const go = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {
     const target = Math.max(0, Math.min(to, last));
     return (
@@ -150,7 +160,7 @@ export function Rows<T extends { lines: number[] }>({ label, rows, columns, span
         empty={t("noRows")}
         rows={rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
         span={span}
-        columns={[{ title: t("line"), text: lines }, ...columns]}
+        columns={[{ title: t(rows[0]?.position ? "position" : "line"), text: lines }, ...columns]}
       />
       {last > 0 && (
         <Actions>

@@ -5,7 +5,7 @@ import { isBad, type Reading, type ReadRow, type RowError, type RowKind } from "
 export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipped";
 
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
-export interface Task extends Pick<ReadRow, "lines" | "errors" | "request" | "document"> {
+export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "request" | "document"> {
   outcome: Outcome;
   /** The version of the record with which the preview compared `document`. */
   follows?: number;
@@ -32,13 +32,14 @@ export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === 
 /** `restore` is the user's consent to rows that repeat an earlier version. */
 export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
-    const { lines, errors, request, comparison } = row;
-    if (isBad(row)) return { lines, errors, outcome: "skipped" };
+    const { lines, position, errors, request, comparison } = row;
+    if (isBad(row)) return { lines, position, errors, outcome: "skipped" };
     const verdict = comparison?.verdict;
     const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
     const document = omitted || verdict === "unchanged" ? undefined : row.document;
     return {
       lines,
+      position,
       errors,
       request,
       document,
@@ -71,6 +72,7 @@ function refuse(task: Task, errors: RowError[]): void {
 
 const errorAt = (task: Task, field: string, reason: string, hint = ""): RowError => ({
   line: task.lines[0] ?? 0,
+  position: task.position,
   field,
   value: "",
   reason,

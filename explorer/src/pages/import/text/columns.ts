@@ -80,6 +80,13 @@ export const columns = {
     "O valor “{value}” tem duas traduções.",
     "La valeur « {value} » a deux traductions.",
   ],
+  "rule.columns": [
+    "Column to join as part {count}",
+    "Columna que se une como parte {count}",
+    "Coluna a unir como parte {count}",
+    "Colonne à joindre comme partie {count}",
+  ],
+  "rule.join": ["Text between the parts", "Texto entre las partes", "Texto entre as partes", "Texte entre les parties"],
   "rule.pad": [
     "Add leading zeros up to this length",
     "Añadir ceros iniciales hasta esta longitud",
@@ -125,6 +132,23 @@ export const columns = {
     "Linha dos cabeçalhos",
     "Ligne des en-têtes",
   ],
+  "option.hidden_rows": ["Hidden rows", "Filas ocultas", "Linhas ocultas", "Lignes masquées"],
+  "option.struck_rows": ["Struck-through rows", "Filas tachadas", "Linhas tachadas", "Lignes barrées"],
+  "option.equal_rows": [
+    "Rows that repeat an amount",
+    "Filas que repiten una cantidad",
+    "Linhas que repetem uma quantidade",
+    "Lignes répétant une quantité",
+  ],
+  "option.empty": [
+    "Empty values, such as NULL;-",
+    "Valores vacíos, como NULL;-",
+    "Valores vazios, como NULL;-",
+    "Valeurs vides, telles que NULL;-",
+  ],
+  undecided: ["Mark as invalid", "Marcar como no válidas", "Marcar como inválidas", "Marquer comme invalides"],
+  "decision.read": ["Import them", "Importarlas", "Importá-las", "Les importer"],
+  "decision.skip": ["Leave them out", "Omitirlas", "Omiti-las", "Les omettre"],
   automatic: ["Automatic", "Automático", "Automático", "Automatique"],
   unambiguous: ["Only if unambiguous", "Solo si es inequívoco", "Só se for inequívoco", "Seulement sans ambiguïté"],
   "days.day-first": [
