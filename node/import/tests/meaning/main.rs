@@ -1,4 +1,5 @@
 //! The meaning of cells that depends on their column, their file, or what the sheet shows.
+#![allow(clippy::unwrap_used)]
 
 mod lists;
 mod results;
