@@ -3,6 +3,7 @@
 import io
 import json
 import re
+import struct
 import tarfile
 import zipfile
 
@@ -28,6 +29,26 @@ ODS = {
     '<table:table-cell office:date-value="2026-03-14"/><table:table-cell office:time-value="PT09H30M00S"/>'
     "</table:table-row></table:table></x>",
 }
+SHOWN_XLSX = XLSX | {
+    "xl/workbook.xml": XLSX["xl/workbook.xml"].replace(
+        "</sheets>", '</sheets><calcPr fullCalcOnLoad="1"/>'
+    ),
+    "xl/styles.xml": '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="[>9]00-0.0#,%;[$€]General;@"/></numFmts>'
+    '<fonts><font/><font><strike/></font></fonts><cellXfs><xf/><xf numFmtId="164" fontId="1"/></cellXfs></styleSheet>',
+    "xl/worksheets/1.xml": XLSX["xl/worksheets/1.xml"]
+    .replace("<row>", '<row hidden="1">')
+    .replace("</sheetData>", '</sheetData><mergeCell ref="B2:C9"/>'),
+}
+SHOWN_ODS = ODS | {
+    "styles.xml": '<x><number-style name="n"><text>A</text><number min-integer-digits="7" display-factor="1000">'
+    '<embedded-text position="2">.</embedded-text></number><map condition="value()>0" apply-style-name="n"/>'
+    '</number-style><style name="c" family="table-cell" data-style-name="n" parent-style-name="c">'
+    '<text-properties text-line-through-style="solid"/></style></x>',
+    "content.xml": ODS["content.xml"].replace(
+        "office:value=",
+        'table:style-name="c" table:number-rows-spanned="2" table:formula="1" office:value=',
+    ),
+}
 AUTHORIZATIONS = """days = "day-first"
 [fields]
 scheme = { value = "uy-rut" }
@@ -49,11 +70,66 @@ def parts(files):
     return "\f".join(f"{name}\n{text}" for name, text in files.items()).encode()
 
 
+def xls_records() -> bytes:
+    def record(kind: int, *fields: int, rest: bytes = b"") -> bytes:
+        return (
+            struct.pack(
+                f"<{len(fields) + 2}H", kind, 2 * len(fields) + len(rest), *fields
+            )
+            + rest
+        )
+
+    start, end = record(0x809, 0x600), record(0x0A)
+    book = (
+        start
+        + record(0x31, 200, 8)
+        + record(0x41E, 164, 5, rest=b"\x0000.0%")
+        + record(0xE0, 0, 164)
+    )
+    book += record(0xFC, 1, 0, 1, 0, 4, rest=b"\x08\x01\0co") + record(
+        0x3C, rest=b"\0de\x01\0\0\0"
+    )
+    sheet = (
+        record(0xFD, 0, 0, 0, 0, 0)
+        + record(0xBD, 1, 0, 0, 30, 0, 0, 31, 0, 1)
+        + record(0xE5, 1, 1, 2, 1, 1)
+    )
+    sheet += record(0x06, 2, 0, 0, 0, 0, 0, 0xFFFF) + record(0x207, 1, rest=b"\0x")
+    return (
+        book
+        + record(0x85, len(book) + 17, 0, 0, rest=b"\x01\0A")
+        + end
+        + start
+        + sheet
+        + end
+    )
+
+
 def tables():
-    yield "table", "title", 'Arancel\n\ncódigo;name\r\n0803.90;"a ""b""\nc"\n="0101";\'=1\n'.encode("cp1252")
+    yield "workbook", "xls", xls_records()
+    yield "workbook", "shown-xlsx", parts(SHOWN_XLSX)
+    yield "workbook", "shown-ods", parts(SHOWN_ODS)
+    yield (
+        "table",
+        "report",
+        "code,a,b,Peso,\n,,,neto,bruto\n1,José,Peña,2,3\nTotal,,,2,\nFuente: x".encode(
+            "cp850"
+        ),
+    )
+    yield (
+        "table",
+        "title",
+        'Arancel\n\ncódigo;name\r\n0803.90;"a ""b""\nc"\n="0101";\'=1\n'.encode(
+            "cp1252"
+        ),
+    )
     yield "table", "utf16", "sep=\t\ncode\tname\nCL VAP\tValparaíso\n".encode("utf-16")
     yield "table", "correlation", b"from,to\n080300,0803.90\n,010121\n"
-    yield "table", "json", b'{"rows":[{"code":"USD,UYU","a":[1.5e3,{"b":null}]},{"code":"EUR"}]}'
+    yield (
+        "table",
+        "json",
+        b'{"rows":[{"code":"USD,UYU","a":[1.5e3,{"b":null}]},{"code":"EUR"}]}',
+    )
     yield "table", "lines", b'{"code":"knife"}\n{"code":\n{"code":"gun","a":true}\n'
     for name, files in {"xlsx": XLSX, "ods": ODS}.items():
         with zipfile.ZipFile(book := io.BytesIO(), "w") as archive:
@@ -77,7 +153,9 @@ def models(root):
         "loss_changes": [2, 1, 0, 0, 0],
     }
     learner = {
-        "feature_names": re.findall(r'feature\("(\w+)"', (root / "node/analytics/src/features.rs").read_text()),
+        "feature_names": re.findall(
+            r'feature\("(\w+)"', (root / "node/analytics/src/features.rs").read_text()
+        ),
         "gradient_booster": {"name": "gbtree", "model": {"trees": [tree]}},
         "learner_model_param": {"base_score": "[2E-1]"},
         "objective": {"name": "binary:logistic"},
@@ -90,12 +168,24 @@ def models(root):
 def backups():
     channel = {"addresses": [], "vault_bytes": 0, "vault_files": 0, "vault_key": True}
     channels = [channel | {"name": name} for name in ("main", "south")]
-    description = json.dumps({"format": 2, "node": 1, "created_ms": 1, "channels": channels, "tokens": {}})
-    files = {"backup.json": description, "node/keys/vault.key": "00" * 32, "node/channels/south/node.toml": "node = 1"}
+    description = json.dumps(
+        {"format": 2, "node": 1, "created_ms": 1, "channels": channels, "tokens": {}}
+    )
+    files = {
+        "backup.json": description,
+        "node/keys/vault.key": "00" * 32,
+        "node/channels/south/node.toml": "node = 1",
+    }
     yield "backup", "parts", parts(files)
     yield "backup", "outside", parts(files | {"node/vault/../../outside": "x"})
-    with tarfile.open(fileobj=(file := io.BytesIO()), mode="w", format=tarfile.GNU_FORMAT) as archive:
-        for name, text in {"backup.json": description, "node/" + "long" * 30: "x", "SHA256SUMS": "0"}.items():
+    with tarfile.open(
+        fileobj=(file := io.BytesIO()), mode="w", format=tarfile.GNU_FORMAT
+    ) as archive:
+        for name, text in {
+            "backup.json": description,
+            "node/" + "long" * 30: "x",
+            "SHA256SUMS": "0",
+        }.items():
             entry = tarfile.TarInfo(name)
             entry.size = len(text)
             archive.addfile(entry, io.BytesIO(text.encode()))

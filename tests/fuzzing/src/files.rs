@@ -38,6 +38,7 @@ fn rows(file: &[u8]) {
         |head| Ok((head.headings.len(), head.line)),
         |(width, line), row| {
             assert!(row.cells.len() == *width && *width <= MAX_COLUMNS && row.line >= *line);
+            assert!(row.struck.iter().chain(&row.copies).all(|at| !row.cells[*at].is_empty()));
             *line = row.line;
             Ok(())
         },
@@ -59,8 +60,15 @@ pub(crate) fn table(file: &[u8]) {
     }
 }
 
-/// Reads the XLSX or ODS workbook that has these parts.
+/// Reads the XLSX or ODS workbook that has these parts, or the XLS workbook that has these records.
 pub(crate) fn workbook(bytes: &[u8]) {
+    if bytes.starts_with(b"\x09\x08") {
+        let written = cfb::CompoundFile::create(Cursor::new(Vec::new())).and_then(|mut file| {
+            file.create_stream("Workbook")?.write_all(bytes)?;
+            Ok(file.into_inner())
+        });
+        return rows(written.expect("writing to memory cannot fail").get_ref());
+    }
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     let stored = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
     for (name, content) in parts(bytes) {

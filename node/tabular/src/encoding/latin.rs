@@ -87,7 +87,8 @@ impl Words {
     fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
         let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
         // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.
-        let has_acute = words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó']));
+        let has_acute =
+            words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó', 'ú']));
         let (mut plausible, mut counts) = (0, [0; ALPHABETS.len()]);
         for word in words.iter().filter(|it| is_well_formed(it, is_guess)) {
             let word = word.to_lowercase();

@@ -161,12 +161,16 @@ impl DisplayFormat {
         if !padded && !has_text && *scale == 0 && !value.contains('.') {
             return None;
         }
+        // Accountants' formats show zero as a dash.
+        if number == 0.0 && tokens.contains(&Token::Digit) && !tokens.contains(&Token::Zero) {
+            return None;
+        }
         let scale = (*scale).clamp(-MAX_SCALE, MAX_SCALE);
         let mut shown = Shown { text: String::new(), value: value.into(), scale, padded };
         let text = write(tokens.split_at(point), shown.scaled().trim_start_matches('-'));
         let needs_sign = number < 0.0 && (at == 0 || !text.contains(['-', '(']));
         shown.text = [if needs_sign { "-" } else { "" }, trim(&text)].concat();
-        // Accountants' formats show zero as a dash.
+        // A format can also hide a value.
         let adds = text.contains(char::is_alphanumeric) && (padded || shown.text != value);
         adds.then(|| Cell::Shown(Box::new(shown)))
     }

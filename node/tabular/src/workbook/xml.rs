@@ -32,8 +32,14 @@ impl<'a> Tag<'a> {
     pub(super) fn all<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
         let mut values = [const { None }; N];
         for it in self.0.attributes().with_checks(false).flatten() {
-            if let Some(at) = names.iter().position(|name| *name == it.key.local_name().as_ref()) {
-                values[at] = Some(it.normalized_value(XmlVersion::Implicit1_0).unwrap_or(it.value));
+            let key = it.key.local_name();
+            if let Some(at) = names.iter().position(|name| *name == key.as_ref()) {
+                let unescaped =
+                    it.value.contains('&').then(|| it.normalized_value(XmlVersion::Implicit1_0));
+                values[at] = Some(unescaped.and_then(Result::ok).unwrap_or(it.value));
+                if values.iter().all(Option::is_some) {
+                    break;
+                }
             }
         }
         values

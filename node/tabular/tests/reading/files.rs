@@ -1,9 +1,9 @@
 //! Encodings, and files that are not tables.
 
-use encoding_rs::{EUC_KR, GBK, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
+use encoding_rs::{EUC_KR, GBK, MACINTOSH, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252};
 use precinto_tabular::{MAX_FILE_BYTES, Options};
 
-use crate::{read, read_with, refusal, workbooks::zip};
+use crate::{read, read_with, refusal, writing::zip};
 
 #[test]
 fn legacy_encodings_are_detected() {
@@ -16,6 +16,11 @@ fn legacy_encodings_are_detected() {
         (WINDOWS_1250, "Przedsiębiorstwo Handlowe Łódź spółka z ograniczoną odpowiedzialnością"),
         (WINDOWS_1252, "Córdoba São Paulo Québec Zürich Tromsø"),
         (WINDOWS_1250, "Česká společnost pro přepravu zboží a těžkých nákladů"),
+        (WINDOWS_1252, "MUñOZ Macy’s import–export Acme™"),
+        (WINDOWS_1252, "Põllu OÜ; Muñoz García; Crème"),
+        (WINDOWS_1250, "Győri Szállító Művek"),
+        (MACINTOSH, "José Peña Logística"),
+        (MACINTOSH, "Importações São João"),
         (WINDOWS_1251, "Общество с ограниченной ответственностью Ромашка"),
         (EUC_KR, "주식회사 한국무역 수입 신고 번호"),
         (SHIFT_JIS, "株式会社さくら貿易 東京都のコンテナ"),
@@ -27,6 +32,25 @@ fn legacy_encodings_are_detected() {
             (Some(encoding.name()), name)
         );
     }
+}
+
+#[test]
+fn dos_code_pages_are_guessed_or_named() {
+    for (bytes, label, name, text) in [
+        (&b"code\nJos\x82 Pe\xa4a"[..], None, "IBM850", "José Peña"),
+        (b"code\nGy\x8bri M\xfbvek", None, "IBM852", "Győri Művek"),
+        (b"code\n\x9d", Some("DOS 850"), "IBM850", "Ø"),
+        (b"code\n\x9d", Some("cp437"), "IBM437", "¥"),
+        (b"code\n\x9d", Some("IBM852"), "IBM852", "Ł"),
+        (b"code\n\x9d", Some("Mac Roman"), "macintosh", "ù"),
+        (b"code\n\x9d", Some("Windows 1250"), "windows-1250", "ť"),
+    ] {
+        let options = Options { encoding: label.map(String::from), ..Options::default() };
+        let table = read_with(bytes, &options).unwrap();
+        assert_eq!((table.head.encoding, &*table.rows[0].text()), (Some(name), text));
+        assert_eq!(table.head.encoding_guessed, label.is_none());
+    }
+    assert!(!read("code\nñ").head.encoding_guessed);
 }
 
 #[test]

@@ -5,8 +5,10 @@ mod delimited;
 mod files;
 mod json;
 mod properties;
+mod shown;
 mod values;
 mod workbooks;
+mod writing;
 
 use std::io::Cursor;
 

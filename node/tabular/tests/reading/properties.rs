@@ -3,7 +3,9 @@ use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed
 
 use crate::{
     read, read_with,
+    shown::sheet,
     workbooks::{row, xlsx},
+    writing::{Value, compound},
 };
 
 fn config() -> ProptestConfig {
@@ -57,6 +59,16 @@ proptest! {
         let mut book = xlsx(false, &[("name=\"A\"", &row(1, &["code"]))]);
         *at.get_mut(&mut book) = byte;
         survive(&book);
+    }
+
+    #[test]
+    fn a_damaged_xls_workbook_gives_a_table_or_an_error(at: prop::sample::Index, byte: u8) {
+        let mut sheet = sheet("code,name\nA,x\nB,", &[[1, 2, 1, 1]]);
+        sheet.rows[1] = vec![Value::Number(0.5, r#"[<1]0.0,%;"a"@"#), Value::PartlyStruck("xy".into())];
+        let (mut book, mut stream) = (sheet.write(Format::Xls), sheet.xls_stream());
+        (*at.get_mut(&mut book), *at.get_mut(&mut stream)) = (byte, byte);
+        survive(&book);
+        survive(&compound("Workbook", &stream));
     }
 
     #[test]

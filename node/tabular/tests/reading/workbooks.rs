@@ -1,20 +1,9 @@
-use std::io::{Cursor, Write};
-
 use precinto_tabular::{Cell, Format, MAX_ROW_BYTES, Options};
-use zip::{ZipWriter, write::SimpleFileOptions};
 
-use crate::{read, read_with, refusal};
-
-const RELATIONSHIPS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
-
-pub(crate) fn zip(parts: &[(&str, &str)]) -> Vec<u8> {
-    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
-    for (name, content) in parts {
-        zip.start_file(*name, SimpleFileOptions::default()).unwrap();
-        zip.write_all(content.as_bytes()).unwrap();
-    }
-    zip.finish().unwrap().into_inner()
-}
+use crate::{
+    read, read_with, refusal,
+    writing::{RELATIONSHIPS, zip},
+};
 
 /// Builds a workbook from each sheet's attributes and rows. Style 1 is a date, and style 2 is a duration.
 /// Shared text 1 has 32 KiB.

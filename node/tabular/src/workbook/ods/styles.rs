@@ -166,7 +166,10 @@ impl Number {
 
     fn digits(&mut self, tag: Tag<'_>) {
         let count = |name| tag.number(name).map(|it| it.min(MAX_PLACES) as usize);
-        self.places = vec!["0".into(); count("min-integer-digits").unwrap_or(1).max(1)];
+        self.places = match count("min-integer-digits").unwrap_or(1) {
+            0 => vec!["#".into()],
+            count => vec!["0".into(); count],
+        };
         let zeros = count("min-decimal-places").or(count("decimal-places")).unwrap_or(0);
         let factor = tag.text("display-factor").parse::<f64>().map_or(1, |it| it as u64);
         let commas = factor.checked_ilog(1000).unwrap_or(0) as usize;
