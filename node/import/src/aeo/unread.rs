@@ -37,6 +37,7 @@ pub(super) struct Watch {
     pub at: usize,
     pub column: UnknownColumn,
     subject: Subject,
+    has_empty: bool,
 }
 
 impl Watch {
@@ -57,6 +58,7 @@ impl Watch {
             at,
             column: UnknownColumn { heading: label(at, heading), samples: Vec::new() },
             subject,
+            has_empty: false,
         }
     }
 
@@ -66,6 +68,11 @@ impl Watch {
     /// If the cell may say that the authorization is not valid.
     pub(super) fn check(&mut self, cell: &Cell, spelling: &Spelling) -> Result<(), Error> {
         let (text, samples) = (cell.text(), &mut self.column.samples);
+        self.has_empty |= cell.is_empty();
+        let has_value = !cell.is_empty() || !samples.is_empty();
+        if self.subject == Subject::Status && self.has_empty && has_value {
+            return Err(status_error(&self.column.heading, "has a status in only some rows"));
+        }
         if cell.is_empty() || samples.iter().any(|it| it == text) {
             return Ok(());
         }

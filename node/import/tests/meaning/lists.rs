@@ -48,6 +48,10 @@ fn below_the_heading_of_a_status_only_a_valid_one_passes() {
     ] {
         assert!(stops(heading, "Z9") && !stops(heading, valid), "{heading}");
     }
+    for rows in ["A;x;yes\nB;;yes", "A;;yes\nB;x;yes"] {
+        let error = list(&format!("number;Aktiv;consent\n{rows}"), "").unwrap_err();
+        assert!(error.message.contains("only some rows"), "{error}");
+    }
     let text = "number;Статус;Notes\nA;приостановлено;suspended in June";
     let mapped = list(text, "fields.status = 'Статус'").unwrap();
     assert_eq!(mapped.rows[0].status.as_ref().unwrap().listed, Listed::Suspended);

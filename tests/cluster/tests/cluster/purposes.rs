@@ -220,8 +220,7 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     let token =
         std::fs::read_to_string(network.node(1).directory().join("tokens/auditor")).unwrap();
     let search = reqwest::Client::new().get(format!("{}/v1/search?q=P-1", network.node(1).url()));
-    let hits: serde_json::Value =
-        search.bearer_auth(token.trim()).send().await.unwrap().json().await.unwrap();
+    let hits: Value = search.bearer_auth(token.trim()).send().await.unwrap().json().await.unwrap();
     assert_eq!(hits["records"][0]["sharing"]["agreements"], serde_json::json!([]));
     let reports = async |record_type, id| -> BTreeSet<String> {
         let holders = owner.holders(record_type, id).await.unwrap().holders;
