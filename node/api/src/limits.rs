@@ -27,7 +27,14 @@ pub const MAX_PREVIEW_BYTES: usize = 128 * 1024 * 1024;
 pub const MAX_PREVIEWS: usize = 2;
 
 /// How long a further preview waits before it is refused with `overloaded`.
-pub const PREVIEW_WAIT: Duration = Duration::from_secs(10);
+pub const PREVIEW_WAIT: Duration = Duration::from_secs(120);
+
+/// How long the upload of a preview may hold its slot: enough for the largest body at 3 Mbit/s.
+pub const PREVIEW_UPLOAD_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Deadline of a preview as a whole. Rows, bytes and processor time bound its work, so this limit is generous: a loaded
+/// node must still finish. `ops/nginx` and the Python client wait slightly longer.
+pub const PREVIEW_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Transactions or rows in one request: half a block, so that one request cannot fill one.
 pub const MAX_BATCH: usize = 1_000;

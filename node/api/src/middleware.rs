@@ -1,9 +1,9 @@
 //! What every request passes: metrics, concurrency limit, deadline, authentication, load shedding.
 //!
 //! Axum clones all inner layers each time a request enters a layer. A route of an account therefore has only two:
-//! [`observe`], and one of [`for_account`], [`for_reader`] and [`for_writer`].
+//! [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and [`for_writer`].
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use axum::{
     body::{Body, HttpBody},
@@ -21,7 +21,7 @@ use crate::{
     auth::{Caller, require_account},
     codes,
     error::ApiError,
-    limits::{DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, REQUEST_TIMEOUT},
+    limits::{DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT},
     reading::require_reading,
     request_id::{RequestId, X_REQUEST_ID},
     state::AppState,
@@ -77,6 +77,24 @@ pub(crate) async fn for_reader(
     Ok(bounded(&state, require_reading(request, next)).await)
 }
 
+/// Serves the preview of an import: a read that may take minutes.
+pub(crate) async fn for_preview(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    require_account(&state, &mut request)?;
+    let served = within(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
+    served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
+}
+
+/// Returns the error of a preview that ran out of time. It is not retryable, because a repetition only adds load.
+pub(crate) fn preview_timed_out(step: &str, limit: Duration) -> ApiError {
+    let detail = format!("{step} timed out after {} s; nothing was imported", limit.as_secs());
+    let hint = "Split the file, or import it with the command line, which reads the file locally.";
+    ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint)
+}
+
 /// Serves a write request of an account, or refuses it without parsing the body if the node is overloaded.
 pub(crate) async fn for_writer(
     State(state): State<AppState>,
@@ -120,16 +138,22 @@ pub(crate) async fn bound(State(state): State<AppState>, request: Request, next:
 /// Bounds how many requests are served at once and how long each may take. A response that streams
 /// counts until it begins.
 async fn bounded(state: &AppState, serve: impl Future<Output = Response>) -> Response {
+    within(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
+        let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
+        ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable().into_response()
+    })
+}
+
+/// Serves a request if the node has capacity. Returns `None` after `limit`.
+async fn within(
+    state: &AppState,
+    limit: Duration,
+    serve: impl Future<Output = Response>,
+) -> Option<Response> {
     let Ok(_permit) = state.requests.try_acquire() else {
-        return overloaded("too many concurrent requests");
+        return Some(overloaded("too many concurrent requests"));
     };
-    match timeout(REQUEST_TIMEOUT, serve).await {
-        Ok(response) => response,
-        Err(_) => {
-            let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
-            ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable().into_response()
-        }
-    }
+    timeout(limit, serve).await.ok()
 }
 
 /// Bounds how many requests are served at once of parties that the node does not know, until the last

@@ -181,3 +181,14 @@ def test_errors_cross_process_boundaries() -> None:
     for error in (PrecintoError("c", "d", "h", retry=Retry.LATER), IncompleteError({"uy-dna": 2})):
         copy = pickle.loads(pickle.dumps(error))  # noqa: S301
         assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))
+
+
+@pytest.mark.parametrize(
+    "timeout", [problem(503, "request-timeout", retryable=True), httpx.Response(504), httpx.ReadTimeout("")]
+)
+def test_a_preview_outwaits_the_node_and_is_not_repeated_after_a_timeout(node, timeout) -> None:
+    client, scripted = node([problem(503, "not-caught-up", retryable=True), timeout])
+    with pytest.raises(PrecintoError, match="Nothing was changed") as failed:
+        client.control_results.preview(b"reference")
+    assert not failed.value.maybe_done
+    assert [it.extensions["timeout"]["read"] > 900 for it in scripted.requests] == [True, True]

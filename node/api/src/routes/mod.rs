@@ -61,7 +61,9 @@ use crate::{
     codes,
     error::ApiError,
     limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
-    middleware::{bound, bound_strangers, for_account, for_reader, for_writer, observe},
+    middleware::{
+        bound, bound_strangers, for_account, for_preview, for_reader, for_writer, observe,
+    },
     state::{ApiConfig, AppState},
 };
 
@@ -143,7 +145,6 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(copy::blocks))
         .routes(routes!(audit::reads))
         .routes(routes!(audit::accounts))
-        .merge(import_routes())
 }
 
 /// Routes that take a whole file.
@@ -284,6 +285,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
         .merge(write_routes())
         .merge(account_routes())
         .merge(record_routes())
+        .merge(import_routes())
         .merge(login_routes())
         .merge(open_routes())
         .merge(metrics_routes())
@@ -301,7 +303,10 @@ pub fn router(config: ApiConfig) -> Router {
     let writes: Router<AppState> = write_routes().into();
     let writes = writes.route_layer(from_fn_with_state(state.clone(), for_writer));
     let records = Router::from(record_routes()).merge(recorded);
-    let records = records.route_layer(from_fn_with_state(state.clone(), for_reader));
+    let previews =
+        Router::from(import_routes()).route_layer(from_fn_with_state(state.clone(), for_preview));
+    let records =
+        records.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
     let accounts = Router::from(account_routes())
         .merge(known)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))

@@ -114,6 +114,10 @@ class Transport:
         """A command, or what can be `repeatable`."""
         return self.request("POST", path, query=query, form=form, repeatable=repeatable)
 
+    def post_long(self, *path: str, form: object, seconds: float) -> Any:
+        """Sends a query that may take `seconds`. A timeout is final: a repetition only adds load."""
+        return _json(self._send("POST", path, form=form, repeatable=True, seconds=seconds))
+
     def request(
         self,
         method: str,
@@ -143,16 +147,17 @@ class Transport:
         form: object = None,
         body: tuple[str, bytes] | None = None,
         repeatable: bool,
+        seconds: float = READ_SECONDS,
     ) -> httpx.Response:
         failures = 0
         while True:
             try:
-                return self._once(method, path, query, form, body)
+                return self._once(method, path, query, form, body, seconds=seconds)
             except PrecintoError as error:
                 failures += 1
                 helps = error.retry is not Retry.NEVER and failures < self.retries.attempts
                 safe = repeatable or error.code == "unreachable" or error.code in _REFUSED_UNREAD
-                if not (helps and safe):
+                if not (helps and safe) or (seconds > READ_SECONDS and _timed_out(error)):
                     raise
                 time.sleep(self.retries.pause(failures, error))
 
@@ -163,6 +168,8 @@ class Transport:
         query: Query | None,
         form: object,
         body: tuple[str, bytes] | None,
+        *,
+        seconds: float,
     ) -> httpx.Response:
         with _transport_errors(self._route):
             response = self._http.request(
@@ -172,6 +179,7 @@ class Transport:
                 json=form,
                 content=body and body[1],
                 headers=body and {"content-type": body[0]},
+                timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
         if not response.is_success:
             raise _refusal(response)
@@ -192,6 +200,14 @@ class Transport:
                 response.read()
                 raise _refusal(response)
             yield response.iter_raw()
+
+
+def _timed_out(error: PrecintoError) -> bool:
+    return (
+        error.code == "request-timeout"
+        or error.status == httpx.codes.GATEWAY_TIMEOUT
+        or isinstance(error.__cause__, httpx.ReadTimeout | httpx.WriteTimeout)
+    )
 
 
 def _url(path: tuple[str, ...]) -> str:

@@ -13,7 +13,7 @@ use super::{
     records::{self, Checker, Unchecked},
     table::{self, ImportTableForm},
 };
-use crate::{codes, error::ApiError, limits::REQUEST_TIMEOUT};
+use crate::{codes, error::ApiError};
 
 /// The job that reads the file of an import preview.
 #[derive(Serialize, Deserialize)]
@@ -40,9 +40,8 @@ pub(super) enum Message {
 }
 
 impl Job for ImportJob {
-    // The time limit comes before the request's, so that the refusal names the cause.
-    const LIMITS: Limits =
-        Limits { memory_mib: 512, seconds: REQUEST_TIMEOUT.as_secs() - 5, message_mib: 16 };
+    // Processor time, which the node's load does not use up.
+    const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
         let ImportJob { kind, mapping, accept_irregular_rfc, table } = self;

@@ -32,7 +32,8 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     extract::{ApiJson, ApiPath},
-    limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_WAIT},
+    limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_UPLOAD_TIMEOUT, PREVIEW_WAIT},
+    middleware::preview_timed_out,
     reading::Reading,
     state::AppState,
 };
@@ -162,7 +163,10 @@ pub(crate) async fn preview(
     let kind = Kind::read(&name)?;
     kind.check_role(&caller)?;
     let slot = Slot::take(&state).await?;
-    let ApiJson(form) = ApiJson::<ImportForm>::from_request(request, &state).await?;
+    let upload =
+        timeout(PREVIEW_UPLOAD_TIMEOUT, ApiJson::<ImportForm>::from_request(request, &state));
+    let ApiJson(form) =
+        upload.await.map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))??;
     let ImportForm { file, mapping, accept_irregular_rfc, table } = form;
     let mapping = mapping.unwrap_or_default();
     let file = slot.run(move || decode(&file)).await?;

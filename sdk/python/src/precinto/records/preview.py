@@ -21,6 +21,13 @@ MAX_FILE_BYTES = 32 << 20
 """Size of the largest file that a node reads."""
 PROBE_ABOVE = 16 << 10
 """Size of a file, in bytes, above which an empty request precedes the upload."""
+PREVIEW_SECONDS = 930.0
+"""Longer than the deadline of a preview at the node (900 s) and at its proxy."""
+
+
+def place(line: int, position: int | None) -> str:
+    """Returns the name of a row in a message. Only rows that share a line have a position."""
+    return f"row {line}" if position is None else f"row {position} (line {line})"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,12 +42,14 @@ class RowProblem:
     hint: str
     code: str | None
     """Code of the validation error, if the record's schema or rules refuse the value."""
+    position: int | None = None
+    """Number of the row, from 1, in a file whose rows share a line, such as compact JSON."""
 
     def __str__(self) -> str:
-        place = f"row {self.line}, {self.field}" if self.field else f"row {self.line}"
+        cell = place(self.line, self.position) + (f", {self.field}" if self.field else "")
         value = json.dumps(self.value, ensure_ascii=False) + " " if self.value else ""
         hint = f"; {self.hint}" if self.hint else ""
-        return f"{place}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
+        return f"{cell}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,6 +61,16 @@ class PreviewRow:
     document: dict[str, Any] | None
     """The record; `None` if there are errors."""
     comparison: Comparison | None = None
+    position: int | None = None
+    """Number of the first row, from 1, in a file whose rows share a line."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Notice:
+    """A decision of the reader that the user should check, such as a guessed encoding or a skipped row."""
+
+    code: str
+    detail: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -85,21 +104,34 @@ class Preview:
     problem: ColumnsProblem | None
     rows: tuple[PreviewRow, ...]
     total_rows: int
+    notices: tuple[Notice, ...] = ()
 
 
 def request_preview(transport: Transport, kind: str, content: bytes, **fields: object) -> Preview:
     """Has the node read a file as an import of this `kind`. `fields` are added to the request body."""
-    path = ("v1", "imports", kind)
     if len(content) > PROBE_ABOVE:
         # A node that refuses the path or the role closes the connection during a long upload, and its
         # response would be lost.
         try:
-            transport.post(*path, form={"file": ""}, repeatable=True)
+            _send(transport, kind, {"file": ""})
         except PrecintoError as error:
             if error.code != "bad-file":
                 raise
     form = {"file": base64.b64encode(content).decode(), **fields}
-    return read(Preview, transport.post(*path, form=form, repeatable=True))
+    return read(Preview, _send(transport, kind, form))
+
+
+def _send(transport: Transport, kind: str, form: object) -> Any:
+    try:
+        return transport.post_long("v1", "imports", kind, form=form, seconds=PREVIEW_SECONDS)
+    except PrecintoError as error:
+        if not error.maybe_done:
+            raise
+        # A preview writes nothing, whatever a proxy or a node of an earlier release suggests.
+        hint = "Nothing was changed. Try again, split the file, or use the command line `precinto`."
+        raise PrecintoError(
+            error.code, error.detail, hint, retry=error.retry, status=error.status
+        ) from error
 
 
 def upload(path: Path) -> bytes | None:
