@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { unzipSync } from "fflate";
 import { readTrust, verify } from "precinto";
 import type { Locator, Page } from "playwright-core";
 import { messages } from "../src/pages/controls/messages";
 import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
 import { csv } from "../src/ui/files";
+import { fits } from "../src/ui/xlsx";
 import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const reference = `UY-T-${unique().toUpperCase()}`;
@@ -112,8 +114,15 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await brazil.getByLabel("Words").fill(word);
     await brazil.keyboard.press("Enter");
     await see(brazil.getByRole("row", { name: reference }), "08 Fruit and nuts");
-    const exported = String(await downloaded(brazil, brazil.getByText("Export this row")));
-    assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","?8`));
+    const exported = String(await downloaded(brazil, brazil.getByText("Export this row (CSV)")));
+    assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","08"`));
+    const parts = unzipSync(await downloaded(brazil, brazil.getByText("Export this row (XLSX)")));
+    const sheet = new TextDecoder().decode(parts["xl/worksheets/sheet1.xml"]);
+    assert.match(sheet, /<c r="F2" s="1" t="inlineStr"><is><t [^>]+>08</, "a code keeps its zero");
+    assert.deepEqual(
+      [32_767, 32_768].map((length) => fits([["x".repeat(length)]])),
+      [true, false],
+    );
     assert.equal(csv([[goods]]).trim(), `"'${goods.replaceAll('"', '""')}"`, "a spreadsheet gets text, not a formula");
     assert.equal(csv([["a;=6*7", -1]]).trim(), `"a;'=6*7",-1`, "also if it splits the file at semicolons");
 

@@ -150,7 +150,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
 
   await step("an export keeps a name that looks like a formula as text", async () => {
     await uruguay.goto("/operators?member=uy-dna&standing=revoked");
-    const exported = readFileSync(await saved(uruguay, /^Export/, directory), "utf8");
+    const exported = readFileSync(await saved(uruguay, /^Export.*CSV/, directory), "utf8");
     assert(exported.includes(`"'${name.replaceAll('"', '""')}","Revoked"`), exported);
   });
 

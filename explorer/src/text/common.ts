@@ -40,11 +40,17 @@ export const common = {
     "La mise à jour automatique est interrompue ; cette page peut être périmée.",
   ],
   refresh: ["Refresh", "Actualizar", "Atualizar", "Actualiser"],
-  exportCsv: [
-    "Export {count, plural, one {this row} other {these # rows}} (CSV)",
-    "Exportar {count, plural, one {esta fila} other {estas # filas}} (CSV)",
-    "Exportar {count, plural, one {esta linha} other {estas # linhas}} (CSV)",
-    "Exporter {count, plural, one {cette ligne} other {ces # lignes}} (CSV)",
+  exceedsSheet: [
+    "A sheet holds at most {rows, number} rows, and a cell {characters, number} characters. Export the table as CSV.",
+    "Una hoja admite hasta {rows, number} filas, y una celda, {characters, number} caracteres. Exporte la tabla como CSV.",
+    "Uma planilha comporta até {rows, number} linhas, e uma célula, {characters, number} caracteres. Exporte a tabela como CSV.",
+    "Une feuille contient au plus {rows, number} lignes, et une cellule {characters, number} caractères. Exportez le tableau en CSV.",
+  ],
+  exportRows: [
+    "Export {count, plural, one {this row} other {these # rows}}",
+    "Exportar {count, plural, one {esta fila} other {estas # filas}}",
+    "Exportar {count, plural, one {esta linha} other {estas # linhas}}",
+    "Exporter {count, plural, one {cette ligne} other {ces # lignes}}",
   ],
   asTable: ["Show as a table", "Mostrar como tabla", "Mostrar como tabela", "Afficher en tableau"],
   copy: ["Copy", "Copiar", "Copiar", "Copier"],

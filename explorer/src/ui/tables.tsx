@@ -3,9 +3,10 @@ import { type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { useText } from "../text";
 import { common } from "../text/common";
+import { Export } from "./Export";
 import { Empty, Loaded } from "./feedback";
 import { Button } from "./fields";
-import { type Cell, csv, download } from "./files";
+import type { Cell } from "./files";
 import { Actions } from "./layout";
 import { Outdated } from "./Outdated";
 import css from "./ui.module.css";
@@ -14,7 +15,7 @@ export interface Column<T> {
   title: string;
   /** What the table shows; by default, `text`. */
   cell?: (row: T) => ReactNode;
-  /** The value in a CSV export. A column without it is not exported. */
+  /** The value in an export. A column without it is not exported. */
   text?: (row: T) => Cell;
   numeric?: boolean;
 }
@@ -91,7 +92,7 @@ interface ListProps<T> extends TableProps<T> {
   /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
   queryKey: QueryKey;
   load: (cursor: string | undefined) => Promise<Rows<T>>;
-  /** Name of the CSV file, without its extension. */
+  /** Name of the exported file, without its extension. */
   exportAs?: string;
 }
 
@@ -111,10 +112,9 @@ export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): R
     },
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  function save(): void {
+  function cells(): Cell[][] {
     const columns = table.columns.filter((it) => it !== false).filter((it) => it.text);
-    const lines = [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.text?.(row)))];
-    download(`${exportAs}.csv`, csv(lines), "text/csv");
+    return [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.text?.(row)))];
   }
   return (
     <div className={css.section}>
@@ -127,9 +127,7 @@ export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): R
           </Button>
         )}
         {exportAs && rows.length > 0 && (
-          <Button kind="link" onClick={save}>
-            {c("exportCsv", { count: rows.length })}
-          </Button>
+          <Export label={c("exportRows", { count: rows.length })} name={exportAs} rows={cells} />
         )}
       </Actions>
     </div>

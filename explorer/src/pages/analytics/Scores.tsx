@@ -4,9 +4,9 @@ import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
+import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
-import { csv, download } from "../../ui/files";
+import type { Cell } from "../../ui/files";
 import { Actions, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
@@ -87,13 +87,13 @@ export function Scores({ of, declarations }: { of: Schemas["ScoresAnswer"]; decl
   const incomplete = scored.some((it) =>
     it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)),
   );
-  function save(): void {
+  function cells(): Cell[][] {
     const lines = scored.map((it) => [
       ...[it.reference, of.model, it.score, it.line, c(it.random ? "yes" : "no")],
       it.reasons.map((reason) => `${reason.contribution > 0 ? "▲" : "▼"} ${sentence(reason)}`).join(" "),
     ]);
     const titles = (["reference", "model", "score", "line", "drawn", "reasons"] as const).map((it) => t(it));
-    download("scores.csv", csv([titles, ...lines]), "text/csv");
+    return [titles, ...lines];
   }
   return (
     <div ref={reveal} className={css.result}>
@@ -157,9 +157,7 @@ export function Scores({ of, declarations }: { of: Schemas["ScoresAnswer"]; decl
               ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}
             </small>
             <Actions>
-              <Button kind="link" onClick={save}>
-                {c("exportCsv", { count: scored.length })}
-              </Button>
+              <Export label={c("exportRows", { count: scored.length })} name="scores" rows={cells} />
             </Actions>
           </Section>
         )}

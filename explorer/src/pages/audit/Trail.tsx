@@ -114,7 +114,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
 
 const MAX_LISTED = 3;
 
-/** The parameters that say what a request concerned. The CSV export has all of them. */
+/** The parameters that say what a request concerned. The export has all of them. */
 function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
   const [t, l, c, members] = [useText(acts), useText(ledgerMessages), useText(common), useMembers()];
   function word(name: string, value: string): ReactNode {

@@ -142,7 +142,7 @@ export function ResultList({
         { title: t("category"), text: categories },
         {
           title: t("hsChapter"),
-          text: (it) => factsOf(it).chapter || undefined,
+          text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
           cell: (it) =>
             factsOf(it).chapter > 0 &&
             (narrow ? factsOf(it).chapter : <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>),

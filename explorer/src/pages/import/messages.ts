@@ -250,12 +250,7 @@ export const messages = {
     "Mostrar só as linhas com erros",
     "Afficher seulement les lignes en erreur",
   ],
-  downloadErrors: [
-    "Download the errors (CSV)",
-    "Descargar los errores (CSV)",
-    "Baixar os erros (CSV)",
-    "Télécharger les erreurs (CSV)",
-  ],
+  downloadErrors: ["Download the errors", "Descargar los errores", "Baixar os erros", "Télécharger les erreurs"],
   moreErrors: [
     "and {count, plural, one {# more error} other {# more errors}}",
     "y {count, plural, one {# error más} other {# errores más}}",
