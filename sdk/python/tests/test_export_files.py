@@ -12,6 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+import openpyxl
 import pandas as pd
 import pytest
 
@@ -184,7 +185,7 @@ def test_other_cells_are_not_escaped() -> None:
     assert (harmless(7), harmless(None), harmless("-2+3")) == (7, None, "'-2+3")
 
 
-@pytest.mark.parametrize("name", ["t.csv", "t.parquet"])
+@pytest.mark.parametrize("name", ["t.csv", "t.parquet", "t.xlsx"])
 @pytest.mark.parametrize("lines", [False, True])
 def test_a_table_is_read_back_with_its_types(tmp_path: Path, name: str, lines: bool) -> None:
     value = {"amount": "123456789012345678.12", "currency": "USD"}
@@ -237,5 +238,42 @@ def test_a_file_is_replaced_whole_and_keeps_its_permissions(tmp_path: Path) -> N
     assert (table.read_text(), table.stat().st_mode & 0o777) == ("a\nafter\n", 0o600)
     with pytest.raises(FileNotFoundError, match=r"nowhere/t\.csv"):
         write_export(pd.DataFrame(), tmp_path / "nowhere/t.csv")
-    with pytest.raises(TableError, match=r"ends with \.csv or \.parquet"):
-        write_export(pd.DataFrame(), tmp_path / "t.xlsx")
+    with pytest.raises(TableError, match=r"ends with \.xlsx, \.csv or \.parquet"):
+        write_export(pd.DataFrame(), tmp_path / "t.ods")
+
+
+def test_a_workbook_has_codes_as_text_and_amounts_as_numbers(tmp_path: Path) -> None:
+    table = tmp_path / "t.xlsx"
+    samples = [
+        "=1+1",
+        "{=A1}",
+        "'=1",
+        "#REF!",
+        " a\r\nb ",
+        "_x000D_",
+        "<r><t>x</t></r>",
+        "http://a.example",
+    ]
+    frame = pd.DataFrame({"description": samples, "hs": "0803", "net_mass": "24.000", "value": "1.5"})
+    frame.loc[1, "value"] = "1234567890123456"
+    write_export(frame, table)
+    assert read_export(table).to_dict() == frame.to_dict()
+    book = openpyxl.load_workbook(table)
+    assert {"".join(it.data_type for it in row) for row in book.active.iter_rows(2)} == {"ssns"}
+    assert [it.number_format for it in book.active[2]] == ["@", "@", "0.000", "@"]
+
+    book.active["C2"] = 24.0004
+    book.save(table)
+    assert read_export(table)["net_mass"][0] == "24.0004"
+    book.active["C2"] = "=20+4"
+    book.save(table)
+    with pytest.raises(TableError, match="C2 has a formula"):
+        read_export(table)
+    assert list(tmp_path.iterdir()) == [table]
+
+
+def test_a_workbook_is_never_truncated(tmp_path: Path) -> None:
+    for cells, said in ((range(1 << 20), "holds 1048575"), (["\U0001f34c" * 16_384], "row 2, a: a cell")):
+        with pytest.raises(TableError, match=said):
+            write_export(pd.DataFrame({"a": cells}), tmp_path / "t.xlsx")
+    assert list(tmp_path.iterdir()) == []

@@ -168,6 +168,14 @@ def test_parquet_numbers_are_plain_decimals(tmp_path: Path) -> None:
     ]
 
 
+def test_the_noise_of_parquet_floats_is_dropped(tmp_path: Path) -> None:
+    table = tmp_path / "t.parquet"
+    pq.write_table(pa.table({"goods/weight": [3.3000000000000003, 1234567.123456789, 1 / 3]}), table)
+    weights = [it.document["goods"]["weight"] for it in read_table(table)]
+    assert weights == ["3.3", "1234567.123456789", "0.333333333333333"]
+    assert b":3.3}" in upload(table)
+
+
 def result(name: str, finding: Finding, withdrawn: WithdrawalReason | None = None) -> ControlResult:
     return ControlResult(
         member="uy-dna",

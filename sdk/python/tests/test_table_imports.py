@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 import csv
+import json
 import os
 import subprocess
 import sys
+from dataclasses import replace
+from datetime import date
 from pathlib import Path
 
+import openpyxl
 import pytest
 
 from network import ROOT, Network, eventually
+from precinto import Certification, Change, Decision
 from precinto.records.__main__ import main
 from precinto.records.progress import shown
 from precinto.records.provenance import _is_signed
 from precinto.records.types import Outcome
-from test_records import RICE, cells_of
+from test_record_tables import GOOD
+from test_records import COCAINE, RICE, cells_of
 
 ROWS = 2_000
 
@@ -136,6 +142,108 @@ def test_an_import_undoes_a_correction_only_on_request(
         assert [it.version for it in results.find(reference="I-0")] == [2]
         assert main([*command, "--restore"]) == 0
         assert [it.version for it in results.find(reference="I-0")] == [3]
+
+
+def run(network: Network, *arguments: object) -> str:
+    done = network.run(*map(str, arguments))
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def saved_again(workbook: Path) -> Path:
+    """Returns a copy of a workbook that another program has written."""
+    copy = workbook.with_stem(f"{workbook.stem}-saved")
+    openpyxl.load_workbook(workbook).save(copy)
+    return copy
+
+
+def awkward_results() -> list[dict]:
+    texts = ["=1+1", "'=a", "'t Hooft", " padded ", "a\r\nb\n=c", "a\nb", '"a"', "NULL", "#N/A", "_x000D_"]
+    amounts = ["24.000", "1250.50", "123456789012345678.123456789", "0", "1.250"] * 2
+    lines = [
+        {"line": 20 - at, "hs": "08", "origin": "NA", "description": text, "net_mass": mass, "checked": {}}
+        for at, (text, mass) in enumerate(zip(texts, amounts, strict=True))
+    ]
+    lineless = {"type": "other", "severity": "minor", "quantity": {"amount": "3.299999952", "unit": "KGM"}}
+    irregularities = [lineless, *COCAINE["irregularities"], lineless]
+    documents = [
+        *(json.loads(it.read_text()) for it in sorted(GOOD.iterdir())),
+        {**COCAINE, "lines": COCAINE["lines"] + lines, "irregularities": irregularities, "office": "007"},
+        {**RICE, "irregularities": [], "route": {}, "office": "7", "controlled": "2026-01-01t00:00:00.50z"},
+    ]
+    references = ("0077", "77", "1E5", "-1", "TOTAL", "NULL")
+    return [{**it, "reference": name} for it, name in zip(documents, references, strict=True)]
+
+
+def test_exported_results_import_as_unchanged(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    node = ["--node", network.url(2), "--token-file", str(network.token_file(2))]
+    with network.client(2) as client:
+        filed = client.control_results.file(awkward_results())
+        assert {it.outcome for it in filed} == {Outcome.FILED}, filed
+    record = ("--at", "br-rfb", "record")
+    for suffix in ("csv", "xlsx"):
+        run(network, *record, "find", "control-result", "--export", "--output", tmp_path / f"cli.{suffix}")
+    for suffix in ("csv", "xlsx", "parquet"):
+        assert main(["export", str(tmp_path / f"python.{suffix}"), "--records", *node]) == 0
+    assert (tmp_path / "cli.csv").read_text() == (tmp_path / "python.csv").read_text()
+    for table in [*tmp_path.iterdir(), *(saved_again(tmp_path / f"{it}.xlsx") for it in ("cli", "python"))]:
+        assert main(["import", "control-result", str(table), *node]) == 0, table
+        assert "0 filed, 6 unchanged" in capsys.readouterr().out, table
+    assert "6 unchanged" in run(network, *record, "import", "control-result", tmp_path / "cli.xlsx")
+
+    analysis = str(tmp_path / "analysis.xlsx")
+    assert main(["export", analysis, "--lines", "--proofs", *node]) == 0
+    assert main(["verify", analysis, "--genesis", str(network.directory / "genesis.cbor")]) == 0
+    assert main(["import", "control-result", analysis, *node]) == 1
+    assert "export --records" in capsys.readouterr().err
+
+
+def test_exported_authorizations_import_as_unchanged(network: Network, tmp_path: Path) -> None:
+    granted = Certification(
+        scheme="duns",
+        identifier="000000017",
+        number="0077",
+        types=["AEOC", "AEOS"],
+        roles=["importer", "exporter"],
+        valid_from=date(2020, 1, 1),
+        consent=True,
+        publish=True,
+    )
+    with network.client(1) as client, network.client(1, "supervisor") as supervisor:
+        for changes in (
+            {},
+            {"number": "77", "scheme": "uy-rut", "identifier": "214033020011"},
+            {"number": "1E5", "identifier": "000000018", "publish": False},
+            {"number": "3-4", "identifier": "000000019", "valid_until": date(2021, 1, 1)},
+        ):
+            assert client.aeo.certify(replace(granted, **changes)).status == "committed"
+        client.aeo.declare_alias(("duns", "000000020"), ("duns", "000000017"), "common", publish=True)
+        change = Change(scheme="duns", identifier="000000017", number="0077", reason="infringement")
+        client.aeo.suspend(change)
+        proposed = client.aeo.revoke(replace(change, identifier="000000018", number="1E5"))
+        supervisor.aeo.approve(Decision(number="1E5", proposal=proposed.id))
+    for name in ("list.csv", "list.xlsx"):
+        run(network, "aeo", "export", "--all", "--output", tmp_path / name)
+    rows = csv.DictReader((tmp_path / "list.csv").read_text().splitlines())
+    assert {it["status"] for it in rows} == {"valid", "suspended", "revoked", "expired"}
+    for table in [*tmp_path.iterdir(), saved_again(tmp_path / "list.xlsx")]:
+        assert "0 new, 0 to amend, 4 unchanged" in run(network, "aeo", "import", table)
+
+
+def test_rows_on_one_line_are_named_by_position(
+    network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    table = tmp_path / "results.json"
+    rows = [{**RICE, "reference": "J-1", "place": "NULL"}, {**RICE, "reference": "J-2", "result": "Z9"}]
+    table.write_text(json.dumps(rows))
+    options = ["--dry-run", "--empty=NULL", "--hidden-rows=skip", "--struck-rows=skip", "--equal-rows=read"]
+    node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
+    assert main(["import", "control-result", str(table), *options, *node]) == 1
+    said = capsys.readouterr()
+    assert "row 1 (line 1): {" in said.out
+    assert "row 2 (line 1), result: " in said.err
 
 
 def test_progress_is_for_terminals(

@@ -268,6 +268,8 @@ LEDGER = (
     *(f"category_{it.value}" for it in Category),
 )
 """Columns whose values follow from the ledger entry alone."""
+AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_found")
+"""Columns whose text is one decimal number."""
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
 """Columns that describe the exporting node's copy of the record."""
 

@@ -17,9 +17,9 @@ from typing import Any
 
 from precinto.records import columns
 from precinto.records.disclosed import Unproven, disclosed_rows
-from precinto.records.exports import typed
+from precinto.records.exports import exported_cells, typed
 from precinto.records.manifest import MANIFEST, Exported, Manifest, folder_of, read_manifest
-from precinto.records.tables import TableError, read_cells
+from precinto.records.tables import TableError
 from precinto.records.types import ControlResult, WithdrawalReason
 from precinto.verify import MAX_BYTES, Proof, ProofError, Record, Trust, verify, verify_disclosure
 from precinto.verify.notarized import versions
@@ -98,7 +98,7 @@ def compare(table: Path, trust: Trust) -> Compared:
             f"the trust file does not name the contract {_CONTRACT}: use --genesis, or, {CONTRACT_HINT}"
         )
     proofs = tuple(_verified(it, trust) for it in files)
-    names, rows = read_cells(table)
+    names, rows = exported_cells(table)
     check = _Check(names, manifest)
     for name in (*_KEY, *COMPARED, *(["line"] if check.lines else [])):
         if name not in names:

@@ -19,6 +19,7 @@ from precinto.records.pulls import PullState, load_state
 from precinto.records.staging import staged
 from precinto.records.tables import TableError
 from precinto.records.types import ControlResult, Listing
+from precinto.records.whole import records_frame
 
 
 def export(client: Client, asked: Namespace) -> int:
@@ -29,6 +30,9 @@ def export(client: Client, asked: Namespace) -> int:
     results = client.control_results
     question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
     notes: list[str] = []
+    if asked.records:
+        # An import would file a partner's result as the member's own.
+        question["member"] = client.status().member
     if asked.state:
         status = client.status()
         named = {"channel": status.channel, "node": status.node, **question}
@@ -39,7 +43,13 @@ def export(client: Client, asked: Namespace) -> int:
     listing = results.collect(
         withdrawn=asked.withdrawn, wait=asked.wait, allow_incomplete=asked.allow_incomplete, **question
     )
-    frame = control_results_frame(listing.records, lines=asked.lines)
+    if asked.records:
+        documents = [it.document for it in listing.records if it.document and not it.withdrawn]
+        frame = records_frame(documents)
+        if omitted := len(listing.records) - len(documents):
+            notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
+    else:
+        frame = control_results_frame(listing.records, lines=asked.lines)
     if asked.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
@@ -68,10 +78,11 @@ def export(client: Client, asked: Namespace) -> int:
 
 def _check_output(asked: Namespace) -> None:
     """Fails before any record is read, because reads are reported to the records' owners."""
-    needed = ("pandas", "pyarrow") if asked.file.suffix.lower() == ".parquet" else ("pandas",)
-    for package in needed:
+    suffix = asked.file.suffix.lower()
+    extra = "xlsx" if suffix == ".xlsx" else "parquet"
+    for package in ("pandas", *{".parquet": ["pyarrow"], ".xlsx": ["xlsxwriter"]}.get(suffix, ())):
         if find_spec(package) is None:
-            raise TableError(f"writing tables requires {package}: pip install 'precinto[parquet]'")
+            raise TableError(f"writing tables requires {package}: pip install 'precinto[{extra}]'")
     for path in filter(None, (asked.file, asked.state)):
         if not path.parent.is_dir():
             raise TableError(f"{path}: the directory {path.parent} does not exist")

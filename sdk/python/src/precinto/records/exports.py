@@ -1,31 +1,38 @@
-"""Tables of control results as files: Parquet or CSV, written and read with their types."""
+"""Tables of control results as files: Parquet, XLSX or CSV, written and read with their types."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from precinto.records import columns
 from precinto.records.staging import staged
-from precinto.records.tables import TableError, harmless, read_cells
+from precinto.records.tables import EXPORT_COLUMN, TableError, harmless, headed, is_number_field, read_cells
+from precinto.records.workbook import is_workbook, workbook_cells, write_workbook
 
 if TYPE_CHECKING:
     import pandas as pd
 
+SUFFIXES = (".xlsx", ".csv", ".parquet")
+
 
 def write_export(frame: pd.DataFrame, path: str | Path) -> None:
-    """Writes a data frame as Parquet or CSV, by the file's suffix. A failure leaves the file unchanged.
+    """Writes a data frame as Parquet, XLSX or CSV, by the suffix. A failure leaves the file unchanged.
 
     In CSV, text that a spreadsheet would run as a formula gets an apostrophe, which `read_export` removes.
+    In XLSX (extra `precinto[xlsx]`), codes and times are text, and amounts are numbers (docs/EXPORT.md).
     """
     path = Path(path)
-    if path.suffix.lower() not in (".csv", ".parquet"):
-        raise TableError(f"{path}: expected a name that ends with .csv or .parquet")
+    if path.suffix.lower() not in SUFFIXES:
+        raise TableError(f"{path}: expected a name that ends with .xlsx, .csv or .parquet")
     with staged(path) as temporary:
         if path.suffix.lower() == ".parquet":
             frame.to_parquet(temporary, index=False)
+            return
+        if is_workbook(path):
+            write_workbook(frame, temporary, _amounts(frame))
             return
         cells, line_end = frame.copy(), None
         for name, column in frame.items():
@@ -35,6 +42,19 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
                 if any(isinstance(it, str) and "\r" in it for it in cells[name]):
                     line_end = "\r\n"
         cells.to_csv(temporary, index=False, lineterminator=line_end)
+
+
+def _amounts(frame: pd.DataFrame) -> Sequence[str]:
+    if EXPORT_COLUMN not in frame:
+        return columns.AMOUNTS
+    # An import reads the number 1250.50 as 1250.5, which is another document.
+    numbers = filter(is_number_field, frame.columns)
+    return [it for it in numbers if not frame[it].str.contains(r"\..*0$").any()]
+
+
+def exported_cells(path: Path) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
+    """Returns the column names and the numbered rows of a file that `write_export` wrote."""
+    return headed(path, workbook_cells(path)) if is_workbook(path) else read_cells(path)
 
 
 def read_export(path: str | Path) -> pd.DataFrame:
@@ -50,7 +70,7 @@ def read_export(path: str | Path) -> pd.DataFrame:
     import pandas as pd  # noqa: PLC0415, pandas is optional
 
     known = columns.kinds(lines=True)
-    names, numbered = read_cells(Path(path))
+    names, numbered = exported_cells(Path(path))
     kinds = {name: known.get(name, columns.TEXT) for name in names}
     rows = []
     for number, cells in numbered:
@@ -66,7 +86,7 @@ def read_export(path: str | Path) -> pd.DataFrame:
 
 
 def typed(cell: object, kind: columns.Kind) -> object:
-    """Converts a cell of a CSV or Parquet file to a value of its column's type, or raises `ValueError`."""
+    """Converts a cell of an exported file to a value of its column's type, or raises `ValueError`."""
     if cell is None or cell == "":
         if kind in ("int64", "bool"):
             raise ValueError("the cell is empty")

@@ -14,7 +14,7 @@ from typing import Any
 
 from precinto import BatchMode, Client, PrecintoError, Records
 from precinto.records.options import READING, TYPES
-from precinto.records.preview import MAX_FILE_BYTES, Preview, upload
+from precinto.records.preview import MAX_FILE_BYTES, Preview, place, upload
 from precinto.records.progress import show_problems, shown
 from precinto.records.tables import TableError, is_parquet, read_table
 from precinto.records.types import Comparison, Filing, Outcome
@@ -31,7 +31,7 @@ DIFFERING = {
 
 @dataclass(frozen=True, slots=True)
 class _Record:
-    row: int
+    row: str
     document: dict[str, Any]
     column: Callable[[str], str] = lambda pointer: pointer[1:]
     comparison: Comparison | None = None
@@ -66,7 +66,7 @@ def run_import(client: Client, asked: Namespace) -> int:
         checked = _check_locally(records, asked.file)
     if asked.dry_run:
         for record in checked.good[:SHOWN_RECORDS]:
-            print(f"row {record.row}: {json.dumps(record.document, ensure_ascii=False)}")
+            print(f"{record.row}: {json.dumps(record.document, ensure_ascii=False)}")
         if len(checked.good) > SHOWN_RECORDS:
             print(f"... and {len(checked.good) - SHOWN_RECORDS} more records")
     verdicts = _show_comparisons(checked.good, in_full=asked.check or asked.dry_run)
@@ -96,12 +96,12 @@ def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[s
     """Prints the node's warnings, and with `in_full` the differences. Returns the count of each verdict."""
     compared = [(it.row, it.comparison) for it in records if it.comparison]
     warnings = {warning.hint: row for row, it in reversed(compared) for warning in it.warnings}
-    show_problems([f"row {row}: warning: {hint}" for hint, row in warnings.items()])
+    show_problems([f"{row}: warning: {hint}" for hint, row in warnings.items()])
     verdicts: Counter[str] = Counter()
     for row, it in compared:
         verdicts[it.verdict] += 1
         if in_full and it.verdict in DIFFERING and verdicts[it.verdict] <= SHOWN_RECORDS:
-            print(f"row {row}: {DIFFERING[it.verdict].format(it.newest)}")
+            print(f"{row}: {DIFFERING[it.verdict].format(it.newest)}")
             for change in it.changes:
                 print(f"  {change.pointer}: {change.before!r} -> {change.after!r}")
             if it.more_changes:
@@ -123,8 +123,9 @@ def _mapping(asked: Namespace) -> dict[str, Any]:
         except ValueError as error:
             raise TableError(f"{asked.mapping}: is not a valid mapping file: {error}") from None
     mapping |= {name: value for name in READING if (value := getattr(asked, name)) is not None}
-    if asked.ignore_column and isinstance(ignored := mapping.setdefault("ignore", []), list):
-        ignored += asked.ignore_column
+    for key, more in (("ignore", asked.ignore_column), ("empty", asked.empty)):
+        if more and isinstance(listed := mapping.setdefault(key, []), list):
+            listed += more
     return mapping
 
 
@@ -153,11 +154,13 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
         for field in preview.fields:
             if field.column not in (None, field.name):
                 print(f"{field.name}: from column {field.column}")
+    for notice in preview.notices:
+        print(f"{asked.file}: {notice.detail}", file=sys.stderr)
     if preview.unread:
         print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
     show_problems([str(error) for row in preview.rows for error in row.errors])
     good = [
-        _Record(it.lines[0], it.document, comparison=it.comparison)
+        _Record(place(it.lines[0], it.position), it.document, comparison=it.comparison)
         for it in preview.rows
         if it.document is not None
     ]
@@ -166,7 +169,7 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
 
 
 def _check_locally(records: Records[Any], file: Path) -> _Checked:
-    rows = [_Record(it.number, it.document, it.column) for it in read_table(file)]
+    rows = [_Record(place(it.number, None), it.document, it.column) for it in read_table(file)]
     checking = records.file_each((it.document for it in rows), mode=BatchMode.CHECK)
     checked = list(shown("Checking", checking, len(rows)))
     good = [
@@ -184,8 +187,8 @@ def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:
     problems = []
     for record, filing in refused:
         for it in filing.faults:
-            problems.append(f"row {record.row}, {record.column(it.pointer)}: {it.hint} [{it.code}]")
+            problems.append(f"{record.row}, {record.column(it.pointer)}: {it.hint} [{it.code}]")
         if filing.error:
-            problems.append(f"row {record.row}: {filing.error}")
+            problems.append(f"{record.row}: {filing.error}")
     show_problems(problems)
     return len(refused)

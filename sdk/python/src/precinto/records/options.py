@@ -12,6 +12,7 @@ from typing import Any
 
 from precinto import Client, Records
 from precinto.records.arrival import ARRIVAL_WAIT
+from precinto.records.exports import SUFFIXES
 from precinto.records.sharing import Purpose
 
 TYPES: dict[str, Callable[[Client], Records[Any]]] = {
@@ -22,7 +23,19 @@ TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "aeo": lambda client: client.aeo.records,
 }
 """What the rows of an import can be, and where a client has such records."""
-READING = ("encoding", "separator", "sheet", "heading_row", "days", "date_format", "zone", "decimal")
+READING = (
+    "encoding",
+    "separator",
+    "sheet",
+    "heading_row",
+    "days",
+    "date_format",
+    "zone",
+    "decimal",
+    "hidden_rows",
+    "struck_rows",
+    "equal_rows",
+)
 """Options of an import that override the same keys of the mapping file."""
 FILTERS = (
     "member",
@@ -45,7 +58,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="python -m precinto.records",
         description="Import records from tables, and export control results as tables.",
-        epilog="Run COMMAND --help for details. Exports are CSV (.csv) or Parquet (.parquet).",
+        epilog="Run COMMAND --help for details. Exports are .csv, .xlsx or .parquet files.",
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
     _add_import(commands.add_parser("import", help="file each row of a table as a record"))
@@ -54,6 +67,10 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     asked = parser.parse_args(arguments)
     if asked.command == "export" and asked.state and asked.state.resolve() == asked.file.resolve():
         parser.error("--state names the table itself; use a separate file")
+    if asked.command == "export" and asked.records:
+        for name in ("lines", "withdrawn", "proofs", "member", "state"):
+            if getattr(asked, name):
+                parser.error(f"--records cannot be combined with --{name}")
     return asked
 
 
@@ -64,7 +81,9 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         " rows that are already filed change nothing, so you can repeat an interrupted import."
     )
     parser.add_argument("type", choices=TYPES, help="record type of the rows")
-    parser.add_argument("file", type=Path, help="table: CSV, TSV, XLSX, ODS, JSON, JSON Lines or .parquet")
+    parser.add_argument(
+        "file", type=Path, help="table: CSV, TSV, XLSX, XLS, ODS, JSON, JSON Lines or .parquet"
+    )
     parser.add_argument("--check", action="store_true", help="only validate the rows; file nothing")
     parser.add_argument(
         "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
@@ -96,6 +115,18 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     reading.add_argument(
         "--ignore-column", action="append", metavar="HEADING", help="do not read this column; repeatable"
     )
+    reading.add_argument(
+        "--empty",
+        action="append",
+        metavar="TEXT",
+        help="text that means no value, such as NULL; repeatable",
+    )
+    for name, rows in (
+        ("hidden", "hidden rows of a workbook"),
+        ("struck", "struck-through rows of a workbook"),
+        ("equal", "rows that repeat another row of their record"),
+    ):
+        reading.add_argument(f"--{name}-rows", choices=("read", "skip"), help=f"read or skip {rows}")
     add_node(parser)
 
 
@@ -104,9 +135,15 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "Export the control results that match all filters as a table. In the columns finding and"
         " category_... an empty cell means that nothing is known, not that nothing was found. The export"
         " waits for partners' records that have not arrived yet, and fails if any are still missing. Prefer"
-        " Parquet, which keeps the types; read CSV with precinto.records.read_export."
+        " Parquet, which keeps the types, and XLSX for spreadsheets; precinto.records.read_export reads"
+        " all formats. To import the table again, use --records."
     )
-    parser.add_argument("file", type=_table, help="table to write")
+    parser.add_argument("file", type=_table, help="table to write: .csv, .xlsx or .parquet")
+    parser.add_argument(
+        "--records",
+        action="store_true",
+        help="write your own results with all their fields, private remarks too, as `import` reads them",
+    )
     parser.add_argument(
         "--lines",
         action="store_true",
@@ -198,8 +235,8 @@ def add_node(parser: argparse.ArgumentParser) -> None:
 
 def _table(text: str) -> Path:
     path = Path(text)
-    if path.suffix.lower() not in (".csv", ".parquet"):
-        raise argparse.ArgumentTypeError(f"{text}: expected a name that ends with .csv or .parquet")
+    if path.suffix.lower() not in SUFFIXES:
+        raise argparse.ArgumentTypeError(f"{text}: expected a name that ends with .xlsx, .csv or .parquet")
     return path
 
 

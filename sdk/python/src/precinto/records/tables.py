@@ -45,6 +45,10 @@ _REFERENCES = ("reference", "file/sha256", "number")
 
 _MAX_NAMES = 16
 """Twice as deep as fields of records lie."""
+_MAX_DECIMALS = 9
+"""Of numbers in records."""
+EXPORT_COLUMN = "precinto_export"
+"""The column that marks an export of whole records (docs/EXPORT.md)."""
 _MAX_DIGITS = 16
 """Of integers that JSON carries without loss."""
 
@@ -105,6 +109,8 @@ def read_table(path: Path) -> Iterator[Row]:
 
     """
     columns, rows = read_cells(path)
+    if EXPORT_COLUMN in columns:
+        raise TableError(f"{path}: is an export of records; import it with `precinto record import`")
     may_group = not is_parquet(path) and _separator(path) != ","
     reference = next((it for it in _REFERENCES if it in columns), None)
     seen: dict[object, int] = {}
@@ -141,8 +147,19 @@ def is_parquet(path: Path) -> bool:
 
 
 def plain_number(value: float | Decimal) -> str:
-    """Returns a number without an exponent; for a float, the fewest digits that identify it."""
-    return f"{Decimal(str(value)):f}"
+    """Returns a number without an exponent; for a float, the fewest digits that identify it.
+
+    A float with more decimals than a record can have is cut to its 15 reliable digits: 1.1 * 3 gives 3.3.
+    """
+    text = f"{Decimal(str(value)):f}"
+    if isinstance(value, float) and len(text.partition(".")[2]) > _MAX_DECIMALS:
+        return f"{Decimal(f'{value:.15g}'):f}"
+    return text
+
+
+def is_number_field(column: str) -> bool:
+    """Whether the field at this path is an amount or a count, and not a code."""
+    return bool(_DECIMALS.fullmatch(column) or _INTEGERS.fullmatch(column))
 
 
 def read_cells(
@@ -153,6 +170,13 @@ def read_cells(
     With `as_fields`, the names must be paths of fields.
     """
     cells = _parquet_cells(path) if is_parquet(path) else _csv_cells(path)
+    return headed(path, cells, as_fields=as_fields)
+
+
+def headed(
+    path: Path, cells: Iterator[Sequence[object]], *, as_fields: bool = True
+) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
+    """Returns the result of `read_cells` for the rows of any file, of which the first has the names."""
     columns = [str(it) for it in next(cells, ())]
     if not columns:
         raise TableError(f"{path}: expected the names of columns in the first row")

@@ -1,0 +1,134 @@
+"""The only XLSX writer of the package, and the reader of the workbooks that it wrote."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import closing
+from decimal import Decimal
+from functools import cache
+from importlib.util import find_spec
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any
+from zipfile import BadZipFile
+
+from precinto.records.tables import TableError
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+MAX_ROWS = 1_048_575
+"""Rows of a sheet below the headings."""
+MAX_COLUMNS = 16_384
+MAX_CELL = 32_767
+"""UTF-16 code units of a cell."""
+_MAX_DIGITS = 15
+"""Digits that a spreadsheet keeps."""
+_PLAIN = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
+_ESCAPE = re.compile(r"_x(00[0-9A-Fa-f]{2}|FFF[EF])_")
+
+
+def is_workbook(path: Path) -> bool:
+    """Whether a file has the name of an XLSX workbook."""
+    return path.suffix.lower() == ".xlsx"
+
+
+def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) -> None:
+    """Writes a sheet without formulas. Numeric columns and `amounts` are numbers, if none loses a digit."""
+    _require("xlsxwriter")
+    import xlsxwriter  # noqa: PLC0415, an extra
+
+    _check_size(frame)
+    # A column is never mixed, because a spreadsheet leaves text out of a sum without a warning.
+    numeric = [
+        all(map(math.isfinite, column.dropna()))
+        if column.dtype.kind == "f"
+        else (column.dtype.kind in "iu" or name in amounts) and all(map(_fits, _texts(column)))
+        for name, column in frame.items()
+    ]
+    floats = [it.kind == "f" for it in frame.dtypes]
+    try:
+        # The library spools the rows, which must not reach a shared temporary directory.
+        with TemporaryDirectory(prefix=".precinto-", dir=path.parent) as spool:
+            book = xlsxwriter.Workbook(path, {"constant_memory": True, "tmpdir": spool, "use_zip64": True})
+            sheet, bold = book.add_worksheet(), book.add_format({"bold": True, "num_format": "@"})
+            style = cache(lambda code: book.add_format({"num_format": code}))
+            sheet.freeze_panes(1, 0)
+            for at, name in enumerate(map(str, frame.columns)):
+                sheet.set_column(at, at, max(len(name) + 2, 18), None if numeric[at] else style("@"))
+                sheet.write_string(0, at, name, bold)
+            for row, cells in enumerate(zip(*(_texts(it) for _, it in frame.items()), strict=True), 1):
+                for at, text in enumerate(cells):
+                    if text and numeric[at]:
+                        code = ("0." + "0" * len(text.partition(".")[2])).rstrip(".")
+                        sheet.write_number(row, at, float(text), None if floats[at] else style(code))
+                    elif text:
+                        sheet.write_string(row, at, text, style("@"))
+            book.close()
+    except xlsxwriter.exceptions.XlsxFileError as error:
+        raise TableError(f"failed to write the workbook: {error}") from None
+
+
+def _require(package: str) -> None:
+    if find_spec(package) is None:
+        raise TableError(f"XLSX files need {package}: pip install 'precinto[xlsx]'")
+
+
+def _texts(column: pd.Series[Any]) -> Iterator[str]:
+    is_day = column.dtype.kind == "M" and column.dt.tz is None and column.equals(column.dt.normalize())
+    # Iterating over the array keeps float32 values from being widened.
+    for value, is_missing in zip(column.array, column.isna(), strict=True):
+        yield "" if is_missing else str(value.date() if is_day else value)
+
+
+def _fits(text: str) -> bool:
+    return not text or bool(_PLAIN.fullmatch(text) and sum(map(str.isdigit, text)) <= _MAX_DIGITS)
+
+
+def _check_size(frame: pd.DataFrame) -> None:
+    """Refuses a table that the library would truncate."""
+    hint = "export less, or use CSV or Parquet"
+    for count, limit, what in zip(frame.shape, (MAX_ROWS, MAX_COLUMNS), ("rows", "columns"), strict=True):
+        if count > limit:
+            raise TableError(f"the table has {count} {what}, but a sheet holds {limit}; {hint}")
+    for name, column in frame.items():
+        for row, text in enumerate(_texts(column) if column.dtype.kind == "O" else (), 2):
+            if len(text) > MAX_CELL // 2 and len(text.encode("utf-16-le")) > 2 * MAX_CELL:
+                raise TableError(f"row {row}, {name}: a cell holds at most {MAX_CELL} characters; {hint}")
+
+
+def workbook_cells(path: Path) -> Iterator[Sequence[object]]:
+    """Yields the rows of an exported workbook, with the text that its CSV file would have."""
+    _require("openpyxl")
+    import openpyxl  # noqa: PLC0415, an extra
+
+    try:
+        with path.open("rb") as file, closing(openpyxl.load_workbook(file, read_only=True)) as book:
+            if len(book.worksheets) != 1:
+                raise TableError(f"it has {len(book.worksheets)} sheets")
+            (sheet,), width = book.worksheets, 0
+            # Rows beyond the stated size would otherwise escape a verification.
+            sheet.reset_dimensions()
+            for row in sheet.iter_rows():
+                cells = [_text(it) for it in row]
+                while cells and not cells[-1]:
+                    cells.pop()
+                width = width or len(cells)
+                yield cells and cells + [""] * (width - len(cells))
+    except (BadZipFile, LookupError, SyntaxError, ValueError) as error:
+        raise TableError(f"{path}: is not an exported workbook: {error}") from None
+
+
+def _text(cell: Any) -> str:
+    if cell.value is None:
+        return ""
+    if cell.data_type in ("f", "e"):
+        raise TableError(f"cell {cell.coordinate} has a formula or an error")
+    if cell.data_type != "n":
+        return _ESCAPE.sub(lambda it: chr(int(it[1], 16)), str(cell.value))
+    number = Decimal(f"{cell.value:.15g}")
+    # The format restores trailing zeros, and never rounds.
+    zeros = re.fullmatch(r"0\.(0+)", cell.number_format)
+    return max(f"{number:f}", f"{number:.{len(zeros[1]) if zeros else 0}f}", key=len)
