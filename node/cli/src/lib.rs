@@ -55,6 +55,7 @@ pub mod score;
 pub mod statement;
 pub mod suggest;
 pub mod table;
+mod table_writer;
 pub mod target;
 pub mod tx;
 pub mod user;

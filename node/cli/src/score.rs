@@ -1,9 +1,6 @@
 //! `precinto score`: scoring declarations at the node, or locally with a model file.
 
-use std::{
-    io,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use clap::{Args, builder::RangedU64ValueParser};
 use futures::{StreamExt, stream};
@@ -18,7 +15,6 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::{
-    csv_writer::CsvWriter,
     exit::{Failure, Found},
     model::{data, read_model, table},
     output,
@@ -28,6 +24,7 @@ use super::{
         documents::{self, Document},
         is_fit,
     },
+    table_writer::{Destination, TableWriter, is_xlsx},
 };
 
 /// Requests in flight: while the node scores one batch, the next is sent.
@@ -57,6 +54,9 @@ pub struct ScoreArgs {
     /// Print the features of every line as CSV instead of scores
     #[arg(long, conflicts_with_all = ["model", "model_file", "random_share", "top", "reasons"])]
     features: bool,
+    /// Write the features to this file: XLSX if the name ends in .xlsx, otherwise CSV
+    #[arg(long, short, value_name = "FILE", requires = "features", conflicts_with_all = ["model", "model_file", "random_share", "top", "reasons"])]
+    output: Option<PathBuf>,
 }
 
 /// The outcome for one declaration.
@@ -86,7 +86,7 @@ impl ScoreArgs {
                 false => error,
             })?;
         if self.features {
-            return print_features(client, &documents).await;
+            return print_features(client, &documents, self.output.as_deref()).await;
         }
         let mut outcomes = match (&self.model_file, self.top) {
             (Some(file), _) => self.locally(client, file, &documents, json).await?,
@@ -238,10 +238,18 @@ fn conclude(refused: usize) -> anyhow::Result<()> {
     Err(Found.into())
 }
 
-async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Result<()> {
+async fn print_features(
+    client: &Client,
+    documents: &[Document],
+    file: Option<&Path>,
+) -> anyhow::Result<()> {
     let (member, counts) = (client.status().await?.member, data::counts(client, false).await?);
-    let (mut rows, mut invalid) = (CsvWriter::new(io::stdout()), 0);
-    rows.write_record(["reference", "line"].into_iter().chain(FEATURES.map(|it| it.name)))?;
+    let xlsx = file.is_some_and(is_xlsx);
+    let (destination, out) = Destination::open(file, xlsx)?;
+    let columns = [("reference", false), ("line", true)]
+        .into_iter()
+        .chain(FEATURES.map(|it| (it.name, true)));
+    let (mut rows, mut invalid) = (TableWriter::new(out, xlsx, columns)?, 0);
     for document in documents {
         match read_declaration(document.text.as_bytes()) {
             Err(faults) => {
@@ -253,11 +261,12 @@ async fn print_features(client: &Client, documents: &[Document]) -> anyhow::Resu
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 for (line, features) in counts.features_by_line(&consignment) {
                     let keys = [reference.to_owned(), line.to_string()];
-                    rows.write_record(keys.into_iter().chain(table::cells(&features)))?;
+                    rows.row(keys.into_iter().chain(table::cells(&features)))?;
                 }
             }
         }
     }
-    rows.flush()?;
+    rows.finish()?;
+    destination.publish()?;
     conclude(invalid)
 }

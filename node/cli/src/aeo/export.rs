@@ -1,10 +1,6 @@
 //! `aeo export`: the authorizations of a member as a list that `aeo import` reads.
 
-use std::{
-    fs::File,
-    io::{self, Write},
-    path::{Path, PathBuf},
-};
+use std::{io::Write, path::PathBuf};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
@@ -13,11 +9,13 @@ use precinto_client::{
     types::{ListFilter, StandingAuthorization},
 };
 use precinto_import::aeo::{COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH};
-use precinto_server::temporary::Temporary;
 
 use super::list::Pages;
 use crate::{
-    csv_writer::CsvWriter, exit::Failure, members::known_member, output, progress::Progress,
+    members::known_member,
+    output,
+    progress::Progress,
+    table_writer::{Destination, TableWriter, is_xlsx},
 };
 
 /// Authorizations of one page: the most that the interface gives.
@@ -32,7 +30,7 @@ pub struct Export {
     /// Include expired, revoked, withdrawn and annulled authorizations
     #[arg(long)]
     all: bool,
-    /// Output format; default: csv, or jsonl when writing to standard output with --json
+    /// Output format; default: xlsx for a file named *.xlsx, jsonl for standard output with --json, otherwise csv
     #[arg(long, value_enum)]
     format: Option<Format>,
     /// Output file; default: standard output
@@ -47,6 +45,8 @@ enum Format {
     Csv,
     /// One JSON object per line
     Jsonl,
+    /// Excel workbook, with every value as text
+    Xlsx,
 }
 
 /// What ended, or will not begin again.
@@ -58,6 +58,9 @@ impl Export {
         if json && self.output.is_none() {
             self.format.get_or_insert(Format::Jsonl);
         }
+        if self.output.as_deref().is_some_and(is_xlsx) {
+            self.format.get_or_insert(Format::Xlsx);
+        }
         let member = match &self.member {
             Some(member) => known_member(client, member).await.map(|()| member.clone())?,
             None => client.status().await?.member,
@@ -67,67 +70,42 @@ impl Export {
             asked: Consistency::Linearizable.into(),
             ..ListFilter::default()
         };
-        let Some(file) = &self.output else {
-            return self.write(client, filter, &mut io::stdout().lock(), false).await;
-        };
-        // Beside it and then renamed, so that nobody reads half of a list.
-        let unfinished = Temporary::adopt(unfinished(file)?);
-        let context = || format!("cannot write {}", file.display());
-        let mut out = File::create(unfinished.path()).with_context(context)?;
-        self.write(client, filter, &mut out, true).await?;
-        unfinished.publish(file).with_context(context)?;
-        if json {
+        let xlsx = self.format == Some(Format::Xlsx);
+        let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
+        if self.format == Some(Format::Jsonl) {
+            self.each(client, filter, |it| Ok(writeln!(out, "{}", object(it))?)).await?;
+            out.flush().context("cannot write the export")?;
+        } else {
+            let headings = COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS);
+            let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
+            self.each(client, filter, |it| table.row(columns(it))).await?;
+            table.finish()?;
+        }
+        destination.publish()?;
+        if let Some(file) = self.output.filter(|_| json) {
             output::json(&serde_json::json!({ "file": file.display().to_string() }));
         }
         Ok(())
     }
 
-    async fn write(
+    async fn each(
         &self,
         client: &Client,
         filter: ListFilter,
-        out: &mut dyn Write,
-        talk: bool,
+        mut write: impl FnMut(&StandingAuthorization) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let mut pages = Pages::new(client, filter);
-        let mut progress = Progress::new("Exporting", None, talk);
-        let format = self.format.unwrap_or(Format::Csv);
-        if format == Format::Csv {
-            let headings = COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS);
-            csv_row(out, &headings.map(str::to_owned).collect::<Vec<_>>())?;
-        }
+        let mut progress = Progress::new("Exporting", None, self.output.is_some());
         while pages.more() {
             let (authorizations, _) = pages.next(PAGE).await?;
             progress.add(authorizations.len());
-            let wanted = authorizations
+            authorizations
                 .iter()
-                .filter(|it| self.all || !ENDED.contains(&it.standing.as_str()));
-            for standing in wanted {
-                match format {
-                    Format::Csv => csv_row(out, &columns(standing))?,
-                    Format::Jsonl => writeln!(out, "{}", object(standing))?,
-                }
-            }
+                .filter(|it| self.all || !ENDED.contains(&it.standing.as_str()))
+                .try_for_each(&mut write)?;
         }
-        out.flush().context("cannot write the export")
+        Ok(())
     }
-}
-
-fn unfinished(file: &Path) -> anyhow::Result<PathBuf> {
-    let Some(name) = file.file_name() else {
-        let message = format!("{} is not a valid file name", file.display());
-        return Err(Failure::usage("bad-file", message, "specify a file name with --output").into());
-    };
-    let mut name = name.to_owned();
-    name.push(".unfinished");
-    Ok(file.with_file_name(name))
-}
-
-fn csv_row(out: &mut dyn Write, fields: &[String]) -> anyhow::Result<()> {
-    let mut row = Vec::new();
-    // Dropping the writer flushes it.
-    CsvWriter::new(&mut row).write_record(fields)?;
-    out.write_all(&row).context("cannot write the export")
 }
 
 /// The columns of an authorization.

@@ -68,7 +68,7 @@ pub enum AeoCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         options: import::Options,
     },
-    /// Export a member's authorizations as CSV or JSON Lines, with their status; days are UTC
+    /// Export a member's authorizations as CSV, XLSX or JSON Lines, with their status; days are UTC
     Export(export::Export),
 }
 

@@ -40,6 +40,9 @@ pub enum ModelCommand {
         /// Continue even if some partners' results have not arrived yet
         #[arg(long)]
         incomplete: bool,
+        /// Also write the rows as features.xlsx, for a spreadsheet
+        #[arg(long)]
+        xlsx: bool,
     },
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
@@ -71,8 +74,8 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
         ModelCommand::Train(train) => train.run(client, json).await,
         ModelCommand::List => registry::list(client, json).await,
         ModelCommand::Show(show) => show.run(client, json).await,
-        ModelCommand::Table { directory, incomplete } => {
-            table::write(client, &directory, incomplete, json).await
+        ModelCommand::Table { directory, incomplete, xlsx } => {
+            table::write(client, &directory, incomplete, xlsx, json).await
         }
         ModelCommand::Import(import) => import.run(client, json).await,
         ModelCommand::Register(register) => register.run(client, json).await,

@@ -18,7 +18,11 @@ use super::{
     write_file,
 };
 use crate::{
-    coverage::describe_missing, csv_writer::CsvWriter, exit::Failure, input, output, record::digest,
+    coverage::describe_missing,
+    exit::Failure,
+    input, output,
+    record::digest,
+    table_writer::{Destination, TableWriter, is_xlsx},
 };
 
 const TABLE: &str = "features.csv";
@@ -54,6 +58,7 @@ pub(super) async fn write(
     client: &Client,
     directory: &Path,
     incomplete: bool,
+    xlsx: bool,
     json: bool,
 ) -> anyhow::Result<()> {
     let name = directory.display();
@@ -72,6 +77,10 @@ pub(super) async fn write(
     let created = DirBuilder::new().recursive(true).mode(0o700).create(directory);
     created.with_context(|| format!("cannot create {name}"))?;
     let table = directory.join(TABLE);
+    if xlsx {
+        // First, so that a table that exceeds a sheet leaves the directory empty.
+        write_rows(&set, &table.with_extension("xlsx"))?;
+    }
     let rows =
         write_rows(&set, &table).with_context(|| format!("cannot write {}", table.display()))?;
     let manifest = Manifest { seed: keyfile::random(), records: set.records() };
@@ -102,9 +111,11 @@ pub(super) async fn write(
 }
 
 fn write_rows(set: &TrainingSet, path: &Path) -> anyhow::Result<u64> {
-    let (mut table, mut rows) = (CsvWriter::new(File::create(path)?), 0);
+    let (destination, out) = Destination::open(Some(path), is_xlsx(path))?;
     let keys = ["member", "record", "line", "day", "holdout", "label"];
-    table.write_record(keys.into_iter().chain(FEATURES.map(|it| it.name)))?;
+    let headings = keys.into_iter().chain(FEATURES.map(|it| it.name));
+    let columns = headings.map(|it| (it, !matches!(it, "member" | "record" | "day")));
+    let (mut table, mut rows) = (TableWriter::new(out, is_xlsx(path), columns)?, 0);
     for row in set.rows() {
         let keys = [
             row.record.owner.clone(),
@@ -114,10 +125,11 @@ fn write_rows(set: &TrainingSet, path: &Path) -> anyhow::Result<u64> {
             u8::from(row.holdout).to_string(),
             u8::from(row.label).to_string(),
         ];
-        table.write_record(keys.into_iter().chain(cells(row.features)))?;
+        table.row(keys.into_iter().chain(cells(row.features)))?;
         rows += 1;
     }
-    table.flush()?;
+    table.finish()?;
+    destination.publish()?;
     Ok(rows)
 }
 

@@ -1,6 +1,6 @@
 //! `record find` and what shows a record.
 
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -17,6 +17,7 @@ use precinto_records::FILED;
 use serde::Serialize;
 use serde_json::{Value, value::RawValue};
 
+use super::table::RecordTable;
 use crate::{
     coverage::Needed,
     named::Named,
@@ -76,6 +77,9 @@ pub struct Find {
     /// Write all matching records as JSON Lines: each document with its record id, version and transaction
     #[arg(long, conflicts_with = "limit")]
     export: bool,
+    /// Export your own records with all their fields to this .xlsx or .csv file, as a table that `record import` reads
+    #[arg(long, short, value_name = "FILE", requires = "export", conflicts_with_all = ["receipts", "member", "limit"])]
+    output: Option<PathBuf>,
     /// Add to each record the node's receipt that proves the transaction is in the log (a COSE statement in
     /// hexadecimal)
     #[arg(long, requires = "export")]
@@ -114,7 +118,13 @@ impl Filter {
 impl Find {
     /// Finds them.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (kind, filter) = self.filter.read();
+        let create = |file| RecordTable::create(file, self.filter.record_type);
+        let mut exported = self.output.map(create).transpose()?;
+        let (kind, mut filter) = self.filter.read();
+        if exported.is_some() {
+            // An import would file a partner's record as the member's own.
+            filter.member = Some(client.status().await?.member);
+        }
         let limit = if self.export { usize::MAX } else { self.limit };
         let (mut found, mut is_complete): (Vec<KeptRecord>, bool) = (Vec::new(), false);
         let (mut count, mut excluded, mut resume) = (0, 0, None);
@@ -146,11 +156,16 @@ impl Find {
             }
             if !self.export {
                 found.extend(page.records);
+            } else if let Some(exported) = &mut exported {
+                page.records.iter().try_for_each(|it| exported.add(it))?;
             } else if !page.records.is_empty() {
                 let rows = page.records.iter().map(|it| row(client, it, self.receipts));
                 let rows: Vec<String> = stream::iter(rows).buffered(AT_ONCE).try_collect().await?;
                 output::line(format_args!("{}", rows.join("\n")));
             }
+        }
+        if let Some(exported) = exported {
+            count = exported.finish(json)?;
         }
         if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
             output::notice(format_args!(

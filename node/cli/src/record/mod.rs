@@ -11,6 +11,7 @@ mod find;
 mod history;
 mod holders;
 mod import;
+mod table;
 mod uploads;
 
 pub use file::File;

@@ -176,7 +176,7 @@ async fn only_the_difference_to_the_ledger_is_written() {
     imported(&network, &file, &[]);
 
     // What an export writes is no difference.
-    for format in ["csv", "jsonl"] {
+    for format in ["csv", "jsonl", "xlsx"] {
         let exported = network.root().join(format!("export.{format}"));
         export(&network, &exported, format);
         let text = imported(&network, &exported, &["--report-missing"]);

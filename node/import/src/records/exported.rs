@@ -1,0 +1,147 @@
+//! Whole records as a table that imports as the same documents. docs/EXPORT.md defines the layout.
+
+use std::collections::BTreeMap;
+
+use precinto_records::RecordType;
+use precinto_tabular::{Cell, Format, Head};
+use serde_json::{Value, json};
+
+use super::{
+    layout::key_of,
+    shape::{Shape, Step},
+    tree::LINES,
+    value::Kind,
+};
+use crate::Mapping;
+
+/// Heading of the column that marks an export. Its cells name the empty lists and objects, which no other cell can.
+pub(super) const MARKER: &str = "precinto_export";
+
+/// Digits that a spreadsheet keeps.
+const MAX_DIGITS: usize = 15;
+
+/// The cells of a row that have a value, by heading.
+pub type ExportedRow = BTreeMap<String, String>;
+
+/// Turns documents into rows, and collects their columns.
+pub struct Export {
+    record_type: RecordType,
+    shape: Shape,
+    /// Each heading, with whether all its values are numbers that a spreadsheet leaves unchanged.
+    columns: BTreeMap<String, bool>,
+}
+
+impl Export {
+    /// Starts a table without rows.
+    pub fn new(record_type: RecordType) -> Export {
+        let columns = [(key_of(record_type).into(), false)].into();
+        Export { record_type, shape: Shape::of(record_type), columns }
+    }
+
+    /// Returns the rows of a document. Each of several declaration lines has a row of its own, because 999 lines
+    /// exceed the columns of a sheet.
+    pub fn rows(&mut self, mut document: Value) -> Vec<ExportedRow> {
+        let is_split = self.record_type == RecordType::ControlResult && document[LINES].get(1).is_some();
+        let lines = document.as_object_mut().filter(|_| is_split).and_then(|it| it.remove(LINES));
+        let mut rows = vec![self.row(&document)];
+        for line in lines.iter().filter_map(Value::as_array).flatten() {
+            rows.push(self.row(&json!({ "reference": document["reference"], LINES: [line] })));
+        }
+        rows
+    }
+
+    /// Returns the headings of all rows so far, each with whether a workbook may store the column as numbers.
+    pub fn columns(&self) -> Vec<(&str, bool)> {
+        let mut columns: Vec<_> = self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
+        columns.sort_by_cached_key(|(name, _)| (*name != key_of(self.record_type), name.contains('/'), path(name)));
+        columns.push((MARKER, false));
+        columns
+    }
+
+    fn row(&mut self, fields: &Value) -> ExportedRow {
+        let (mut row, mut empty) = (ExportedRow::new(), BTreeMap::new());
+        each_value("", fields, &mut |name, value| {
+            let text = match value {
+                Value::Array(_) | Value::Object(_) => return drop(empty.insert(name.to_owned(), value.clone())),
+                Value::String(text) => cell(text),
+                other => other.to_string(),
+            };
+            let is_amount = || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
+            let is_number = self.columns.entry(name.into()).or_insert_with(is_amount);
+            // The number 1250.50 is read as 1250.5, which is another document.
+            *is_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
+                && !(text.contains('.') && text.ends_with('0'));
+            row.insert(name.into(), text);
+        });
+        row.insert(MARKER.into(), json!(empty).to_string());
+        row
+    }
+}
+
+fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) {
+    match value {
+        Value::Array(all) if !all.is_empty() => {
+            all.iter().enumerate().for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, see));
+        }
+        Value::Object(all) if !all.is_empty() => {
+            all.iter().for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, see));
+        }
+        _ => see(pointer.trim_start_matches('/'), value),
+    }
+}
+
+/// Returns a JSON string for text that a spreadsheet or the reader could alter. `_x` begins an escape of XLSX.
+fn cell(text: &str) -> String {
+    let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
+    let is_fragile = text.contains(['\t', '\r']) || text.contains("_x") || (text.starts_with('"') && text.ends_with('"'));
+    match text.starts_with(is_visible) && text.ends_with(is_visible) && !is_fragile {
+        true => text.into(),
+        false => json!(text).to_string().replace("_x", "\\u005fx"),
+    }
+}
+
+fn path(name: &str) -> Vec<Step> {
+    let step = |it: &str| it.parse::<u16>().map_or_else(|_| Step::Name(it.into()), |at| Step::Entry(at.into()));
+    name.split('/').map(step).collect()
+}
+
+/// Whether the values of an export are still spelled as in records. Another separator reveals a spreadsheet's locale.
+pub(super) fn is_exact(head: &Head, mapping: &Mapping) -> bool {
+    !matches!(head.format, Format::Delimited(separator) if separator != b',')
+        && mapping.fields.is_empty()
+        && mapping.empty.is_empty()
+        && mapping.decimal.is_none()
+}
+
+/// Returns the value of an exported cell, unless the cell is read as in any table.
+pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
+    match (cell, kind) {
+        (_, Kind::Integer | Kind::Boolean) => None,
+        (Cell::Text(text), _) => {
+            let quoted = text.starts_with('"').then(|| serde_json::from_str(text).ok()).flatten();
+            quoted.or_else(|| is_exact.then(|| text.as_str().into()))
+        }
+        (Cell::Number(text), Kind::Decimal(_)) if is_exact => Some(text.as_str().into()),
+        (Cell::Shown(it), Kind::Decimal(_)) if is_exact && it.scale == 0 => Some(it.value.as_str().into()),
+        _ => None,
+    }
+}
+
+/// Returns the empty lists and objects that a cell of [`MARKER`] names, or `None` if it has anything else. `names`
+/// are those of [`Shape::names`].
+pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Step>, Value)>> {
+    let text = if cell.is_empty() { "{}" } else { cell.text() };
+    let fields: BTreeMap<String, Value> = serde_json::from_str(text).ok()?;
+    let is_empty = |it: &Value| *it == json!([]) || *it == json!({});
+    let is_known = |name: &str| {
+        let steps = name.split('/').map(|it| if it.parse::<u16>().is_ok() { "0" } else { it });
+        let start: String = steps.flat_map(|it| [it, "/"]).collect();
+        names.iter().any(|it| it.starts_with(&start))
+    };
+    fields.into_iter().map(|(name, it)| (is_empty(&it) && is_known(&name)).then(|| (path(&name), it))).collect()
+}
+
+/// Whether a table is the Python package's export for analysis, which lacks fields of the records.
+pub(super) fn is_for_analysis(head: &Head) -> bool {
+    ["commitment", "finding", "category_narcotics"].iter().all(|name| head.headings.iter().any(|it| it == name))
+}
