@@ -20,6 +20,7 @@ mod csv_writer;
 pub mod devnet;
 pub mod document;
 pub mod embedded;
+mod error_file;
 pub mod events;
 pub mod evidence;
 pub mod exchange;

@@ -28,6 +28,8 @@ pub struct Binding {
     pub(crate) spelling: Spelling,
     /// The options, which say what to do with marked rows and which texts are empty.
     pub(crate) mapping: Mapping,
+    /// Whether text is taken as it is written, because the table is our own export.
+    pub(crate) is_exact: bool,
     shares_lines: bool,
 }
 
@@ -155,7 +157,14 @@ impl Mapping {
         }
         let (spelling, mapping) = (self.spelling(head.format)?, self.clone());
         Ok((
-            Binding { fields, unread, spelling, mapping, shares_lines: head.shares_lines },
+            Binding {
+                fields,
+                unread,
+                spelling,
+                mapping,
+                is_exact: false,
+                shares_lines: head.shares_lines,
+            },
             problems,
         ))
     }
@@ -306,8 +315,10 @@ impl Binding {
     pub(crate) fn cell(&self, row: &Row, field: usize) -> Result<Cell, RowError> {
         let BoundField { column, origin, steps, .. } = &self.fields[field];
         let error = |text: &str, misread| RowError::of_cell(self.place(row), column, text, misread);
-        let apply =
-            |cell: &Cell| steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it));
+        let apply = |cell: &Cell| match cell {
+            Cell::Text(_) if self.is_exact => Ok(cell.clone()),
+            _ => steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it)),
+        };
         match origin {
             Origin::Constant(cell) => apply(cell),
             Origin::Columns(all) if all.len() == 1 => apply(&row.cells[all[0]]),

@@ -1,10 +1,11 @@
 /** The parts that all imports show: the steps, the file, and the rows with their errors. */
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
 import { useFormat, useText } from "../../text";
+import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
 import { Button, Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
-import { csv, download } from "../../ui/files";
+import type { Cell } from "../../ui/files";
 import { Actions, Facts } from "../../ui/layout";
 import { type Column, type Span, Table } from "../../ui/tables";
 import css from "./import.module.css";
@@ -109,17 +110,13 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 
 export function DownloadErrors({ rows }: { rows: readonly { errors: RowError[] }[] }): ReactElement {
   const t = useText(messages);
-  function save(): void {
+  function cells(): Cell[][] {
     const errors = rows.flatMap((row) => row.errors);
     const names: (keyof RowError)[] = ["line", "field", "value", "reason", "hint"];
     if (errors[0]?.position) names.push("position");
-    download("errors.csv", csv([names, ...errors.map((it) => names.map((name) => it[name] ?? ""))]), "text/csv");
+    return [names, ...errors.map((it) => names.map((name) => it[name] ?? ""))];
   }
-  return (
-    <Button kind="link" onClick={save}>
-      {t("downloadErrors")}
-    </Button>
-  );
+  return <Export label={t("downloadErrors")} name="errors" rows={cells} />;
 }
 
 const PAGE_ROWS = 50;

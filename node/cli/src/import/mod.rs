@@ -87,7 +87,7 @@ pub struct Options {
     /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were issued so
     #[arg(long)]
     accept_irregular_rfc: bool,
-    /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, otherwise CSV
+    /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, XLSX for .xlsx, otherwise CSV
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
     #[command(flatten)]

@@ -3,13 +3,10 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    fs::File,
-    io::Write,
     path::Path,
     sync::Arc,
 };
 
-use anyhow::Context;
 use precinto_import::{
     Notice, Place, RowError,
     aeo::{Change, List, Row, UnknownColumn, Verdict},
@@ -18,7 +15,7 @@ use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
 
 use super::names::{Names, NotKept, Renaming};
-use crate::csv_writer::CsvWriter;
+use crate::error_file::ErrorFile;
 use crate::output;
 
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
@@ -275,25 +272,11 @@ fn shown<T>(all: &[T], text: impl Fn(&T) -> String, print: impl Fn(fmt::Argument
 /// # Errors
 /// If the file cannot be written.
 pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
-    let context = || format!("cannot write {}", file.display());
-    let mut out = File::create(file).with_context(context)?;
     let extension = file.extension().and_then(|extension| extension.to_str());
-    if matches!(extension, Some("json" | "jsonl" | "ndjson")) {
-        for error in errors {
-            writeln!(out, "{}", serde_json::to_string(error)?).with_context(context)?;
-        }
-        return Ok(());
-    }
-    let mut writer = CsvWriter::new(out);
-    let last = errors.first().and_then(|it| it.position).map(|_| "position");
-    writer.write_record(["line", "field", "value", "reason", "hint"].into_iter().chain(last))?;
-    for RowError { line, position, field, value, reason, hint } in errors {
-        let position = position.map(|it| it.to_string());
-        writer.write_record(
-            [&line.to_string(), field, value, reason, hint].into_iter().chain(&position),
-        )?;
-    }
-    writer.flush().with_context(context)
+    let is_json = matches!(extension, Some("json" | "jsonl" | "ndjson"));
+    let mut out = ErrorFile::create(file, is_json, errors.iter().any(|it| it.position.is_some()))?;
+    errors.iter().try_for_each(|it| out.add(it))?;
+    out.finish()
 }
 
 #[cfg(test)]

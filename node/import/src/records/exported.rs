@@ -41,7 +41,8 @@ impl Export {
     /// Returns the rows of a document. Each of several declaration lines has a row of its own, because 999 lines
     /// exceed the columns of a sheet.
     pub fn rows(&mut self, mut document: Value) -> Vec<ExportedRow> {
-        let is_split = self.record_type == RecordType::ControlResult && document[LINES].get(1).is_some();
+        let is_split =
+            self.record_type == RecordType::ControlResult && document[LINES].get(1).is_some();
         let lines = document.as_object_mut().filter(|_| is_split).and_then(|it| it.remove(LINES));
         let mut rows = vec![self.row(&document)];
         for line in lines.iter().filter_map(Value::as_array).flatten() {
@@ -52,8 +53,11 @@ impl Export {
 
     /// Returns the headings of all rows so far, each with whether a workbook may store the column as numbers.
     pub fn columns(&self) -> Vec<(&str, bool)> {
-        let mut columns: Vec<_> = self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
-        columns.sort_by_cached_key(|(name, _)| (*name != key_of(self.record_type), name.contains('/'), path(name)));
+        let mut columns: Vec<_> =
+            self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
+        columns.sort_by_cached_key(|(name, _)| {
+            (*name != key_of(self.record_type), name.contains('/'), path(name))
+        });
         columns.push((MARKER, false));
         columns
     }
@@ -62,11 +66,14 @@ impl Export {
         let (mut row, mut empty) = (ExportedRow::new(), BTreeMap::new());
         each_value("", fields, &mut |name, value| {
             let text = match value {
-                Value::Array(_) | Value::Object(_) => return drop(empty.insert(name.to_owned(), value.clone())),
+                Value::Array(_) | Value::Object(_) => {
+                    return drop(empty.insert(name.to_owned(), value.clone()));
+                }
                 Value::String(text) => cell(text),
                 other => other.to_string(),
             };
-            let is_amount = || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
+            let is_amount =
+                || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
             let is_number = self.columns.entry(name.into()).or_insert_with(is_amount);
             // The number 1250.50 is read as 1250.5, which is another document.
             *is_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
@@ -81,7 +88,9 @@ impl Export {
 fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) {
     match value {
         Value::Array(all) if !all.is_empty() => {
-            all.iter().enumerate().for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, see));
+            all.iter()
+                .enumerate()
+                .for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, see));
         }
         Value::Object(all) if !all.is_empty() => {
             all.iter().for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, see));
@@ -93,7 +102,9 @@ fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) 
 /// Returns a JSON string for text that a spreadsheet or the reader could alter. `_x` begins an escape of XLSX.
 fn cell(text: &str) -> String {
     let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
-    let is_fragile = text.contains(['\t', '\r']) || text.contains("_x") || (text.starts_with('"') && text.ends_with('"'));
+    let is_fragile = text.contains(['\t', '\r'])
+        || text.contains("_x")
+        || (text.starts_with('"') && text.ends_with('"'));
     match text.starts_with(is_visible) && text.ends_with(is_visible) && !is_fragile {
         true => text.into(),
         false => json!(text).to_string().replace("_x", "\\u005fx"),
@@ -101,7 +112,9 @@ fn cell(text: &str) -> String {
 }
 
 fn path(name: &str) -> Vec<Step> {
-    let step = |it: &str| it.parse::<u16>().map_or_else(|_| Step::Name(it.into()), |at| Step::Entry(at.into()));
+    let step = |it: &str| {
+        it.parse::<u16>().map_or_else(|_| Step::Name(it.into()), |at| Step::Entry(at.into()))
+    };
     name.split('/').map(step).collect()
 }
 
@@ -122,7 +135,9 @@ pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
             quoted.or_else(|| is_exact.then(|| text.as_str().into()))
         }
         (Cell::Number(text), Kind::Decimal(_)) if is_exact => Some(text.as_str().into()),
-        (Cell::Shown(it), Kind::Decimal(_)) if is_exact && it.scale == 0 => Some(it.value.as_str().into()),
+        (Cell::Shown(it), Kind::Decimal(_)) if is_exact && it.scale == 0 => {
+            Some(it.value.as_str().into())
+        }
         _ => None,
     }
 }
@@ -138,10 +153,15 @@ pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Ste
         let start: String = steps.flat_map(|it| [it, "/"]).collect();
         names.iter().any(|it| it.starts_with(&start))
     };
-    fields.into_iter().map(|(name, it)| (is_empty(&it) && is_known(&name)).then(|| (path(&name), it))).collect()
+    fields
+        .into_iter()
+        .map(|(name, it)| (is_empty(&it) && is_known(&name)).then(|| (path(&name), it)))
+        .collect()
 }
 
 /// Whether a table is the Python package's export for analysis, which lacks fields of the records.
 pub(super) fn is_for_analysis(head: &Head) -> bool {
-    ["commitment", "finding", "category_narcotics"].iter().all(|name| head.headings.iter().any(|it| it == name))
+    ["commitment", "finding", "category_narcotics"]
+        .iter()
+        .all(|name| head.headings.iter().any(|it| it == name))
 }

@@ -1,14 +1,16 @@
 //! The columns of one table of records.
 
 use precinto_records::{RecordType, nearest};
-use precinto_tabular::{Error, Head, Row};
+use precinto_tabular::{Cell, Error, Head, Misread, Row};
+use serde_json::Value;
 
 use super::{
+    exported::{self, MARKER},
     shape::{Shape, Step, name},
     tree::{Origin, Source, Tree},
     value::Kind,
 };
-use crate::{Binding, Mapping, RowError, binding::bad_columns, steps::Class};
+use crate::{Binding, Mapping, RowError, binding::bad_columns, problem::misread, steps::Class};
 
 /// Unknown columns that an error names.
 const MAX_NAMED: usize = 30;
@@ -19,6 +21,8 @@ pub(super) struct Layout {
     fields: Vec<(Vec<Step>, Kind)>,
     /// Index of the field that identifies a record.
     pub key: usize,
+    /// In an export: the index of the column that marks it, and the names of all fields.
+    export: Option<(usize, Vec<String>)>,
 }
 
 impl AsMut<Binding> for Layout {
@@ -28,7 +32,7 @@ impl AsMut<Binding> for Layout {
 }
 
 /// Returns the field that identifies a record of a type.
-fn key_of(record_type: RecordType) -> &'static str {
+pub(super) fn key_of(record_type: RecordType) -> &'static str {
     match record_type {
         RecordType::Aeo => "number",
         RecordType::Document | RecordType::ReferenceTable => "file/sha256",
@@ -63,8 +67,11 @@ impl Layout {
         let class = |name: &str| {
             shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
         };
-        let binding =
+        let mut binding =
             mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)), class)?;
+        let marker = head.headings.iter().position(|it| it == MARKER);
+        binding.unread.retain(|(at, _)| Some(*at) != marker);
+        binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
         let found = binding.fields.iter().filter_map(|it| shape.find(&it.name));
         let fields: Vec<_> = found.map(|(path, kind)| (path, kind.clone())).collect();
         // Without a mapping, an unknown column is probably a misspelt field, whose data must not get lost.
@@ -78,12 +85,22 @@ impl Layout {
             problems.push(format!("unknown columns: {}", unknown.join(", ")));
         }
         let present: Vec<_> = fields.iter().map(|(path, _)| path.as_slice()).collect();
-        let missing = missing(record_type, shape, &present);
+        let mut missing = missing(record_type, shape, &present);
+        // An export has no column for a required list that is empty in all its records.
+        missing.retain(|it| marker.is_none() || it == key);
         if !missing.is_empty() {
             problems.insert(0, format!("no column for the required fields {}", missing.join(", ")));
         }
         match binding.fields.iter().position(|it| it.name == key) {
-            Some(key) if problems.is_empty() => Ok(Layout { binding, fields, key }),
+            Some(key) if problems.is_empty() => {
+                Ok(Layout { binding, fields, key, export: marker.map(|at| (at, names)) })
+            }
+            _ if exported::is_for_analysis(head) => {
+                let problem =
+                    "the table is an export for analysis, which lacks fields of the records";
+                let hint = "write whole records with `python -m precinto.records export --records` or `precinto record find --export --output`";
+                Err(bad_columns(head, vec![problem.into()], hint))
+            }
             _ => {
                 let hint = "rename the columns, describe them in a mapping file (--mapping), or skip one with --ignore-column";
                 Err(bad_columns(head, problems, hint))
@@ -94,7 +111,13 @@ impl Layout {
     /// Returns the text that identifies a row's record, even if the row is invalid.
     pub(super) fn reference(&self, row: &Row) -> Option<String> {
         let cell = self.binding.cell(row, self.key).ok().filter(|it| !it.is_empty())?;
-        Some(self.fields[self.key].1.read(&cell, &self.binding.spelling).ok()?.as_str()?.into())
+        Some(self.value(&self.fields[self.key].1, &cell).ok()?.as_str()?.into())
+    }
+
+    fn value(&self, kind: &Kind, cell: &Cell) -> Result<Value, Misread> {
+        let exported =
+            self.export.as_ref().and_then(|_| exported::value(cell, kind, self.binding.is_exact));
+        exported.map_or_else(|| kind.read(cell, &self.binding.spelling), Ok)
     }
 
     pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
@@ -108,11 +131,23 @@ impl Layout {
                 _ => Source::Own,
             };
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
-            match kind.read(cell, &self.binding.spelling) {
+            match self.value(kind, cell) {
                 Ok(value) => tree.insert(path, value, Origin { place, field, source, is_amount }),
                 Err(misread) => {
                     let column = &self.binding.fields[field].column;
                     errors.push(RowError::of_cell(place, column, cell.text(), misread));
+                }
+            }
+        }
+        if let Some((at, names)) = &self.export {
+            let origin =
+                Origin { place, field: self.key, source: Source::Constant, is_amount: false };
+            match exported::empty_fields(&row.cells[*at], names) {
+                Some(all) => all.into_iter().for_each(|(path, it)| tree.insert(&path, it, origin)),
+                None => {
+                    let error =
+                        misread("is not what an export writes", "restore or clear the cell");
+                    errors.push(RowError::of_cell(place, MARKER, row.cells[*at].text(), error));
                 }
             }
         }

@@ -1,5 +1,6 @@
 //! Tables whose rows are records: one column for each field, named by its place in the document.
 
+mod exported;
 mod layout;
 mod merging;
 mod shape;
@@ -21,6 +22,7 @@ use precinto_tabular::{Error, Head, Row, RowKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use self::exported::{Export, ExportedRow};
 use self::{layout::Layout, merging::Group, shape::Shape, tree::Tree};
 use crate::{
     Mapping, Notice, Place, RowError,

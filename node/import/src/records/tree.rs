@@ -92,6 +92,10 @@ impl Tree {
     /// Adds the values of another row. Lists gain the entries that they lack; other fields must agree.
     pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
         match (self, other) {
+            // The empty list or object of an export, which a further row fills.
+            (own @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
+                (*own, merge.has_added) = (other, true)
+            }
             (Tree::Leaf(first, at), Tree::Leaf(second, origin)) if *first != second => {
                 merge.conflicts.push([(first.clone(), *at), (second, origin)]);
             }

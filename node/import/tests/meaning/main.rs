@@ -1,6 +1,7 @@
 //! The meaning of cells that depends on their column, their file, or what the sheet shows.
 #![allow(clippy::unwrap_used)]
 
+mod exported;
 mod lists;
 mod results;
 mod sheets;

@@ -69,7 +69,7 @@ pub struct Import {
     /// Also file rows that repeat an earlier version of their record, which undoes the later corrections
     #[arg(long)]
     restore: bool,
-    /// Write all errors to this file, as JSON Lines
+    /// Write all errors to this file: XLSX if the name ends in .xlsx, otherwise JSON Lines
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
     #[command(flatten)]

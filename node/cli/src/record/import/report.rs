@@ -1,14 +1,7 @@
 //! The result of `record import`.
 
-use std::{
-    collections::BTreeSet,
-    fs::File,
-    io::{BufWriter, Write},
-    path::Path,
-    time::Duration,
-};
+use std::{collections::BTreeSet, path::Path, time::Duration};
 
-use anyhow::Context;
 use precinto_client::types::{BatchMode, ComparedFiling, Filing};
 use precinto_import::{
     Notice, Place, RowError,
@@ -18,7 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::compared::Compared;
-use crate::{output, reading};
+use crate::{error_file::ErrorFile, output, reading, table_writer::is_xlsx};
 
 /// Different errors that a report lists; `--errors` writes all.
 const MAX_KINDS: usize = 50;
@@ -61,7 +54,7 @@ pub(super) struct Report {
     #[serde(skip)]
     bad: BTreeSet<Place>,
     #[serde(skip)]
-    log: Option<BufWriter<File>>,
+    log: Option<ErrorFile>,
 }
 
 #[derive(Serialize)]
@@ -89,9 +82,9 @@ impl Report {
                 .canonicalize()
                 .is_ok_and(|it| file.canonicalize().is_ok_and(|file| file == it));
             anyhow::ensure!(!is_input, "--errors names the table itself");
-            File::create(path).with_context(|| format!("cannot write {}", path.display()))
+            ErrorFile::create(path, !is_xlsx(path), true)
         };
-        let log = log.map(create).transpose()?.map(BufWriter::new);
+        let log = log.map(create).transpose()?;
         Ok(Report { file: file.display().to_string(), shown, log, ..Report::default() })
     }
 
@@ -107,8 +100,7 @@ impl Report {
     fn add_errors(&mut self, errors: Vec<RowError>) -> anyhow::Result<()> {
         for error in errors {
             if let Some(log) = &mut self.log {
-                writeln!(log, "{}", serde_json::to_string(&error)?)
-                    .context("cannot write the errors")?;
+                log.add(&error)?;
             }
             let is_like = |it: &&mut Repeated| {
                 (&it.first.field, &it.first.reason) == (&error.field, &error.reason)
@@ -184,7 +176,7 @@ impl Report {
         took: Duration,
         json: bool,
     ) -> anyhow::Result<()> {
-        self.log.as_mut().map(BufWriter::flush).transpose().context("cannot write the errors")?;
+        self.log.take().map(ErrorFile::finish).transpose()?;
         self.errors.sort_by_key(|it| it.first.place());
         self.seconds = took.as_secs_f64();
         if json {

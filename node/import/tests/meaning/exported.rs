@@ -77,6 +77,8 @@ fn an_edit_is_never_lost() {
     };
     let expected = json!({ "reference": "A", "measures": ["seizure"], "route": {} });
     assert_eq!(imported(kind, &table(r#"{"measures":[],"route":{}}"#)), [expected]);
+    let added = table(r#"{"measures":[],"route":{}}"#).replace("seizure", "") + "\nA,seizure,";
+    assert_eq!(imported(kind, &added)[0]["measures"], json!(["seizure"]));
     for marker in ["checked", r#"{"office":"1"}"#, r#"{"measures/x":[]}"#] {
         assert_eq!(imported(kind, &table(marker))[0][0]["field"], "precinto_export", "{marker}");
     }
