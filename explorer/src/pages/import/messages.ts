@@ -214,6 +214,12 @@ export const messages = {
     "Alguns valores vêm de colunas ocultas.",
     "Certaines valeurs proviennent de colonnes masquées.",
   ],
+  "notice.shown-references": [
+    "Check that these results are not on record under another reference.",
+    "Compruebe que estos resultados no estén registrados con otra referencia.",
+    "Verifique se estes resultados não estão registrados com outra referência.",
+    "Vérifiez que ces résultats ne sont pas enregistrés sous une autre référence.",
+  ],
   "notice.notes": [
     "The notes below the table are left out.",
     "Se omiten las notas al pie de la tabla.",

@@ -5,7 +5,7 @@ use precinto_tabular::{Format, Head, Row, fold};
 
 use super::{
     status,
-    unread::{Watch, status_error},
+    unread::{Watch, is_adverse, status_error},
     vocabulary::words,
 };
 use crate::{Binding, Error, Mapping, RowError, steps::Class};
@@ -192,6 +192,13 @@ impl Columns {
         let watched = binding.unread.iter().map(|(at, _)| Watch::new(head, *at)).collect();
         let columns = Columns { binding, unread, is_json, watched };
         columns.check().map_err(|error| error.at(head.line))?;
+        if let Some(sheet) = head.sheet.as_ref().filter(|it| is_adverse(it))
+            && columns.places("status").next().is_none()
+        {
+            let message = format!("the name of the sheet {sheet:?} looks like a status");
+            let hint = "choose another sheet with --sheet, or give the rows a status in a column or a mapping";
+            return Err(Error::new("bad-columns", message, hint));
+        }
         Ok(columns)
     }
 

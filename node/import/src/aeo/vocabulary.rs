@@ -63,7 +63,7 @@ pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
          revocación,cancelación,anulación,vencido,vencida,caducado,caducada,expirado,expirada,retirado,retirada,excluido,\
          excluida,bloqueado,bloqueada,suspensão,revogação,cancelamento,baixado,baixada,inapta,retrait,retiré,retirée,radié,\
          radiée,annulation,إيقاف,الإيقاف,إلغاء,الإلغاء,истек,Aussetzung,Widerruf,abgelaufen,gesperrt,erloschen,ruhend,\
-         sospensione,revoca,scaduto,scaduta,cessata,pasif",
+         sospensione,revoca,scaduto,scaduta,cessata,pasif,suspensions,suspensiones,suspensos,bajas,vencidos,excluidos,retirés,annulés",
     )
 });
 

@@ -18,7 +18,7 @@ use std::{
 
 use precinto_protocol::hash::sha256;
 use precinto_records::RecordType;
-use precinto_tabular::{Error, Head, Row, RowKind};
+use precinto_tabular::{Cell, Error, Head, Row, RowKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -146,6 +146,9 @@ pub fn read<E: From<Error>>(
     see(reader.finish(last))?;
     let repeated = "these lines repeat values of their record, which count once (see --equal-rows)";
     reader.summary.notices.extend(reader.repeated.notice("equal-rows", repeated));
+    let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
+                     would be filed a second time";
+    reader.summary.notices.extend(reader.formatted.notice("shown-references", formatted));
     Ok(reader.summary)
 }
 
@@ -156,6 +159,8 @@ struct Reader {
     /// The first line of each reference, by a digest, so that memory does not depend on the references' length.
     first_lines: BTreeMap<[u8; 16], Place>,
     repeated: Examples,
+    /// References whose display format adds to the stored number.
+    formatted: Examples,
     summary: Summary,
 }
 
@@ -177,6 +182,7 @@ impl Reader {
             group: None,
             first_lines: BTreeMap::new(),
             repeated: Examples::default(),
+            formatted: Examples::default(),
             summary,
         }
     }
@@ -188,6 +194,11 @@ impl Reader {
         }
         self.summary.rows += 1;
         let place = self.layout.binding.place(row);
+        for at in self.layout.binding.fields[self.layout.key].columns() {
+            if let Cell::Shown(it) = &row.cells[*at] {
+                self.formatted.add(format_args!("{:?} (stored as {})", it.text, it.value));
+            }
+        }
         let reference = self.layout.reference(row);
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, place));

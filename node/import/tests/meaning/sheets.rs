@@ -14,6 +14,10 @@ const STYLES: &str = r#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="
 
 /// Returns a workbook. A row that starts with `!` is hidden, and `77@2` is a number with the third of [`STYLES`].
 fn workbook(text: &str, merged: &[&str]) -> Vec<u8> {
+    with_sheet("A", text, merged)
+}
+
+fn with_sheet(title: &str, text: &str, merged: &[&str]) -> Vec<u8> {
     let mut rows = String::new();
     for (line, row) in (1..).zip(text.lines()) {
         rows += &format!(r#"<row r="{line}" hidden="{}">"#, u8::from(row.starts_with('!')));
@@ -46,7 +50,9 @@ fn workbook(text: &str, merged: &[&str]) -> Vec<u8> {
         ("_rels/.rels", &*relation("officeDocument", "xl/workbook.xml")),
         (
             "xl/workbook.xml",
-            r#"<workbook><sheets><sheet name="A" sheetId="1" r:id="r1"/></sheets></workbook>"#,
+            &format!(
+                r#"<workbook><sheets><sheet name="{title}" sheetId="1" r:id="r1"/></sheets></workbook>"#
+            ),
         ),
         ("xl/_rels/workbook.xml.rels", &relation("worksheet", "worksheets/sheet1.xml")),
         ("xl/styles.xml", STYLES),
@@ -79,6 +85,11 @@ fn a_percentage_has_the_scale_of_its_field() {
 
 #[test]
 fn a_code_is_read_as_it_is_shown() {
+    let read = results("reference,office\n77@2,1", &[]);
+    assert_eq!(
+        (read.values("/reference"), read.notices[0].code),
+        (vec!["OEA-0077"], "shown-references")
+    );
     let file = workbook("number,INN\n77@2,274000111@3", &[]);
     for number in ["", "number = { column = 'number', pad = 4, prefix = 'OEA-' }"] {
         let mapping =
@@ -122,4 +133,16 @@ fn a_note_is_reported_unless_it_states_a_status() {
     let source = read("Fuente: registro de operadores");
     assert_eq!((source.bad(), source.notices[0].code), (0, "notes"));
     assert_refused(&read("Nota: A suspendido desde junio").errors, &[4], "may state a status");
+}
+
+#[test]
+fn a_sheet_that_is_named_after_a_status_needs_a_status_column() {
+    let read = |title, options| {
+        list_of(&with_sheet(title, "number,consent\nA,yes", &[]), "number,consent", options)
+    };
+    for title in ["Suspendidos", "Bajas 2026"] {
+        assert!(read(title, "").unwrap_err().message.contains(title));
+        assert_eq!(read(title, "fields.status = { value = 'valid' }").unwrap().rows.len(), 1);
+    }
+    assert_eq!(read("Baja California", "").unwrap().rows.len(), 1);
 }
