@@ -213,11 +213,14 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await choose(officer, "aduanas.csv", Buffer.from(offices));
     await see(officer, "aduanas.csv");
     await officer.getByLabel("Name of the table").fill(`offices-${id.toLowerCase()}`);
+    await officer.getByText("Sheet and columns").click();
+    await officer.getByLabel("Column of the codes").fill("code");
     await press(officer, "Show the preview");
     await see(officer, "can be published, with 12,000 rows.");
     await press(officer, "Publish this version");
     await see(officer, "No agreement shares it with another administration.");
     await see(officer, "Version 2026 is in force today.");
+    await see(officer, "columns: [1]");
     assert.equal(await saved(officer, "Download this version"), offices);
   });
   rmSync(directory, { recursive: true });

@@ -1,7 +1,8 @@
 //! What the HTTP interface needs of a node's private records.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
+use precinto_import::tables::{Contents, Correlation};
 use precinto_protocol::{
     agreements::{Purpose, Reading, Reads, RecordRef, ToldList, reading::Content},
     commitment::Disclosure,
@@ -9,7 +10,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
-    tables::Publish,
+    tables::{Publish, TableVersion},
     transaction::TransactionId,
 };
 use precinto_records::{Facts, Problem, RecordType, Terms};
@@ -135,6 +136,21 @@ pub trait RecordsPort: Send + Sync + 'static {
         published_ms: u64,
         index: u32,
     ) -> PortFuture<'_, Vec<u8>>;
+
+    /// Returns the cells of a table version, under the conditions of [`RecordsPort::published_chunk`].
+    fn table_contents(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+    ) -> PortFuture<'_, Arc<Contents>>;
+
+    /// Returns a version of a correlation table, read from the first of the `editions` to the second, under the same conditions.
+    fn correlation(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+        editions: [u16; 2],
+    ) -> PortFuture<'_, Arc<Correlation>>;
 
     /// Returns the other members that can fetch a file as a common table, or as a table of the node's member.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;

@@ -4,10 +4,12 @@ use std::sync::{Mutex, PoisonError};
 
 use precinto_api::{ImportJob, NodeError, codes};
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
-use precinto_import::tables::{self, List};
+use precinto_import::tables::{self, Layout, List};
 use precinto_library::{PreviewSize, preview};
 use precinto_protocol::tables::Publish;
 use serde::{Deserialize, Serialize};
+
+use crate::table_cache::{ReadContents, ReadCorrelation};
 
 /// The first argument with which the binary must call [`serve`].
 pub const ARGUMENT: &str = "internal-decoder";
@@ -30,6 +32,8 @@ pub fn serve() -> ! {
         Entry::of::<Render>(),
         Entry::of::<Describe>(),
         Entry::of::<LoadCodes>(),
+        Entry::of::<ReadContents>(),
+        Entry::of::<ReadCorrelation>(),
     ])
 }
 
@@ -89,7 +93,7 @@ pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String,
 }
 
 #[derive(Serialize, Deserialize)]
-struct LoadCodes(List, String);
+struct LoadCodes(List, String, Option<Layout>);
 
 /// The content of [`tables::Loaded`], in a form that is cheap to retain.
 #[derive(Serialize, Deserialize)]
@@ -110,7 +114,7 @@ impl Job for LoadCodes {
     const LIMITS: Limits = TABLE;
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let codes = tables::load(file, self.0, &self.1).map(|it| Codes {
+        let codes = tables::load(file, self.0, &self.1, self.2.as_ref()).map(|it| Codes {
             codes: Vec::from_iter(it.codes).join(" "),
             edition: it.edition,
             warning: it.warning.map(|it| it.to_string()),
@@ -124,11 +128,12 @@ pub(crate) fn load_codes(
     file: Vec<u8>,
     list: List,
     label: &str,
+    layout: Option<Layout>,
 ) -> Result<Result<Codes, String>, Failure> {
     let _turn = PUBLISHED.lock().unwrap_or_else(PoisonError::into_inner);
-    Child::start(&[ARGUMENT], &LoadCodes(list, label.into()), file)?.message()
+    Child::start(&[ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.message()
 }
 
-fn unavailable(failure: &Failure) -> NodeError {
+pub(crate) fn unavailable(failure: &Failure) -> NodeError {
     NodeError::new(codes::OVERLOADED, failure.to_string()).retryable()
 }

@@ -23,6 +23,7 @@ pub mod network_config;
 pub mod node;
 pub mod node_config;
 pub mod settings;
+mod table_cache;
 pub mod temporary;
 pub mod vault_copy;
 pub mod vault_key;

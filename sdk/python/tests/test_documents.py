@@ -11,6 +11,7 @@ import pytest
 
 from network import ROOT, Network, eventually
 from precinto import DocumentStanding, Outcome, PrecintoError, TableKind
+from precinto.library.labels import find_labels
 
 EXAMPLE = ROOT / "schemas/records/document/examples/good/certificate-of-origin.json"
 
@@ -122,3 +123,38 @@ def test_a_table_from_a_spreadsheet_is_published_and_read(network: Network, tmp_
         assert tables.in_force("uy-dna", "posts").rows == 1
         frame = tables.frame("uy-dna", "posts", encoding="cp1252")
         assert frame.to_dict("list") == {"Código": ["003"], "Nombre": ["Paysandú"]}
+
+
+def test_workbooks_are_published_unchanged_and_read_through_the_node(network: Network) -> None:
+    files, day = ROOT / "node/import/tests/tables", date(2022, 1, 1)
+    with network.client(1) as client:
+        tables, un = client.tables, ("uy-dna", "un-changes")
+        tables.publish(files / "un.xlsx", name=un[1], kind="correlation", label="1", effective=day)
+        assert tables.read(*un) == (files / "un.xlsx").read_bytes()
+        assert tables.correlate(["8525.80"], since=2017, to=2022, table=un) == {
+            "8525.80": ("852581", "852589")
+        }
+        assert list(tables.frame(*un)["HS 2022"]) == ["010121", "852581", "852589", "n/a"]
+        with pytest.raises(PrecintoError, match=r"\[bad-code\]"):
+            tables.correlate(["8525.8"], since=2017, to=2022, table=un)
+        with pytest.raises(PrecintoError, match="not HS 2012 and HS 2022"):
+            tables.correlate(["8525.80"], since=2012, to=2022, table=un)
+
+        tables.publish(
+            files / "sheets.xlsx",
+            name="threats",
+            kind="labels",
+            label="1",
+            effective=day,
+            sheet="Threats",
+            columns=["Label"],
+        )
+        assert find_labels(client, "uy-dna", "uy-dna/threats", None).classes == {"pistol": 0, "drill": 1}
+
+
+def test_a_frame_has_the_rows_of_all_pages(network: Network, tmp_path: Path) -> None:
+    file, codes = tmp_path / "long.json", [f"{it:05}" for it in range(10_002)]
+    file.write_text(json.dumps([{"code": it} for it in codes]))
+    with network.client(1) as client:
+        client.tables.publish(file, name="long", kind="codes", label="1", effective=date(2022, 1, 1))
+        assert list(client.tables.frame("uy-dna", "long")["code"]) == codes

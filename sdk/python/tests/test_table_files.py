@@ -14,10 +14,26 @@ from precinto.correlation import Correlation
 CHANGES = "From;To;Note\nex 8525.80;8525.81;é\nEX8525 80;852589;\n854370;ex 852589;\n030111;;\n;240411;\n"
 
 
+def at_an_older_node(content: bytes, source: str = "") -> Tables:
+    unknown = Mock(side_effect=PrecintoError("unknown-path", "", ""))
+    tables = Tables(Mock(get=unknown, post=unknown))
+    tables.in_force = Mock(return_value=Mock(source=source))
+    tables.read_version = Mock(return_value=content)
+    return tables
+
+
 def frame(content: bytes) -> dict[str, list[str]]:
-    tables = Tables(Mock())
-    tables.read = Mock(return_value=content)
-    return tables.frame("uy-dna", "offices").to_dict("list")
+    return at_an_older_node(content).frame("uy-dna", "offices").to_dict("list")
+
+
+def test_an_older_node_serves_plain_csv_and_no_table_with_a_layout() -> None:
+    content = b"from,to\n0101,0102\n"
+    assert at_an_older_node(content).correlate(["0101"], since=2017, to=2022) == {"0101": ("0102",)}
+    tables = at_an_older_node(content, 'layout={"columns":[2,1]}')
+    with pytest.raises(PrecintoError, match="bad-layout"):
+        tables.correlate(["0101"], since=2017, to=2022)
+    with pytest.raises(PrecintoError, match="bad-layout"):
+        tables.frame("uy-dna", "offices", encoding="cp1252")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "cp1252", "utf-16", "utf-16-be"])

@@ -49,14 +49,17 @@ fn rows(file: &[u8]) {
 pub(crate) fn table(file: &[u8]) {
     rows(file);
     let _ = precinto_tabular::json_documents(file);
-    let _ = tables::read(file, TableKind::Correlation, "correlation", "1");
+    let choices = tables::Choices::default();
+    let _ = tables::prepare(file, (TableKind::Correlation, "correlation", "1"), &choices);
     for name in ["hs", "places", "currencies", "threats"] {
         let list = tables::List::of(TableKind::Labels, name).expect("the table checks records");
-        let loaded = tables::load(file, list, "2022").map(|it| it.codes).unwrap_or_default();
+        let prepared = tables::prepare(file, (TableKind::Labels, name, "2022"), &choices);
+        let good = prepared.ok().filter(|it| it.table.refusal().is_none());
+        let layout = good.as_ref().and_then(|it| it.layout.as_ref());
+        let loaded =
+            tables::load(file, list, "2022", layout).map(|it| it.codes).unwrap_or_default();
         assert!(loaded.iter().all(|it| !it.contains(' ')), "a node separates codes by spaces");
-        if let Ok(table) = tables::read(file, TableKind::Labels, name, "2022") {
-            assert!(table.refusal().is_some() || loaded.is_superset(&table.codes));
-        }
+        assert!(good.is_none_or(|it| loaded.is_superset(&it.table.codes)));
     }
 }
 

@@ -1,4 +1,4 @@
-/** Publishes a version of a reference table. The file is published byte for byte, so it has no mapping. */
+/** Publishes a version of a reference table. The file is published byte for byte, and the node finds its layout. */
 import { type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
 import { api, ApiError, committed, ok, WAIT } from "../../api/client";
@@ -18,6 +18,8 @@ import { FileField, HowRead, Steps } from "./parts";
 import { ReadRows } from "./Preview";
 import { countRows, isBad, read, type Reading, type Upload } from "./reading";
 
+const DETECTED = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
+
 export default function TableImport(): ReactElement {
   const [t, table, format] = [useText(messages), useText(tableMessages), useFormat()];
   const [{ can, member }, [, navigate]] = [useSession(), useLocation()];
@@ -28,16 +30,17 @@ export default function TableImport(): ReactElement {
   });
   const [file, setFile] = useState<Upload>();
   const [reading, setReading] = useState<Reading>();
+  const [layout, setLayout] = useState(DETECTED);
   const [sent, setSent] = useState<number>();
   const { name, kind, effective, common } = draft.value;
   const label = draft.value.label.trim();
 
-  async function publish(file: Upload, { digest, total_rows }: Reading): Promise<void> {
+  async function publish(file: Upload, { digest, source, total_rows }: Reading): Promise<void> {
     if (!digest) throw new ApiError("internal");
     // The file goes first, so that the node can check records as soon as the version exists.
     setSent(0);
     await upload(new Blob([file.bytes]), digest, setSent);
-    const body = { ...draft.value, label, digest, rows: total_rows };
+    const body = { ...draft.value, label, digest, source: source ?? draft.value.source, rows: total_rows };
     let outcome = t("published");
     try {
       committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));
@@ -57,6 +60,24 @@ export default function TableImport(): ReactElement {
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
   }
+  async function check(): Promise<void> {
+    const columns = [layout.column, kind === "correlation" ? layout.newer : ""].filter(Boolean);
+    const mapping = {
+      sheet: layout.sheet || undefined,
+      heading_row: Number(layout.heading_row) || undefined,
+      encoding: layout.encoding || undefined,
+      separator: layout.separator || undefined,
+    };
+    const version = { kind, name, label, source: draft.value.source, columns };
+    setReading(file && (await read("table", file, { table: version, mapping })));
+  }
+  /** Each option shows its flag, because the node's hints name the flags. */
+  const option = (key: keyof typeof DETECTED, flag = key.replace("_", "-")) => ({
+    placeholder: t("automatic"),
+    hint: `--${flag}`,
+    value: layout[key],
+    onChange: (it: string) => setLayout({ ...layout, [key]: it }),
+  });
   function back(): void {
     setReading(undefined);
     setSent(undefined);
@@ -115,10 +136,7 @@ export default function TableImport(): ReactElement {
       {file && reading ? (
         preview(file, reading)
       ) : (
-        <Form
-          submit={t("preview")}
-          onSubmit={async () => setReading(file && (await read("table", file, { table: { kind, name, label } })))}
-        >
+        <Form submit={t("preview")} onSubmit={check}>
           <FileField value={file} onChange={setFile} />
           <div className={css.options}>
             <Input
@@ -133,6 +151,17 @@ export default function TableImport(): ReactElement {
             <Input type="date" label={table("effective")} required {...draft.bind("effective")} />
           </div>
           <Input label={table("source")} hint={t("sourceHint")} optional maxLength={200} {...draft.bind("source")} />
+          <details open={layout !== DETECTED}>
+            <summary>{table("layout")}</summary>
+            <div className={css.options}>
+              <Input label={t("option.sheet")} {...option("sheet")} />
+              <Input label={table(kind === "correlation" ? "olderColumn" : "codeColumn")} {...option("column")} />
+              {kind === "correlation" && <Input label={table("newerColumn")} {...option("newer", "column")} />}
+              <Input label={t("option.heading_row")} type="number" min={1} {...option("heading_row")} />
+              <Input label={t("option.encoding")} {...option("encoding")} />
+              <Input label={t("option.separator")} {...option("separator")} />
+            </div>
+          </details>
           {can("supervisor") && (
             <Check
               label={t("commonTable")}

@@ -10,6 +10,7 @@ import { common } from "../../text/common";
 import { announce, ErrorNote, Loaded } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { download } from "../../ui/files";
+import { Table } from "../../ui/tables";
 import { messages } from "./messages";
 import css from "./tables.module.css";
 
@@ -34,8 +35,10 @@ async function readChunk({ table, version }: Props, chunk: number, t: Text<typeo
   }
 }
 
-/** The ledger does not record a file's format. Workbooks are zip files, and an ODS file starts with its media type. */
-function extensionOf(start: string): string {
+/** The ledger does not record a file's format. XLSX and ODS are zip files, and ODS starts with its media type. */
+function extensionOf(bytes = new Uint8Array()): string {
+  if (bytesToHex(bytes.subarray(0, 4)) === "d0cf11e0") return "xls";
+  const start = new TextDecoder().decode(bytes);
   if (start.startsWith("PK\x03\x04")) return start.slice(0, 100).includes("opendocument") ? "ods" : "xlsx";
   return /^\s*[[{]/.test(start) ? "json" : "csv";
 }
@@ -49,7 +52,7 @@ async function save(props: Props, t: Text<typeof messages>): Promise<void> {
     chunks.push(chunk);
   } while (chunks.at(-1)?.length === CHUNK_BYTES);
   if (bytesToHex(state.digest()) !== props.version.digest) throw new Error(t("mismatch"));
-  const extension = extensionOf(new TextDecoder().decode(chunks[0]));
+  const extension = extensionOf(chunks[0]);
   download(`${props.table.name}-${props.version.label}.${extension}`, new Blob(chunks));
   announce(t("matches"));
 }
@@ -72,30 +75,51 @@ export function Download({ primary, ...props }: Props & { primary?: boolean }): 
   );
 }
 
-/** Shows the lines as they are, without parsing. Loads on request only: the node may have to ask the file's owner. */
+/** Returns the first rows as the node reads them, or the first lines of a text that is no table, such as a schema. */
+async function readStart(props: Props, t: Text<typeof messages>): Promise<Schemas["TableRowsAnswer"] | string> {
+  const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
+  const isText = ["csv", "json"].includes(extensionOf(start));
+  const lines = new TextDecoder().decode(start, { stream: true }).split(/\r?\n/, PREVIEW.lines).join("\n");
+  if (isText && props.version.rows === 0) return lines;
+  const params = { path: { ...props.table, number: props.version.number }, query: { limit: PREVIEW.lines } };
+  try {
+    return await ok(api.GET("/v1/tables/{owner}/{name}/versions/{number}/rows", { params }));
+  } catch (error) {
+    if (isText && error instanceof ApiError && ["bad-file", "bad-rows", "too-many-items"].includes(error.code))
+      return lines;
+    throw error;
+  }
+}
+
+/** Loads on request only: the node may have to ask the file's owner. */
 export function Preview(props: Props): ReactElement {
   const t = useText(messages);
   const [open, setOpen] = useState(false);
   const query = useQuery({
-    queryKey: ["table-preview", props.table, props.version.digest],
+    queryKey: ["table-preview", props.table, props.version.number],
     enabled: open,
     staleTime: Infinity,
-    async queryFn() {
-      const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
-      const text = new TextDecoder().decode(start, { stream: true });
-      return ["xlsx", "ods"].includes(extensionOf(text)) ? null : text.split(/\r?\n/, PREVIEW.lines).join("\n");
-    },
+    queryFn: () => readStart(props, t),
   });
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{t("preview")}</summary>
       {open && (
         <Loaded query={query}>
-          {(lines) => (
+          {(start) => (
             <>
-              <pre className={css.lines} role="group" aria-label={t("file")} tabIndex={0}>
-                {lines ?? t("workbook")}
-              </pre>
+              {typeof start === "string" ? (
+                <pre className={css.lines} role="group" aria-label={t("file")} tabIndex={0}>
+                  {start}
+                </pre>
+              ) : (
+                <Table<string[]>
+                  label={t("file")}
+                  empty={t("noRows")}
+                  rows={start.rows}
+                  columns={start.columns.map((title, at) => ({ title: title || `#${at + 1}`, cell: (row) => row[at] }))}
+                />
+              )}
               <small>{t("previewNote")}</small>
             </>
           )}

@@ -15,6 +15,9 @@ import { List } from "../../ui/tables";
 import { Download, Preview, type TableId, type Version } from "./File";
 import { messages } from "./messages";
 
+/** The end of a source that says how nodes read the file. */
+const LAYOUT = /(?:^| )layout=\{(.*)\}$/;
+
 export function Owner({ id }: { id: string }): ReactElement {
   const t = useText(messages);
   return id === "common" ? <>{t("common")}</> : <Member id={id} />;
@@ -60,7 +63,8 @@ export function ReferenceTable(table: TableId): ReactElement {
                     items={[
                       [t("effective"), <Day at={version.effective} />],
                       [t("rows"), version.rows > 0 && format.number(version.rows)],
-                      [t("source"), version.source],
+                      [t("source"), version.source.replace(LAYOUT, "")],
+                      [t("layout"), LAYOUT.exec(version.source)?.[1]?.replace(/"(\w+)":/g, " $1: ")],
                     ]}
                   />
                   <Download table={table} version={version} primary />

@@ -130,11 +130,25 @@ export const messages = {
     "Este nó não consegue obter o arquivo. Quem o publicou não o compartilhou com sua administração ou está indisponível.",
     "Ce nœud ne peut pas obtenir le fichier. Son éditeur ne l’a pas partagé avec votre administration, ou est injoignable.",
   ],
-  workbook: [
-    "The file is a workbook. Download it to see its rows.",
-    "El archivo es un libro de hojas de cálculo. Descárguelo para ver sus filas.",
-    "O arquivo é uma pasta de planilhas. Baixe-o para ver as linhas.",
-    "Le fichier est un classeur. Téléchargez-le pour voir ses lignes.",
+  layout: ["Sheet and columns", "Hoja y columnas", "Planilha e colunas", "Feuille et colonnes"],
+  codeColumn: ["Column of the codes", "Columna de los códigos", "Coluna dos códigos", "Colonne des codes"],
+  olderColumn: [
+    "Column of the older edition",
+    "Columna de la edición anterior",
+    "Coluna da edição anterior",
+    "Colonne de l’ancienne édition",
+  ],
+  newerColumn: [
+    "Column of the newer edition",
+    "Columna de la edición nueva",
+    "Coluna da edição nova",
+    "Colonne de la nouvelle édition",
+  ],
+  noRows: [
+    "The table has no rows.",
+    "La tabla no tiene filas.",
+    "A tabela não tem linhas.",
+    "La table n’a aucune ligne.",
   ],
   preview: [
     "Show the first lines",

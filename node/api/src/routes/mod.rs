@@ -28,6 +28,7 @@ mod records;
 mod search;
 mod session;
 mod sso;
+mod table_contents;
 mod table_sharing;
 mod tables;
 mod tlog;
@@ -133,6 +134,9 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::proving::prove))
         .routes(routes!(records::opening::show))
         .routes(routes!(files::read))
+        .routes(routes!(tables::read))
+        .routes(routes!(table_contents::rows))
+        .routes(routes!(table_contents::correlate))
         .routes(routes!(downloads::download))
         .routes(routes!(library::catalogue::list))
         .routes(routes!(library::catalogue::report))
@@ -202,7 +206,6 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(tables::withdraw))
         .routes(routes!(tables::in_force))
         .routes(routes!(tables::versions))
-        .routes(routes!(tables::read))
         .routes(routes!(table_sharing::receivers))
         .routes(routes!(records::filing::withdraw))
         .routes(routes!(records::approving::approve))

@@ -8,8 +8,10 @@ use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
+use precinto_import::tables::Layout;
 use precinto_protocol::{
     cbor,
+    hash::Hash,
     identity::Role,
     tables::{
         COMMON, CONTRACT, DigestQuery, Edition, HISTORY, InForceQuery, ListQuery, Publish,
@@ -17,6 +19,7 @@ use precinto_protocol::{
     },
 };
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::aeo::{
@@ -33,6 +36,7 @@ use crate::{
     port::{NodePort, OfficerCall, ProofOf},
     proof::{self, ProofParam},
     reader::Reader,
+    reading::Reading,
     records::RecordsPort,
     routes::read_time,
 };
@@ -62,7 +66,8 @@ pub(crate) struct PublishForm {
     /// Number of rows in the table; 0 if the table has no rows.
     #[serde(default)]
     rows: u32,
-    /// Source of the data, and its licence.
+    /// Source of the data, and its licence. Pass the `source` that `POST /v1/imports/table` returns, which ends with
+    /// the file's layout if the file needs one.
     #[serde(default)]
     source: String,
     /// Whether the table is common to all members. If so, another member's node must agree to the
@@ -96,6 +101,7 @@ pub(crate) async fn publish(
     ApiJson(form): ApiJson<PublishForm>,
 ) -> Answer {
     let officer = caller.acting_as(role(form.common), &node.channel())?;
+    Layout::split(&form.source).map_err(|it| ApiError::field("source", it.message))?;
     let publish = Publish {
         name: bounded("name", &form.name)?.into(),
         kind: named::<TableKind>("kind", &form.kind)?,
@@ -172,7 +178,7 @@ pub(crate) struct TableVersionView {
     digest: String,
     /// Number of rows in the table.
     rows: u32,
-    /// Source of the data.
+    /// Source of the data. It may end with the file's layout, as `layout={...}`.
     source: String,
     /// Time of publication, Unix time in milliseconds.
     published_ms: u64,
@@ -283,26 +289,38 @@ pub(crate) async fn read(
     State(node): State<Arc<dyn NodePort>>,
     State(keeper): State<Arc<dyn RecordsPort>>,
     caller: Caller,
+    reading: Reading,
     ApiPath((owner, name, sha256, chunk)): ApiPath<(String, String, String, u32)>,
 ) -> Result<impl IntoResponse, ApiError> {
-    /// Tables in which one file may be published: the most that the contract gives at once.
-    const TABLES: u32 = 100;
     let digest = hash("sha256", &sha256).map_err(Wrong::parameter)?;
-    let query = DigestQuery { digest, after: Vec::new(), limit: TABLES };
-    let local = ConsistencyParam::default();
-    let (found, _): (VersionPage, AsOf) =
-        ask_contract(&*node, (CONTRACT, "digest"), &query, local).await?;
-    let owner_id = read_owner(&owner);
-    if !found.items.iter().any(|it| it.owner == owner_id && it.name == name) {
-        let detail = format!("{sha256} is not a version of {owner}/{name}");
-        return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
-    }
-    let published_ms = found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX);
+    let published_ms = first_published(&*node, (&owner, &name), digest).await?;
     let content = keeper.published_chunk(Reader::of(&caller), digest, published_ms, chunk).await?;
+    let asked = json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
+    reading.record(asked, None, 1)?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 
-fn read_owner(text: &str) -> String {
+/// Returns the earliest time at which a table has a file, and refuses a file that is no version of this table.
+pub(super) async fn first_published(
+    node: &dyn NodePort,
+    (owner, name): (&str, &str),
+    digest: Hash,
+) -> Result<u64, ApiError> {
+    /// Tables in which one file may be published: the most that the contract gives at once.
+    const TABLES: u32 = 100;
+    let query = DigestQuery { digest, after: Vec::new(), limit: TABLES };
+    let local = ConsistencyParam::default();
+    let (found, _): (VersionPage, AsOf) =
+        ask_contract(node, (CONTRACT, "digest"), &query, local).await?;
+    let owner_id = read_owner(owner);
+    if !found.items.iter().any(|it| it.owner == owner_id && it.name == name) {
+        let detail = format!("{digest} is not a version of {owner}/{name}");
+        return Err(ApiError::new(codes::UNKNOWN_TABLE, detail));
+    }
+    Ok(found.items.iter().map(|it| it.published_ms).min().unwrap_or(u64::MAX))
+}
+
+pub(super) fn read_owner(text: &str) -> String {
     if text == COMMON_NAME { COMMON.into() } else { text.into() }
 }
 

@@ -25,6 +25,7 @@ use precinto_protocol::{
     },
     transaction::TransactionId,
 };
+use serde_json::json;
 
 use crate::{
     client::Server,
@@ -225,6 +226,31 @@ async fn tables_are_published_and_found() {
     let components = vec![tables::HISTORY.to_vec(), Vec::new(), b"hs".to_vec()];
     let history = precinto_api::ProofOf::Records { contract: tables::CONTRACT.into(), components };
     assert_eq!(api.node.seen().proofs.pop(), Some(vec![history]));
+
+    let entry = RecordLogEntry {
+        height: 1,
+        index: 0,
+        time_ms: TIME_MS,
+        transaction: FILE,
+        member: "uy-dna".into(),
+        payload: cbor::encode(&version),
+    };
+    api.node.answer("history", &vec![entry]);
+    let versions = "/v1/tables/common/hs/versions";
+    let page = api.get(&format!("{versions}/0/rows?limit=2")).await.json();
+    assert_eq!((&page["rows"][1], &page["next"]), (&json!(["8525.80", "8525.89"]), &json!("2")));
+    let page = api.get(&format!("{versions}/0/rows?cursor=2")).await.json();
+    assert_eq!((&page["rows"], page.get("next")), (&json!([["0305.10", ""]]), None));
+    api.get(&format!("{versions}/0/rows?cursor=4")).await.problem(400, "invalid-parameter");
+    api.get(&format!("{versions}/1/rows")).await.problem(404, "unknown-table");
+    let form = json!({ "codes": ["0305.10", "100630"], "from": 2017, "to": 2022 });
+    let converted = api.post(&format!("{versions}/0/correlate"), form).await.json();
+    assert_eq!(
+        converted["codes"],
+        json!([{ "code": "030510", "became": [] }, { "code": "100630" }])
+    );
+    let lines = crate::audit::trail(&api, "reads", "account=olga", 1).await;
+    assert_eq!(lines[0]["asked"], json!({ "owner": "common", "table": "hs", "version": 0 }));
 
     api.node.answer("versions", &VersionPage { items: vec![version], next: vec![1, 2] });
     let page = client.table_versions("common", "hs", Some("0102")).await.unwrap();

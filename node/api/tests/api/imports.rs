@@ -207,6 +207,15 @@ async fn a_reference_table_has_its_digest_and_its_bad_rows() {
     assert_eq!(answer["digest"], sha256(&[file.as_bytes()]).to_hex(), "{answer}");
     assert_eq!(answer["rows"][0]["understood"], json!({ "code": "100630" }));
     assert_eq!(answer["rows"][1]["errors"][0]["line"], 3);
+
+    // A client that would drop the layout cannot publish a file that needs one.
+    let mut tariff = form("HTS Number,Description\n0101.21.00,Horses\n");
+    tariff["table"] = json!({ "kind": "nomenclature", "name": "hs", "label": "2022" });
+    preview(&api, "table", tariff.clone()).await.problem(422, "bad-file");
+    tariff["table"]["source"] = "USITC".into();
+    let source =
+        r#"USITC layout={"encoding":"UTF-8","separator":",","heading_row":1,"columns":[1]}"#;
+    assert_eq!(preview(&api, "table", tariff).await.json()["source"], source);
 }
 
 #[tokio::test]

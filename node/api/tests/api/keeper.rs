@@ -10,6 +10,7 @@ use precinto_api::{
     RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
     SearchPort, Submission, Told, TransactionFilter, TransactionPage, Unfiled,
 };
+use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
@@ -18,6 +19,7 @@ use precinto_protocol::{
     outcome::Event,
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
+    tables::TableVersion,
     transaction::TransactionId,
 };
 use precinto_records::{Checker, Record, RecordType, Schema, Tables, encode_version};
@@ -102,6 +104,9 @@ impl FakeKeeper {
         found.cloned()
     }
 }
+
+/// The file of every table.
+const CHANGES: &[u8] = b"from,to\n8525.80,8525.81\n8525.80,8525.89\n0305.10,\n";
 
 impl RecordsPort for FakeKeeper {
     fn check(
@@ -267,6 +272,25 @@ impl RecordsPort for FakeKeeper {
         index: u32,
     ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move { Ok(vec![index as u8]) })
+    }
+
+    fn table_contents(
+        &self,
+        _: precinto_api::Reader,
+        version: TableVersion,
+    ) -> PortFuture<'_, std::sync::Arc<Contents>> {
+        let contents = Contents::read(CHANGES, &version.name, &version.edition.source).unwrap();
+        Box::pin(async { Ok(contents.into()) })
+    }
+
+    fn correlation(
+        &self,
+        _: precinto_api::Reader,
+        version: TableVersion,
+        [from, to]: [u16; 2],
+    ) -> PortFuture<'_, std::sync::Arc<Correlation>> {
+        let correlation = Correlation::read(CHANGES, &version.edition.source, from, to).unwrap();
+        Box::pin(async { Ok(correlation.into()) })
     }
 
     fn table_receivers(&self, _: Hash, _: bool) -> PortFuture<'_, precinto_api::TableReceivers> {

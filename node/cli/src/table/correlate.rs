@@ -28,8 +28,7 @@ pub struct Correlate {
     /// HS edition to convert to, such as 2022; may be the older edition
     #[arg(long, value_name = "YEAR")]
     to: u16,
-    /// Correlation table, which has the columns `from` and `to` and lists every code that changed; default for these
-    /// two editions: common/hs-2017-2022
+    /// Correlation table, which lists every code that changed; default for these two editions: common/hs-2017-2022
     #[arg(long, value_name = "OWNER/NAME", value_parser = named)]
     table: Option<(String, String)>,
 }
@@ -41,7 +40,7 @@ impl Correlate {
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
         let found = published::in_force(client, (&table.0, &table.1), None, None).await;
         let (version, file) = found.map_err(|error| explained(error, &table))?;
-        let correlation = Correlation::read(&file, self.from != older)
+        let correlation = Correlation::read(&file, &version.source, self.from, self.to)
             .map_err(|error| published::unreadable(&version, error))?;
         let text;
         let codes: Vec<&str> = match &self.codes[..] {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, bail};
 use clap::Args;
 use precinto_client::{Client, ProofOf, types::TableVersion};
-use precinto_import::tables;
+use precinto_import::tables::Contents;
 use precinto_tabular::fold;
 use serde::Serialize;
 
@@ -40,6 +40,17 @@ struct Rows {
     columns: Vec<String>,
     /// One cell for each heading in each row.
     rows: Vec<Vec<String>>,
+    /// Position of the only code column.
+    code: Option<usize>,
+}
+
+impl From<Contents> for Rows {
+    fn from(contents: Contents) -> Rows {
+        let rows =
+            contents.rows(0).map(|row| row.into_iter().map(str::to_owned).collect()).collect();
+        let code = if let [only] = contents.code_columns[..] { Some(only) } else { None };
+        Rows { columns: contents.headings, rows, code }
+    }
 }
 
 /// What changed, by key.
@@ -70,8 +81,17 @@ impl Diff {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let ((owner, name), known) = (&self.table, self.known.as_deref());
         let started_ms = self.proof.start(client).await?;
-        let (was, old) = read(client, (owner, name), Some(&self.old), known).await?;
-        let (is, new) = read(client, (owner, name), self.new.as_deref(), known).await?;
+        let (was, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
+        let (is, mut new) = read(client, (owner, name), self.new.as_deref(), known).await?;
+        // The subtitles of a tariff have no code, so no column tells them apart.
+        if self.key.is_empty() && [&old, &new].iter().any(|it| default_key(it, it).is_err()) {
+            let [before, after] = [&mut old, &mut new].map(Rows::drop_uncoded);
+            if before + after > 0 {
+                output::notice(format_args!(
+                    "note: rows without a code are not compared: {before} old, {after} new"
+                ));
+            }
+        }
         let difference = compare(old, &new, self.key)?;
         if json {
             output::json(&serde_json::json!({ "old": was, "new": is, "difference": difference }));
@@ -91,9 +111,9 @@ async fn read(
     known: Option<&str>,
 ) -> anyhow::Result<(TableVersion, Rows)> {
     let (version, file) = published::in_force(client, table, day, known).await?;
-    let cells = tables::cells(&file, table.1);
-    let (columns, rows) = cells.map_err(|error| published::unreadable(&version, error))?;
-    Ok((version, Rows { columns, rows }))
+    let contents = Contents::read(&file, table.1, &version.source);
+    let contents = contents.map_err(|error| published::unreadable(&version, error))?;
+    Ok((version, contents.into()))
 }
 
 fn words(version: &TableVersion) -> String {
@@ -167,6 +187,11 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
 }
 
 impl Rows {
+    /// Removes the rows whose code is empty, and returns their number.
+    fn drop_uncoded(&mut self) -> usize {
+        self.rows.extract_if(.., |row| self.code.is_some_and(|at| row[at].is_empty())).count()
+    }
+
     /// The rows by the fields of these columns.
     fn by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
         let place = |column: &String| {
@@ -220,9 +245,7 @@ mod tests {
 
     fn difference(old: &str, new: &str, key: &[&str]) -> anyhow::Result<Difference> {
         let key = key.iter().map(|it| (*it).to_owned()).collect();
-        let read = |text: &str| {
-            tables::cells(text.as_bytes(), "duties").map(|(columns, rows)| Rows { columns, rows })
-        };
+        let read = |text: &str| Contents::read(text.as_bytes(), "duties", "").map(Rows::from);
         compare(read(old)?, &read(new)?, key)
     }
 

@@ -13,6 +13,7 @@ use precinto_client::{
     Client, ProofOf,
     types::{self, TableVersion},
 };
+use precinto_import::tables::Layout;
 
 use super::{
     WAIT,
@@ -193,6 +194,10 @@ fn print(version: &TableVersion) {
     output::line(format_args!("version    {label}, in force from {effective} (number {number})"));
     output::line(format_args!("published  {} UTC", output::time(version.published_ms)));
     output::line(format_args!("file       {rows} rows, SHA-256 {digest}"));
+    let (source, layout) = Layout::split(source).unwrap_or((source, None));
+    if let Some(layout) = layout {
+        output::line(format_args!("layout     {layout}"));
+    }
     if !source.is_empty() {
         output::line(format_args!("source     {source}"));
     }

@@ -5,8 +5,8 @@ use std::{io::Cursor, path::PathBuf};
 use clap::Args;
 use precinto_client::types::{PublishRequest, TableReceivers};
 use precinto_import::{
-    RowError,
-    tables::{self, List, Table},
+    Mapping, RowError,
+    tables::{self, Choices, List, Publication},
 };
 use precinto_protocol::{
     aeo::Date,
@@ -34,8 +34,7 @@ const MAX_SHOWN: usize = 10;
 /// `table publish`.
 #[derive(Debug, Args)]
 pub struct Publish {
-    /// Table file: CSV, XLSX, ODS or JSON. A table that is used to validate records must have its codes in the column
-    /// `code`
+    /// Table file, as it was issued: CSV, XLSX, XLS, ODS or JSON
     file: PathBuf,
     /// Name of the table: lower-case letters, digits and hyphens
     #[arg(long)]
@@ -55,6 +54,22 @@ pub struct Publish {
     /// Source and licence of the table
     #[arg(long, default_value = "", hide_default_value = true)]
     source: String,
+    /// Heading or number (from 1) of the column with the codes; for a correlation table, pass the column of the older
+    /// edition and then that of the newer [default: detected]
+    #[arg(long, value_name = "NAME")]
+    column: Vec<String>,
+    /// Sheet of a workbook that has several
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
+    /// Line that has the headings [default: detected]
+    #[arg(long, value_name = "LINE")]
+    heading_row: Option<u64>,
+    /// Character encoding, such as windows-1252 or euc-kr [default: detected]
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<String>,
+    /// Separator between cells: one character, or tab [default: detected]
+    #[arg(long, value_name = "CHARACTER")]
+    separator: Option<String>,
     /// Show how the file is understood, without uploading or publishing it
     #[arg(long)]
     dry_run: bool,
@@ -64,18 +79,30 @@ impl Publish {
     /// Publishes the file, unless it has errors.
     pub async fn run(self, target: &Target, json: bool) -> anyhow::Result<()> {
         let bytes = input::whole(&self.file, MAX_FILE_BYTES)?;
-        let table = tables::read(&bytes, self.kind, &self.name, &self.label)
-            .map_err(|error| failure(&self.file, error))?;
+        let failed = |error| failure(&self.file, error);
+        let mapping = Mapping {
+            sheet: self.sheet.clone(),
+            heading_row: self.heading_row,
+            encoding: self.encoding.clone(),
+            separator: self.separator.clone(),
+            ..Mapping::default()
+        };
+        let choices =
+            Choices { options: mapping.options().map_err(failed)?, columns: self.column.clone() };
+        let publication = tables::prepare(&bytes, (self.kind, &self.name, &self.label), &choices)
+            .map_err(failed)?;
+        let table = &publication.table;
         let digest = sha256(&[&bytes]);
         if self.dry_run {
-            self.show(&table, digest, json);
+            self.show(&publication, digest, json);
         }
         if !json {
-            print_problems(&table);
+            print_problems(&publication);
         }
         if let Some(error) = table.refusal() {
-            return Err(failure(&self.file, error));
+            return Err(failed(error));
         }
+        let source = publication.source(&self.source).map_err(failed)?;
         if self.dry_run {
             return Ok(());
         }
@@ -89,7 +116,7 @@ impl Publish {
             effective: self.from.to_string(),
             digest,
             rows: table.rows,
-            source: self.source,
+            source,
             common: self.common,
         };
         let published = client.publish_table(&request, Some(WAIT)).await;
@@ -107,7 +134,12 @@ impl Publish {
     }
 
     /// Prints the result of a dry run.
-    fn show(&self, table: &Table, digest: Hash, json: bool) {
+    fn show(
+        &self,
+        Publication { table, layout, notes, .. }: &Publication,
+        digest: Hash,
+        json: bool,
+    ) {
         let first = table.understood.iter().take(MAX_SHOWN);
         if json {
             let first =
@@ -124,6 +156,8 @@ impl Publish {
                 "edition": table.edition,
                 "effective": self.from.to_string(),
                 "columns": table.columns,
+                "layout": layout,
+                "notes": notes,
                 "understood": first.collect::<Vec<_>>(),
                 "skipped": table.skipped,
                 "errors": table.errors,
@@ -142,8 +176,12 @@ impl Publish {
         output::line(format_args!("file       {} rows, SHA-256 {}", table.rows, digest.to_hex()));
         output::line(format_args!("version    {}, in force from {} (UTC)", self.label, self.from));
         output::line(format_args!("checks     {checks}"));
+        if let Some(layout) = layout.as_ref().filter(|_| table.errors.is_empty()) {
+            output::line(format_args!("layout     {layout}"));
+        }
         if !table.understood.is_empty() {
             let between = if table.columns.len() > 1 { " -> " } else { ", " };
+            output::line(format_args!("columns    {}", table.columns.join(between)));
             let codes: Vec<String> = first.map(|(_, codes)| codes.join(between)).collect();
             let more = if table.understood.len() > MAX_SHOWN { ", ..." } else { "" };
             output::line(format_args!("codes      {}{more}", codes.join(", ")));
@@ -173,14 +211,13 @@ fn print_receivers(receivers: &TableReceivers) {
     output::notice(format_args!("Not shared: {reason}."));
 }
 
-/// Prints the lines that are ignored, and the first errors.
-fn print_problems(table: &Table) {
-    if !table.skipped.is_empty() {
-        let lines = tables::name_lines(table.skipped.iter().copied());
-        output::notice(format_args!("note: rows without a code are ignored: {lines}"));
+/// Prints the notes and the first errors.
+fn print_problems(Publication { table, notes, .. }: &Publication) {
+    for note in notes {
+        output::notice(format_args!("note: {note}"));
     }
     for RowError { line, field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
         let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };
-        output::notice(format_args!("line {line}: {cell}{reason}"));
+        output::notice(format_args!("{}: {cell}{reason}", table.name_rows([*line])));
     }
 }

@@ -23,6 +23,7 @@ pub(super) async fn in_force(
 /// Converts an error in the file of a published version.
 pub(super) fn unreadable(version: &TableVersion, error: precinto_import::Error) -> Failure {
     let message = format!("cannot read version {} of the table: {error}", version.label);
-    let hint = format!("the table's owner must publish a corrected version: {}", error.hint);
+    let hint =
+        format!("use another table, or ask its owner for a corrected version: {}", error.hint);
     Failure::failed(error.code, message, hint)
 }

@@ -2,25 +2,40 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_tabular::{Error, Head, Misread};
+use precinto_tabular::{Error, Head, Misread, fold};
+use serde::{Deserialize, Serialize};
 
-use super::{Table, find_column, hs, name_lines, scan};
+use super::{Layout, Table, find_column, hs, name_lines, scan};
+
+/// Number of codes from which a table that names its editions lists a whole edition, and not only the changes. An
+/// edition has over 5,000 subheadings, and a revision changes some hundred.
+const WHOLE_EDITION: usize = 4000;
 
 /// A correlation table, read in one direction.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct Correlation {
     became: BTreeMap<String, BTreeSet<String>>,
+    /// Whether the table also lists the codes that did not change.
+    is_whole: bool,
     /// Lines that were not understood.
     pub unread: Vec<u64>,
 }
 
 impl Correlation {
-    /// Reads a published table from `from` to `to`, or `backwards`.
+    /// Reads the file of a version that has this `source`, to convert codes between the editions of two years.
     ///
     /// # Errors
-    /// If the file is unreadable, lacks one of the two columns or has no rows.
-    pub fn read(bytes: &[u8], backwards: bool) -> Result<Correlation, Error> {
-        let table = read(bytes)?;
+    /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name other editions.
+    pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
+        let table = read(bytes, Layout::split(source)?.1.as_ref())?;
+        let (backwards, editions) =
+            (from > to, edition_of(&table.columns[0]).zip(edition_of(&table.columns[1])));
+        if let Some((older, newer)) = editions.filter(|it| *it != (from.min(to), from.max(to))) {
+            let message = format!(
+                "the table correlates HS {older} and HS {newer}, not HS {from} and HS {to}"
+            );
+            return Err(Error::new("no-codes", message, "use the table of these editions"));
+        }
         let mut became: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for [from, to] in table.pairs {
             let (from, to) = if backwards { (to, from) } else { (from, to) };
@@ -30,7 +45,11 @@ impl Correlation {
         }
         let mut unread: Vec<u64> = table.errors.iter().map(|error| error.line).collect();
         unread.dedup();
-        Ok(Correlation { became, unread })
+        Ok(Correlation {
+            is_whole: editions.is_some() && became.len() >= WHOLE_EDITION,
+            became,
+            unread,
+        })
     }
 
     /// Returns the digits of a code, and the codes that replace it: an empty set if the code
@@ -48,7 +67,7 @@ impl Correlation {
         let mut shorter = (2..code.len()).map(|length| &code[..length]);
         let related = longer.filter(|it| it.starts_with(&code));
         if let Some(listed) = related.or_else(|| shorter.find(|it| self.became.contains_key(*it))) {
-            let message = format!("{code} is not listed, but the table lists {listed} as changed");
+            let message = format!("{code} is not listed, but the table lists {listed}");
             let hint = format!("write codes with {} digits, as the table does", listed.len());
             return Err(Error::new("bad-code", message, hint));
         }
@@ -57,6 +76,10 @@ impl Correlation {
             let message = format!("{code} may have changed: cannot read {lines} of the table");
             let hint = "publish a corrected version; `table publish --dry-run` shows the errors";
             return Err(Error::new("bad-codes", message, hint));
+        }
+        if self.is_whole {
+            let message = format!("{code} is not in the table, which also lists unchanged codes");
+            return Err(Error::new("bad-code", message, "check the code and its edition"));
         }
         Ok((code, None))
     }
@@ -69,15 +92,39 @@ pub fn codes_of_line(line: &str) -> Vec<&str> {
     if are_codes { words } else { vec![line.trim()] }
 }
 
-/// Reads the columns `from` and `to`.
-pub(super) fn read(bytes: &[u8]) -> Result<Table, Error> {
+/// Returns the year in a heading such as `HS 2017` or `From HS2022`.
+pub(super) fn edition_of(heading: &str) -> Option<u16> {
+    let heading = fold(heading);
+    let name = ["from", "to"].iter().find_map(|it| heading.strip_prefix(it)).unwrap_or(&heading);
+    let year = ["hs", "sa", "sh"].iter().find_map(|it| name.strip_prefix(it))?;
+    hs::edition(year).ok().and(year.parse().ok())
+}
+
+/// Finds the columns `from` and `to`.
+pub(super) fn default_columns(headings: &[String]) -> Result<Vec<usize>, Error> {
+    ["from", "to"].into_iter().map(|name| find_column(headings, &[name])).collect()
+}
+
+/// Finds the columns of the older and the newer edition, if exactly two headings name editions.
+pub(super) fn edition_columns(headings: &[String]) -> Option<Vec<usize>> {
+    let mut found: Vec<(u16, usize)> =
+        headings.iter().zip(0..).filter_map(|(it, at)| Some((edition_of(it)?, at))).collect();
+    found.sort_unstable();
+    let [older, newer] = found[..] else { return None };
+    (older.0 < newer.0).then(|| vec![older.1, newer.1])
+}
+
+/// Reads the pairs of an older and a newer code.
+pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
     let start = |head: Head| {
-        let column = |name| find_column(&head.headings, &[name]);
-        let positions = vec![column("from")?, column("to")?];
+        let positions = layout
+            .map_or_else(|| default_columns(&head.headings), |it| it.positions(&head, Some(2)))?;
         Ok(Table::new(head, None, positions))
     };
-    let cell = |text: &str| Ok(vec![if text.is_empty() { String::new() } else { code(text)? }]);
-    let table = scan(bytes, None, start, |table, row| {
+    // The UN writes `n/a` for a code without a counterpart.
+    let is_none = |text: &str| text.is_empty() || (layout.is_some() && text == "n/a");
+    let cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
+    let table = scan(bytes, None, layout, start, |table, row| {
         let pair = table.add(&row, cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
         table.pairs.extend(pair);
         Ok(())

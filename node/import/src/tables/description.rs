@@ -4,6 +4,8 @@ use precinto_protocol::tables::Publish;
 use precinto_tabular::Format;
 use serde_json::{Value, json};
 
+use super::{Layout, Usage};
+
 /// The text of a required field about which a publication says nothing.
 const NOT_STATED: &str = "not stated";
 
@@ -13,7 +15,11 @@ const NOT_STATED: &str = "not stated";
 /// described as one column.
 pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value {
     let Publish { name, kind, edition } = publish;
-    let table = content.and_then(|it| super::read(it, *kind, name, &edition.label).ok());
+    let split = Layout::split(&edition.source).ok();
+    let source = split.as_ref().map_or(edition.source.as_str(), |(text, _)| text);
+    let table = content
+        .zip(split.as_ref())
+        .and_then(|(it, (_, layout))| Usage::of(*kind, name).read(it, layout.as_ref()).ok());
     let media_type = match table.as_ref().map(|it| &it.head.format) {
         Some(Format::Delimited(_)) => "text/csv",
         Some(Format::Xlsx) => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
@@ -35,8 +41,8 @@ pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value 
         "file": { "sha256": edition.digest.to_hex(), "bytes": bytes, "media_type": media_type },
         "rows": edition.rows.clamp(1, 10_000_000),
         "columns": headings.iter().map(column).collect::<Vec<_>>(),
-        "source": text(&edition.source),
-        "licence": if edition.source.is_empty() { NOT_STATED } else { "see source" },
+        "source": text(source),
+        "licence": if source.is_empty() { NOT_STATED } else { "see source" },
     })
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use precinto_tabular::{Error, Misread};
 
 /// Digits of a subheading, the longest code that records have.
-const SUBHEADING: usize = 6;
+pub(super) const SUBHEADING: usize = 6;
 
 /// Digits of the longest national tariff lines.
 const MAX_DIGITS: usize = 12;

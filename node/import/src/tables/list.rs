@@ -1,5 +1,7 @@
 //! The tables that check records, and the normal form of their codes.
 
+use std::collections::BTreeSet;
+
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Error, Misread, fold};
 use serde::{Deserialize, Serialize};
@@ -87,6 +89,16 @@ impl List {
             List::Currencies => text.split(',').map(|code| self.code(code)).collect(),
             _ => Ok(vec![self.code(text)?]),
         }
+    }
+
+    /// Adds the heading and the chapter of each HS code.
+    pub(super) fn with_parents(self, mut codes: BTreeSet<String>) -> BTreeSet<String> {
+        if self == List::Hs {
+            let parents = codes.iter().flat_map(|code| [code.get(..2), code.get(..4)]).flatten();
+            let parents: Vec<String> = parents.map(str::to_owned).collect();
+            codes.extend(parents);
+        }
+        codes
     }
 
     /// Normalizes a code and checks it against the pattern that record schemas have for it.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use precinto_tabular::Error;
 
-use super::{List, checking, edition, hs};
+use super::{Layout, List, checking, edition, hs};
 
 /// The codes of a published table.
 #[derive(Debug)]
@@ -24,16 +24,23 @@ pub struct Loaded {
 ///
 /// # Errors
 /// If records cannot be checked by the table.
-pub fn load(bytes: &[u8], list: List, label: &str) -> Result<Loaded, Error> {
+pub fn load(
+    bytes: &[u8],
+    list: List,
+    label: &str,
+    layout: Option<&Layout>,
+) -> Result<Loaded, Error> {
     let is_year = label.len() == 4 && label.bytes().all(|it| it.is_ascii_digit());
     let edition = match list {
         List::Hs if is_year => Some(label.to_owned()),
         List::Hs => Some(edition(label)?),
         _ => None,
     };
-    let strict = checking(bytes, list).and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
-    let (mut codes, warning) = match strict {
+    let strict =
+        checking(bytes, list, layout).and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let (codes, warning) = match strict {
         Ok(codes) => (codes, None),
+        Err(error) if layout.is_some() => return Err(error),
         Err(error) => {
             let cells = plain_cells(bytes).filter(|_| list != List::Hs || is_year);
             let read = cells.iter().flatten().flat_map(|cell| lenient(list, cell));
@@ -44,12 +51,7 @@ pub fn load(bytes: &[u8], list: List, label: &str) -> Result<Loaded, Error> {
             (codes, Some(error))
         }
     };
-    if list == List::Hs {
-        let parents = codes.iter().flat_map(|code| [code.get(..2), code.get(..4)]).flatten();
-        let parents: Vec<String> = parents.map(str::to_owned).collect();
-        codes.extend(parents);
-    }
-    Ok(Loaded { codes, edition, warning })
+    Ok(Loaded { codes: list.with_parents(codes), edition, warning })
 }
 
 /// Returns the codes that a cell has or may have meant.

@@ -1,27 +1,39 @@
 //! Reference tables, as `table publish`, `table diff`, `table correlate` and nodes read them.
 //!
-//! A published file stays byte for byte, because the ledger holds its digest. Every reader must
-//! therefore interpret the file in the same way, and none of them takes options. Publishing is
-//! strict ([`read`], [`Table::refusal`]). Loading is lenient ([`load`]), because earlier releases
-//! published tables without checking their codes.
+//! A published file stays byte for byte, because the ledger holds its digest. Every reader must therefore interpret
+//! the file in the same way: by the version's [`Layout`], or by the default reading if the version has none. The
+//! default reading is that of the releases without layouts, and never changes. Publishing is strict ([`prepare`],
+//! [`Table::refusal`]). Loading is lenient ([`load`]), because earlier releases published tables without checking them.
 
+mod contents;
 mod correlation;
 mod description;
+mod groups;
 mod hs;
+mod layout;
 mod list;
 mod loading;
+mod publishing;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeSet, io::Cursor};
+use std::{
+    collections::BTreeSet,
+    hash::{DefaultHasher, Hash, Hasher},
+};
 
+pub use contents::Contents;
 pub use correlation::{Correlation, codes_of_line};
 pub use description::describe;
+use groups::Groups;
 pub use hs::edition;
+pub use layout::Layout;
+use layout::scan;
 pub use list::List;
 pub use loading::{Loaded, load};
 use precinto_protocol::tables::TableKind;
-use precinto_tabular::{Error, Format, Head, Misread, Options, Row, fold};
+use precinto_tabular::{Cell, Error, Format, Head, Misread, Row, RowKind, fold};
+pub use publishing::{Choices, Publication, prepare};
 use serde::de::IgnoredAny;
 
 use crate::RowError;
@@ -35,8 +47,6 @@ const MAX_ERRORS: usize = 1000;
 /// Maximum number of lines that a message names.
 const MAX_NAMED: usize = 10;
 
-const SAVE_HINT: &str =
-    "save the table alone as CSV in UTF-8, with the headings in the first row, and use that file";
 const ROW_HINT: &str =
     "give each row one cell for each heading, and put quotes around text that has the separator";
 
@@ -66,38 +76,43 @@ pub struct Table {
     positions: Vec<usize>,
     /// Rows of a correlation table.
     pairs: Vec<[String; 2]>,
+    /// Hash of all cells, to compare two readings of one file.
+    cells: u64,
+    /// Lines that the sheet hides.
+    hidden: Vec<u64>,
+    /// Lines with a cell that is struck through or has no usable value.
+    doubtful: Vec<u64>,
+    /// The start of the first texts that are not ASCII.
+    sample: Vec<String>,
 }
 
-/// Reads a reference table as nodes and `table correlate` will.
-///
-/// # Errors
-/// If the file is unreadable or too large, a required column is missing (`no-codes`), or the
-/// label of an HS table names no edition (`bad-label`). Bad rows are in [`Table::errors`].
-pub fn read(bytes: &[u8], kind: TableKind, name: &str, label: &str) -> Result<Table, Error> {
-    let Some(list) = List::of(kind, name) else {
-        return if kind == TableKind::Correlation {
-            correlation::read(bytes)
-        } else {
-            other(bytes)
-        };
-    };
-    let edition = (list == List::Hs).then(|| edition(label)).transpose()?;
-    Ok(Table { edition, ..checking(bytes, list)? })
+/// What Precinto does with the codes of a table.
+#[derive(Clone, Copy, PartialEq)]
+enum Usage {
+    Checking(List),
+    Correlation,
+    Other,
 }
 
-/// Reads the headings and all cells as text, to compare two versions of the table `name`.
-///
-/// # Errors
-/// If the file is unreadable, or a row does not fit the headings.
-pub fn cells(bytes: &[u8], name: &str) -> Result<(Vec<String>, Vec<Vec<String>>), Error> {
-    let start = |head: Head| Ok((head.headings, Vec::new()));
-    scan(bytes, List::of(TableKind::Codes, name), start, |(_, rows), row| {
-        if let Some(problem) = row.problem {
-            return Err(Error::new("bad-rows", problem, ROW_HINT).at(row.line));
+impl Usage {
+    fn of(kind: TableKind, name: &str) -> Usage {
+        let unchecked =
+            if kind == TableKind::Correlation { Usage::Correlation } else { Usage::Other };
+        List::of(kind, name).map_or(unchecked, Usage::Checking)
+    }
+
+    fn list(self) -> Option<List> {
+        if let Usage::Checking(list) = self { Some(list) } else { None }
+    }
+
+    fn read(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
+        match (self, layout) {
+            (Usage::Checking(list), _) => checking(bytes, list, layout),
+            (Usage::Correlation, _) => correlation::read(bytes, layout),
+            (Usage::Other, Some(_)) => other(bytes, layout),
+            (Usage::Other, None) => other_or_document(bytes),
         }
-        rows.push(row.cells.iter().map(|cell| cell.text().to_owned()).collect());
-        Ok(())
-    })
+    }
 }
 
 /// Names the first of these lines: "line 2", "lines 2, 3".
@@ -113,7 +128,7 @@ impl Table {
     /// Returns the reason why the table must not be published, if there is one.
     pub fn refusal(&self) -> Option<Error> {
         let first = self.errors.first()?;
-        let lines = name_lines(self.errors.iter().map(|error| error.line));
+        let lines = self.name_rows(self.errors.iter().map(|error| error.line));
         let (code, cause) = match (self.list, first.field.is_empty()) {
             (Some(_), true) => ("no-codes", "rows that cannot be read"),
             (None, true) => ("bad-rows", "rows that cannot be read"),
@@ -121,6 +136,48 @@ impl Table {
             (None, false) => ("bad-codes", "codes that cannot be read"),
         };
         Some(Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone()))
+    }
+
+    /// Names rows by their lines, or by their positions in a file whose rows share a line.
+    pub fn name_rows(&self, lines: impl IntoIterator<Item = u64>) -> String {
+        let named = name_lines(lines);
+        if self.head.shares_lines { named.replacen("line", "row", 1) } else { named }
+    }
+
+    /// Describes what the publisher should check, including the encoding if it `is_guessed`.
+    fn notes(&self, is_guessed: bool) -> Vec<String> {
+        let kinds = [
+            ("rows without a code are ignored", &self.skipped),
+            ("hidden rows are part of the table", &self.hidden),
+            ("cells are struck through or have no usable value", &self.doubtful),
+        ];
+        let found = kinds.into_iter().filter(|(_, lines)| !lines.is_empty());
+        let notes =
+            found.map(|(note, lines)| format!("{note}: {}", self.name_rows(lines.iter().copied())));
+        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
+            format!(
+                "the encoding {encoding} is a guess; if {:?} looks wrong, pass --encoding",
+                self.sample
+            )
+        });
+        notes.chain(guessed).collect()
+    }
+
+    fn count(&mut self, row: &Row) {
+        self.rows = self.rows.saturating_add(1);
+        let mut hasher = DefaultHasher::new();
+        self.cells.hash(&mut hasher);
+        row.cells.iter().for_each(|cell| cell.text().hash(&mut hasher));
+        self.cells = hasher.finish();
+        let headings = self.head.headings.iter().take_while(|_| self.rows == 1).map(String::as_str);
+        let accented = row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
+        let wanted = 3 - self.sample.len();
+        self.sample.extend(accented.take(wanted).map(|it| it.chars().take(60).collect::<String>()));
+        self.hidden.extend(row.hidden.then_some(row.line));
+        let has_error = row.cells.iter().any(|cell| matches!(cell, Cell::Error(_)));
+        if row.kind == RowKind::Data && (has_error || !row.struck.is_empty()) {
+            self.doubtful.push(row.line);
+        }
     }
 
     fn new(head: Head, list: Option<List>, positions: Vec<usize>) -> Table {
@@ -136,6 +193,10 @@ impl Table {
             skipped: Vec::new(),
             positions,
             pairs: Vec::new(),
+            cells: 0,
+            hidden: Vec::new(),
+            doubtful: Vec::new(),
+            sample: Vec::new(),
         }
     }
 
@@ -146,7 +207,7 @@ impl Table {
         row: &Row,
         normalize: impl Fn(&str) -> Result<Vec<String>, Misread>,
     ) -> Option<Vec<String>> {
-        self.rows = self.rows.saturating_add(1);
+        self.count(row);
         let (mut codes, mut errors) = (Vec::new(), Vec::new());
         if let Some(problem) = &row.problem {
             errors.push(RowError::of_row(row.line, problem.clone(), ROW_HINT));
@@ -154,10 +215,22 @@ impl Table {
             for (at, column) in self.positions.iter().zip(&self.columns) {
                 let text = row.cells[*at].text();
                 match normalize(text) {
+                    Ok(_) if row.struck.contains(at) => {
+                        let (reason, hint) =
+                            ("is struck through", "remove the row or the strikethrough");
+                        let misread = Misread { reason: reason.into(), hint: hint.into() };
+                        errors.push(RowError::of_cell(row.line, column, text, misread));
+                    }
                     Ok(found) => codes.extend(found),
                     Err(misread) => errors.push(RowError::of_cell(row.line, column, text, misread)),
                 }
             }
+        }
+        // A subtitle may be a word that has the form of a label or a unit.
+        let is_word = row.kind == RowKind::Title && self.list != Some(List::Hs);
+        if is_remark(row) && (is_word || !errors.is_empty()) {
+            self.skipped.push(row.line);
+            return None;
         }
         if !errors.is_empty() {
             self.errors.extend(errors);
@@ -177,23 +250,44 @@ impl Table {
     }
 }
 
+/// Whether a row is a subtitle or a note. A row of digits alone may be a damaged code.
+fn is_remark(row: &Row) -> bool {
+    let has_words =
+        |cell: &Cell| matches!(cell, Cell::Text(text) if text.contains(char::is_alphabetic));
+    row.kind != RowKind::Data && row.cells.iter().any(has_words)
+}
+
 /// Reads a table that checks records.
-fn checking(bytes: &[u8], list: List) -> Result<Table, Error> {
+fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, Error> {
     if bytes.len() as u64 > list.max_bytes() {
         let limit = list.max_bytes() >> 20;
         let message = format!("nodes do not load a table of this kind that exceeds {limit} MiB");
         return Err(Error::new("too-large", message, "remove the columns that are not needed"));
     }
     let start = |head: Head| {
-        let position = list.column(&head.headings)?;
-        Ok(Table::new(head, Some(list), vec![position]))
+        let positions = match layout {
+            Some(layout) => layout.positions(&head, Some(1))?,
+            None => vec![list.column(&head.headings)?],
+        };
+        Ok(Table::new(head, Some(list), positions))
     };
-    let table = scan(bytes, Some(list), start, |table, row| {
+    let (has_groups, mut groups) = (list == List::Hs && layout.is_some(), Groups::default());
+    let table = scan(bytes, Some(list), layout, start, |table, row| {
+        if has_groups
+            && row.problem.is_none()
+            && groups.defers(row.line, &row.cells[table.positions[0]])
+        {
+            table.count(&row);
+            return Ok(());
+        }
         let codes = table.add(&row, |text| list.codes(text));
         table.codes.extend(codes.into_iter().flatten());
         Ok(())
     });
-    let table = table.map_err(|error| Error { code: "no-codes", ..error })?;
+    let mut table = table.map_err(|error| Error { code: "no-codes", ..error })?;
+    table.errors.extend(groups.errors(&table.columns[0]).take(MAX_ERRORS));
+    table.errors.sort_by_key(|error| error.line);
+    table.errors.truncate(MAX_ERRORS);
     if table.codes.is_empty() && table.errors.is_empty() {
         let message = "the table has no codes, so every record would be refused";
         return Err(Error::new("no-codes", message, "add a row for each valid code"));
@@ -201,8 +295,20 @@ fn checking(bytes: &[u8], list: List) -> Result<Table, Error> {
     Ok(table)
 }
 
-/// Reads a table whose codes mean nothing to Precinto, or a JSON document such as a schema.
-fn other(bytes: &[u8]) -> Result<Table, Error> {
+/// Reads a table whose codes mean nothing to Precinto.
+fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
+    let start = |head| {
+        let positions = layout.map(|it| it.positions(&head, None)).transpose()?;
+        Ok(Table::new(head, None, positions.unwrap_or_default()))
+    };
+    scan(bytes, None, layout, start, |table, row| {
+        table.add(&row, |text| Ok(vec![text.to_owned()]));
+        Ok(())
+    })
+}
+
+/// Reads such a table by the default reading, or a JSON document such as a schema.
+fn other_or_document(bytes: &[u8]) -> Result<Table, Error> {
     let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii_start();
     let document = || {
         serde_json::from_slice::<IgnoredAny>(text).ok()?;
@@ -213,35 +319,11 @@ fn other(bytes: &[u8]) -> Result<Table, Error> {
     if let Some(table) = text.starts_with(b"{").then(document).flatten() {
         return Ok(table);
     }
-    let start = |head| Ok(Table::new(head, None, Vec::new()));
-    let table = scan(bytes, None, start, |table, row| {
-        table.add(&row, |_| Ok(Vec::new()));
-        Ok(())
-    });
-    match table {
+    match other(bytes, None) {
         Ok(table) if table.errors.is_empty() => Ok(table),
         // An array may hold values that are not rows.
         table => text.starts_with(b"[").then(document).flatten().map_or(table, Ok),
     }
-}
-
-/// Runs the table reader without options, and replaces hints that name options.
-fn scan<S>(
-    bytes: &[u8],
-    list: Option<List>,
-    start: impl FnOnce(Head) -> Result<S, Error>,
-    row: impl FnMut(&mut S, Row) -> Result<(), Error>,
-) -> Result<S, Error> {
-    let is_known = |heading: &str| {
-        let heading = fold(heading);
-        let own = list.map(List::headings).unwrap_or_default();
-        heading == "from" || list::HEADINGS.iter().chain(own).any(|known| *known == heading)
-    };
-    let read =
-        precinto_tabular::read(Cursor::new(bytes), &Options::default(), is_known, start, row);
-    read.map_err(|error| {
-        if error.hint.contains("--") { Error { hint: SAVE_HINT.into(), ..error } } else { error }
-    })
 }
 
 /// Finds the column with the first of these folded `names` that is among the headings.
@@ -259,12 +341,16 @@ fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
             [only] => return Ok(only),
             _ => {
                 let message = format!("the table has more than one column {name:?}");
-                return Err(Error::new("no-codes", message, "rename all of them but one"));
+                return Err(Error::new(
+                    "no-codes",
+                    message,
+                    "choose one by its number with --column",
+                ));
             }
         }
     }
     let name = names.first().copied().unwrap_or_default();
     let shown = &headings[..headings.len().min(MAX_NAMED)];
     let message = format!("the table has no column {name:?}; its headings start with {shown:?}");
-    Err(Error::new("no-codes", message, format!("put the codes in a column named `{name}`")))
+    Err(Error::new("no-codes", message, "name each code column with --column"))
 }

@@ -4,6 +4,10 @@ use precinto_records::Tables;
 
 use super::*;
 
+fn read(bytes: &[u8], kind: TableKind, name: &str, label: &str) -> Result<Table, Error> {
+    prepare(bytes, (kind, name, label), &Choices::default()).map(|it| it.table)
+}
+
 fn table(name: &str, text: &str) -> Table {
     read(text.as_bytes(), TableKind::Codes, name, "2022").unwrap()
 }
@@ -13,7 +17,7 @@ fn joined(codes: &BTreeSet<String>) -> String {
 }
 
 fn loaded(list: List, label: &str, text: &str) -> Option<String> {
-    load(text.as_bytes(), list, label).ok().map(|it| joined(&it.codes))
+    load(text.as_bytes(), list, label, None).ok().map(|it| joined(&it.codes))
 }
 
 #[test]
@@ -56,7 +60,6 @@ fn a_table_without_codes_is_refused() {
     for text in ["name,text\nUruguay,a\n", "code,name\n", "code,name\n,Uruguay\n", "{}", ""] {
         let error = read(text.as_bytes(), TableKind::Codes, "countries", "1").unwrap_err();
         assert_eq!(error.code, "no-codes", "{text}");
-        assert!(!error.hint.contains("--"), "{text}: {}", error.hint);
     }
 }
 
@@ -82,7 +85,7 @@ fn a_label_names_one_edition() {
 fn tables_of_earlier_releases_keep_checking_and_block_no_good_record() {
     let short = "code,text\n80390,a\n1006.3,b\nnote,c\n";
     assert_eq!(loaded(List::Hs, "2022", short).unwrap(), "08 0803 080390 10 1006 100630");
-    assert!(load(short.as_bytes(), List::Hs, "2022").unwrap().warning.is_some());
+    assert!(load(short.as_bytes(), List::Hs, "2022", None).unwrap().warning.is_some());
     assert_eq!(loaded(List::Hs, "HS2022", short), None, "this table never checked records");
     assert_eq!(loaded(List::Hs, "HS2022", "code\n080390\n").unwrap(), "08 0803 080390");
     assert_eq!(loaded(List::Hs, "2024", "code\n08\n").unwrap(), "08");
@@ -95,7 +98,8 @@ fn codes_are_split_joined_and_ended_in_both_directions() {
     let text =
         b"From;To\nex 8525.80;8525.81\nEX8525 80;852589\n854370;ex 852589\n030111;\n;240411\n";
     let became = |backwards, code| {
-        let correlation = Correlation::read(text, backwards).unwrap();
+        let (from, to) = if backwards { (2022, 2017) } else { (2017, 2022) };
+        let correlation = Correlation::read(text, "", from, to).unwrap();
         correlation.of(code).map(|it| it.1.map(joined)).map_err(|it| it.code)
     };
     assert_eq!(became(false, "ex 8525 80"), Ok(Some("852581 852589".into())));
@@ -115,7 +119,7 @@ fn a_correlation_with_unread_lines_reports_no_code_as_unchanged() {
     let text = b"from,to\n8525.80,8525.81\n30510,30910\n";
     let refusal = read(text, TableKind::Correlation, "changes", "1").unwrap().refusal().unwrap();
     assert!(refusal.message.ends_with(": line 3"), "{refusal}");
-    let published = Correlation::read(text, false).unwrap();
+    let published = Correlation::read(text, "", 2017, 2022).unwrap();
     assert_eq!(published.of("852580").unwrap().1.map(joined).unwrap(), "852581");
     assert_eq!(published.of("0305.10").unwrap_err().code, "bad-codes");
 }

@@ -54,7 +54,7 @@ from precinto.records import (
     WithdrawalReason,
 )
 from precinto.signer import Call, Signer, Statement, lookup_tag, read_secret
-from precinto.tables import TableKind, TableReceivers, Tables, TableVersion
+from precinto.tables import TableKind, TableReceivers, TableRows, Tables, TableVersion
 from precinto.transport import Retries
 from precinto.types import (
     Consistency,
@@ -130,6 +130,7 @@ __all__ = [
     "Status",
     "TableKind",
     "TableReceivers",
+    "TableRows",
     "TableVersion",
     "Tables",
     "Transaction",

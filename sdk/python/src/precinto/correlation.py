@@ -1,4 +1,4 @@
-"""Correlation tables of the Harmonized System, read by the rules of `precinto table correlate`."""
+"""Reads a CSV correlation table, when the node does not. New rules belong in the node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads the file of a published reference table as delimited text, and refuses other formats."""
+"""Reads a published table as delimited text, when the node does not. New rules belong in the node."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from precinto.errors import PrecintoError
 
 _SAMPLE_ROWS = 100
 _MAX_NAMED = 10
-_SAVE = "Publish the table as CSV, or get its file with `tables.read`."
+_SAVE = "Upgrade the node and omit `encoding`, or get the file with `tables.read`."
 _OTHER_FORMATS = {
     r"PK\x03\x04": "an XLSX or ODS workbook",
     r'\s*(\{\s*["}]|\[\s*([\[\]{"]|[-\w.]+\s*(,|\]\s*\Z)))': "JSON",
@@ -90,7 +90,7 @@ def _decode(content: bytes, encoding: str) -> str:
     start = content[:4096].decode(encoding, "replace")
     for pattern, name in _OTHER_FORMATS.items():
         if re.match(pattern, start, re.DOTALL):
-            raise PrecintoError("bad-file", f"the table is {name}, and the SDK reads only CSV", _SAVE)
+            raise PrecintoError("bad-file", f"the table is {name}, which only a node can read", _SAVE)
     try:
         return content.decode(encoding).rstrip("\x1a")
     except UnicodeDecodeError:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import csv
 import hashlib
 import io
-from collections.abc import Iterable, Iterator
+import logging
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import date, datetime
 from enum import StrEnum
@@ -19,7 +21,7 @@ from precinto.decode import read, unexpected
 from precinto.delimited import separator_of
 from precinto.errors import PrecintoError
 from precinto.records.client import Records
-from precinto.records.preview import MAX_FILE_BYTES, request_preview
+from precinto.records.preview import MAX_FILE_BYTES, Preview, request_preview
 from precinto.records.types import Record
 from precinto.table_text import Line, fold, name_lines, read_lines
 from precinto.transport import Transport
@@ -38,6 +40,11 @@ COMMON = "common"
 
 _TABLES = ("v1", "tables")
 _MAX_TITLES = 10
+_CODES_AT_ONCE = 1000
+_NOT_READ = ("unknown-path", "bad-file", "bad-rows", "too-many-items")
+"""Errors of a node that is too old to read tables, or that refuses CSV which this client can read."""
+
+_log = logging.getLogger(__name__)
 
 
 class TableKind(StrEnum):
@@ -77,6 +84,7 @@ class TableVersion:
     """SHA-256 of its file."""
     rows: int
     source: str
+    """Source and licence, followed by the file's layout if it has one."""
     published: datetime
     withdrawn: str | None
     """Why it no longer counts."""
@@ -96,6 +104,19 @@ class TableReceivers:
     members: tuple[str, ...]
     obstacle: str | None
     """The reason why no member does, such as `no-agreement` or `awaits-approval`."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TableRows:
+    """The cells of a version, as text."""
+
+    columns: tuple[str, ...]
+    """The headings, which may be empty or repeated."""
+    code_columns: tuple[int, ...]
+    """Positions of the code columns, from 0. A correlation table has the older edition first."""
+    rows: list[list[str]]
+    remarks: frozenset[int]
+    """Positions of the rows that are subtitles or notes."""
 
 
 class Tables:
@@ -143,6 +164,24 @@ class Tables:
             raise unexpected(f"the downloaded file does not match its SHA-256 digest {digest}")
         return content
 
+    def rows(self, owner: str, name: str, version: TableVersion) -> TableRows:
+        """Returns the rows of one of the table's `versions`, which the node reads in any format."""
+        path = (*_TABLES, owner, name, "versions", str(version.number), "rows")
+        rows: list[list[str]] = []
+        remarks: set[int] = set()
+        cursor = None
+        while True:
+            try:
+                page = self._transport.get(*path, query={"cursor": cursor})
+            except PrecintoError as error:
+                with _fallback(version, error):
+                    return _csv_rows(self.read_version(owner, name, version), "utf-8")
+            remarks.update(len(rows) + at for at in page["remarks"])
+            rows += page["rows"]
+            if (cursor := page.get("next")) is None:
+                columns, codes = tuple(page["columns"]), tuple(page["code_columns"])
+                return TableRows(columns=columns, code_columns=codes, rows=rows, remarks=frozenset(remarks))
+
     def frame(
         self,
         owner: str,
@@ -152,21 +191,21 @@ class Tables:
         known: When | None = None,
         encoding: str = "utf-8",
     ) -> pd.DataFrame:
-        """Returns the rows of a CSV table as a data frame. All columns are text: codes have leading zeros.
+        """Returns that version's `rows` as a data frame. All columns are text: codes have leading zeros.
 
-        Title rows are skipped, and a byte order mark overrides `encoding`. Raises `bad-file` for another
-        format or encoding, and `bad-rows` for rows with more cells than headings.
+        Another `encoding` applies to a CSV file that was published without a layout. Raises `bad-file` for
+        an unreadable file, and `bad-rows` for rows with more cells than headings.
         """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 
-        head, rows = read_lines(self.read(owner, name, day=day, known=known), encoding, _is_heading)
-        width = len(head.cells)
-        if wide := [it.number for it in rows if it.width > width]:
-            detail = f"the table has more cells than the headings on line {head.number}: {name_lines(wide)}"
-            raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
+        version = self.in_force(owner, name, day=day, known=known)
+        if encoding == "utf-8" or _has_layout(version):
+            table = self.rows(owner, name, version)
+        else:
+            table = _csv_rows(self.read_version(owner, name, version), encoding)
         # pandas names the columns whose headings are empty or repeated.
         text = io.StringIO()
-        csv.writer(text).writerows(it.cells[:width] for it in (head, *rows))
+        csv.writer(text).writerows([table.columns, *table.rows])
         text.seek(0)
         return pd.read_csv(text, dtype="string", keep_default_na=False)
 
@@ -176,13 +215,28 @@ class Tables:
         """What codes of one edition of the Harmonized System are in another, such as 2017 and 2022.
 
         The `table` (`common/hs-2017-2022` if absent) lists every code that changed; others stay as they
-        are. A code that ended became none. The table must be CSV (`bad-file`). A code is never returned as
-        unchanged if the code (`bad-code`) or a line of the table (`bad-codes`) was not understood.
+        are. A code that ended became none. A code is never returned as unchanged if the code (`bad-code`)
+        or a line of the table (`bad-codes`) was not understood.
         """
         older, newer = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older}-{newer}")
-        correlation = Correlation(self.read(owner, name), backwards=since != older)
-        return {code: correlation.of(code) for code in codes}
+        version, wanted = self.in_force(owner, name), list(dict.fromkeys(codes))
+        path = (*_TABLES, owner, name, "versions", str(version.number), "correlate")
+        found: list[tuple[str, ...]] = []
+        for start in range(0, len(wanted), _CODES_AT_ONCE):
+            form = {"codes": wanted[start : start + _CODES_AT_ONCE], "from": int(since), "to": int(to)}
+            try:
+                answer = self._transport.post(*path, form=form, repeatable=True)
+            except PrecintoError as error:
+                with _fallback(version, error):
+                    local = Correlation(self.read_version(owner, name, version), backwards=since != older)
+                return {code: local.of(code) for code in wanted}
+            found += (tuple(it.get("became", [it["code"]])) for it in answer["codes"])
+            if start == 0 and (unread := answer["unread_lines"]):
+                _log.warning(
+                    "cannot read %s of %s, so the result may be incomplete", name_lines(unread), name
+                )
+        return dict(zip(wanted, found, strict=True))
 
     def prove(self, owner: str, name: str) -> bytes:
         """A proof bundle of all that was published and withdrawn of a table: see `precinto.verify`."""
@@ -199,6 +253,11 @@ class Tables:
         source: str = "",
         common: bool = False,
         wait: float | None = WAIT,
+        columns: Sequence[str] = (),
+        sheet: str | None = None,
+        heading_row: int | None = None,
+        encoding: str | None = None,
+        separator: str | None = None,
     ) -> Transaction:
         """Publishes a file as a version of a table, and shares it with its `receivers`.
 
@@ -206,10 +265,22 @@ class Tables:
         agrees). The node first checks a file of up to 32 MiB as `precinto table publish` does (`bad-file`,
         `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 8103445, is not checked
         and must be UTF-8 CSV.
+
+        The node detects the file's layout, and records it for partners. `columns` (the headings of the
+        codes) and the arguments after it override the detection.
         """
         content = file.read_bytes()
-        rows = self._check(content, {"kind": kind, "name": name, "label": label})
-        if rows is None:
+        options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
+        mapping = {key: it for key, it in options.items() if it is not None}
+        table = {"kind": kind, "name": name, "label": label}
+        named = [columns] if isinstance(columns, str) else list(columns)
+        preview = self._check(content, table=table | {"source": source, "columns": named}, mapping=mapping)
+        if preview is None and (columns or mapping):
+            hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
+            raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
+        if preview := preview or self._check(content, table=table):
+            rows, source = preview.total_rows, source if preview.source is None else preview.source
+        else:
             text = content.decode("utf-8-sig")
             rows = sum(1 for _ in csv.reader(io.StringIO(text), delimiter=separator_of(text))) - 1
         digest = self._attach(content)
@@ -241,14 +312,16 @@ class Tables:
         answer = self._transport.post(*_TABLES, "withdraw", form=form, query=wait_query(wait))
         return read(Transaction, answer)
 
-    def _check(self, content: bytes, table: dict[str, str]) -> int | None:
-        """Has the node check a file. Returns the number of rows; `None` if the node cannot check it."""
+    def _check(self, content: bytes, **fields: object) -> Preview | None:
+        """Has the node check a file. Returns `None` if the node cannot, or does not know the `fields`."""
         if len(content) > MAX_FILE_BYTES:
             return None
         try:
-            preview = request_preview(self._transport, "table", content, table=table)
+            preview = request_preview(self._transport, "table", content, **fields)
         except PrecintoError as error:
-            if error.code in ("unknown-path", "body-too-large"):
+            if error.code in ("unknown-path", "body-too-large") or (
+                error.code == "malformed-body" and "unknown field" in error.detail
+            ):
                 return None
             raise
         if errors := [error for row in preview.rows for error in row.errors]:
@@ -256,7 +329,7 @@ class Tables:
             cause = f"{first.field} {first.value!r} {first.reason}" if first.field else first.reason
             detail = f"the table has errors on {lines}; the first: {cause}"
             raise PrecintoError("bad-codes" if first.field else "bad-rows", detail, first.hint)
-        return preview.total_rows
+        return preview
 
     def _attach(self, content: bytes) -> str:
         digest = hashlib.sha256(content).hexdigest()
@@ -287,6 +360,36 @@ class Tables:
             if page.get("next") is None:
                 return
             query["cursor"] = page["next"]
+
+
+def _has_layout(version: TableVersion) -> bool:
+    return " layout={" in f" {version.source}"
+
+
+@contextmanager
+def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
+    """Permits a local reading of CSV after the node's `error`. Only a node applies a layout."""
+    is_old = error.code == "unknown-path"
+    if is_old and _has_layout(version):
+        detail = f"version {version.label} has a layout, which this node's release cannot read"
+        raise PrecintoError("bad-layout", detail, "Upgrade the node.") from None
+    if error.code not in _NOT_READ or _has_layout(version):
+        raise error
+    try:
+        yield
+    except PrecintoError as local:
+        raise (local if is_old else error) from None
+
+
+def _csv_rows(content: bytes, encoding: str) -> TableRows:
+    head, lines = read_lines(content, encoding, _is_heading)
+    width = len(head.cells)
+    if wide := [it.number for it in lines if it.width > width]:
+        detail = f"the table has more cells than the headings on line {head.number}: {name_lines(wide)}"
+        raise PrecintoError("bad-rows", detail, "Publish the table with one cell for each heading.")
+    codes = (head.cells.index("code"),) if "code" in head.cells else ()
+    rows = [(it.cells + [""] * width)[:width] for it in lines]
+    return TableRows(columns=tuple(head.cells), code_columns=codes, rows=rows, remarks=frozenset())
 
 
 def _is_heading(row: Line, above: list[Line]) -> bool:

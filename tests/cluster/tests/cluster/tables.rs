@@ -139,6 +139,7 @@ async fn tables_reach_other_members_and_private_files_do_not() {
     let mut network = Network::start().await;
     partners_fetch_a_table(&network).await;
     a_digest_discloses_no_file(&network).await;
+    decoded_rows_end_with_their_record(&network).await;
     all_nodes_validate_by_a_common_table(&mut network).await;
 }
 
@@ -168,6 +169,15 @@ fn request(name: &str, content: &[u8], common: bool) -> PublishRequest {
     }
 }
 
+/// Returns the last page of rows of `uy-dna/offices`, or the problem.
+async fn last_office(network: &Network, node: u64) -> Value {
+    let node = network.node(node);
+    let token = fs::read_to_string(node.directory().join("tokens/officer")).unwrap();
+    let url = format!("{}/v1/tables/uy-dna/offices/versions/0/rows?cursor=19999", node.url());
+    let response = reqwest::Client::new().get(url).bearer_auth(token.trim()).send().await;
+    response.unwrap().json().await.unwrap()
+}
+
 async fn partners_fetch_a_table(network: &Network) {
     let said = notices(network, "document", r#"{"not":"a table"}"#, &[]);
     assert!(said.contains("Not shared: no agreement"), "{said}");
@@ -176,10 +186,15 @@ async fn partners_fetch_a_table(network: &Network) {
     assert!(said.contains("Shared with br-rfb."), "{said}");
     let digest = sha256(&[offices().as_bytes()]);
     let fetch = async |node| network.client(node).table_file("uy-dna", "offices", &digest).await;
-    let fetched = eventually("the partner's copy", PATIENCE, async || fetch(2).await.ok()).await;
-    assert!(fetched == offices().as_bytes());
+    let rows = async || last_office(network, 2).await.get("rows").cloned();
+    assert_eq!(
+        eventually("the partner's rows", PATIENCE, rows).await,
+        json!([["001", "a", "Montevideo", "b"]])
+    );
+    assert!(fetch(2).await.unwrap() == offices().as_bytes());
     network.reached(3, network.status(1).await.as_of.height).await;
     assert_eq!(fetch(3).await.unwrap_err().code(), Some("file-not-here"));
+    assert_eq!(last_office(network, 3).await["code"], "file-not-here");
 
     // A script's own description replaces the generated one, and a later publication leaves it alone.
     let find = ["record", "find", "reference-table", "--reference", "offices"];
@@ -205,13 +220,39 @@ async fn partners_fetch_a_table(network: &Network) {
     assert!(said.contains("[already-published]") && said.contains("Shared with br-rfb."), "{said}");
 }
 
+async fn decoded_rows_end_with_their_record(network: &Network) {
+    let found = json(network, &["record", "find", "reference-table", "--reference", "offices"]);
+    let id = found["records"][0]["id"].as_str().unwrap();
+    json(
+        network,
+        &[
+            "--account",
+            "supervisor",
+            "record",
+            "withdraw",
+            "reference-table",
+            id,
+            "--reason",
+            "mistake",
+        ],
+    );
+    eventually("the end of access", PATIENCE, async || {
+        (last_office(network, 2).await["code"] == "file-not-here").then_some(())
+    })
+    .await;
+}
+
 async fn all_nodes_validate_by_a_common_table(network: &mut Network) {
     let foreign = fs::read_to_string(RICE).unwrap().replace(r#""UY""#, r#""EC""#);
     let foreign = file(network, "foreign.json", &foreign);
     let at = |member| ["--at", member, "record", "file", "control-result", &foreign];
     network.kill(LEARNER);
-    let said =
-        notices(network, "countries", "code\nUY\nBR\n", &["--common", "--account", "supervisor"]);
+    let said = notices(
+        network,
+        "countries",
+        "Member,Partner\nEC,UY\nEC,BR\n",
+        &["--column", "Partner", "--common", "--account", "supervisor"],
+    );
     assert!(said.contains("Shared with br-rfb, cl-sna, pe-sunat."), "{said}");
     let refuses = async |network: &Network, node, member, code: &str| {
         network.reached(node, network.status(2).await.as_of.height).await;

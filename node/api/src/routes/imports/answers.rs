@@ -56,6 +56,9 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table: SHA-256 of the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) digest: Option<String>,
+    /// For a reference table without errors: the `source` to publish, which has the file's layout if it needs one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) source: Option<String>,
 }
 
 /// Reads the empty list of a decoder process, which sends the rows separately.
@@ -183,6 +186,7 @@ impl ImportPreviewAnswer {
             rows: Vec::new(),
             total_rows: 0,
             digest: None,
+            source: None,
         }
     }
 

@@ -46,7 +46,7 @@ pub(crate) struct ImportForm {
     #[schema(example = "Y29kZQpVWU1WRAo=")]
     file: String,
     /// Reading options and the source of each field, with the keys of a mapping file (docs/IMPORT.md).
-    /// A reference table takes no mapping.
+    /// A reference table takes only `sheet`, `heading_row`, `encoding` and `separator`.
     #[schema(value_type = Option<Object>)]
     #[serde(default, deserialize_with = "bounded_mapping")]
     mapping: Option<Mapping>,

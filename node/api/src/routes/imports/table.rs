@@ -12,6 +12,7 @@ use super::{
     decoding::{Message, send_errors},
 };
 use crate::{
+    codes,
     error::ApiError,
     routes::aeo::fields::{bounded, named},
 };
@@ -29,6 +30,12 @@ pub(crate) struct ImportTableForm {
     /// Name that the table's maintainer uses for this version.
     #[schema(example = "2026-1")]
     label: String,
+    /// Source and licence of the table; may be empty. The response returns it with the file's layout. Without this
+    /// field, a file that needs a layout is refused.
+    source: Option<String>,
+    /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition first. Default: detected.
+    #[serde(default)]
+    columns: Vec<String>,
 }
 
 /// Sends the first codes and the bad rows of a table, and returns the preview without rows.
@@ -39,13 +46,26 @@ pub(super) fn read(
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let form = form.ok_or_else(|| ApiError::field("table", "is required for a reference table"))?;
-    if json!(mapping) != json!(Mapping::default()) {
-        let rule = "is not supported for a reference table, which every node reads as it is";
+    let Mapping { encoding, separator, sheet, heading_row, .. } = mapping.clone();
+    if json!(mapping)
+        != json!(Mapping { encoding, separator, sheet, heading_row, ..Mapping::default() })
+    {
+        let rule =
+            "of a reference table may have only `sheet`, `heading_row`, `encoding` and `separator`";
         return Err(ApiError::field("mapping", rule));
     }
     let kind = named::<TableKind>("kind", &form.kind)?;
     let (name, label) = (bounded("name", &form.name)?, bounded("label", &form.label)?);
-    let table = tables::read(file, kind, name, label)?;
+    let choices = tables::Choices { options: mapping.options()?, columns: form.columns };
+    let publication = tables::prepare(file, (kind, name, label), &choices)?;
+    let table = &publication.table;
+    // A client that sends no source would publish the file without its layout.
+    if form.source.is_none() && publication.needs_layout && table.errors.is_empty() {
+        let hint =
+            "Upgrade the client, or send `table.source` and publish the `source` of the response.";
+        return Err(ApiError::new(codes::BAD_FILE, "the file must be published with its layout")
+            .with_hint(hint));
+    }
     let mut answer = ImportPreviewAnswer::new(&table.head);
     for (line, codes) in &table.understood {
         // One cell can hold several codes.
@@ -56,6 +76,9 @@ pub(super) fn read(
         output.message(&Message::Codes(*line, understood));
     }
     send_errors(&table.errors, output);
+    if table.errors.is_empty() {
+        answer.source = form.source.map(|it| publication.source(&it)).transpose()?;
+    }
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
     Ok(answer)

@@ -8,6 +8,7 @@ mod comparing;
 mod filing;
 mod finding;
 mod publishing;
+mod table_reading;
 mod tables;
 
 use std::{
@@ -23,13 +24,14 @@ use precinto_api::{
     Unfiled, Upload, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
+use precinto_import::tables::{Contents, Correlation};
 use precinto_protocol::{
     agreements::{Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::Hash,
     records::{RecordId, WithdrawalReason},
     statement::OnBehalf,
-    tables::Publish,
+    tables::{Publish, TableVersion},
     transaction::TransactionId,
 };
 use precinto_records::{Checker, RecordType, Terms};
@@ -43,7 +45,12 @@ use super::{
     owner,
     port::internal,
 };
-use crate::{keyfile, node_config::NodeConfig, vault_key::VaultKey};
+use crate::{
+    keyfile,
+    node_config::NodeConfig,
+    table_cache::{CONTENTS, CORRELATIONS, ReadContents, ReadCorrelation},
+    vault_key::VaultKey,
+};
 
 /// Approved proposals that are sent at once: each may be another person's, so that each is signed by itself.
 const APPROVED_AT_ONCE: usize = 16;
@@ -342,6 +349,26 @@ impl RecordsPort for Keeper {
             let message = format!("no node that this node may query has the table's file {file}");
             Err(NodeError::new(codes::FILE_NOT_HERE, message))
         })
+    }
+
+    fn table_contents(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+    ) -> PortFuture<'_, Arc<Contents>> {
+        let job =
+            ReadContents { name: version.name.clone(), source: version.edition.source.clone() };
+        Box::pin(async move { self.decode_table(reader, &version, &CONTENTS, job).await })
+    }
+
+    fn correlation(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+        editions: [u16; 2],
+    ) -> PortFuture<'_, Arc<Correlation>> {
+        let job = ReadCorrelation { source: version.edition.source.clone(), editions };
+        Box::pin(async move { self.decode_table(reader, &version, &CORRELATIONS, job).await })
     }
 
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers> {

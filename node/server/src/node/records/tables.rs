@@ -72,6 +72,8 @@ struct Source {
     checks: tables::List,
     /// The file with its codes.
     file: Hash,
+    /// The version's `source`, which may end with the file's layout.
+    text: String,
     /// Whether this node has it.
     here: bool,
     /// Whether this node lacks the file, while other nodes may check records by it.
@@ -268,8 +270,15 @@ impl Source {
             return Content::Unusable;
         }
         let label = if let List::Edition(label) = list { label.as_str() } else { "" };
+        let layout = match tables::Layout::split(&self.text) {
+            Ok((_, layout)) => layout,
+            Err(error) => {
+                tracing::error!(?list, %file, %error, "failed to read the layout of a published table; refusing its codes");
+                return Content::Unknown(None);
+            }
+        };
         let loaded = match read(vault, file) {
-            Ok(bytes) => decoding::load_codes(bytes, *checks, label),
+            Ok(bytes) => decoding::load_codes(bytes, *checks, label, layout),
             Err(error) => Err(std::io::Error::other(error).into()),
         };
         match loaded {
@@ -318,6 +327,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
                     list,
                     checks,
                     file: edition.digest,
+                    text: edition.source,
                     here: false,
                     missing: false,
                     common: owner == COMMON,

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import csv
+import io
 from dataclasses import dataclass
 
 from precinto import Client, TableKind, TableVersion
 from precinto.annotations import AnnotationError, labels_of, read_taxonomy
-from precinto.annotations.reading import decode
-from precinto.delimited import separator_of
 from precinto.library.plan import BuildError
 from precinto.tables import COMMON
 
@@ -48,17 +47,16 @@ def find_labels(client: Client, member: str, table: str | None, version: str | N
             known = ", ".join(it.label for it in versions) or "none"
             raise BuildError(f"{owner}/{name} has no version {version}; its versions: {known}")
         found = matching[0]
+    content = client.tables.rows(owner, name, found)
     try:
-        text = decode(client.tables.read_version(owner, name, found))
-        # Without this heading, `read_taxonomy` would take the headings for a label.
-        if "code" not in next(csv.reader(text.splitlines()[:1], delimiter=separator_of(text)), []):
-            raise AnnotationError(["the first line has no heading `code`"])
-        labels = labels_of(read_taxonomy(text))
-    except (AnnotationError, csv.Error) as error:
-        raise BuildError(
-            f"failed to read the labels of {owner}/{name} {found.label}: {error}."
-            " Publish the table as UTF-8 CSV with the labels in the column `code`."
-        ) from None
+        if len(content.code_columns) != 1:
+            raise AnnotationError(["the table has no column `code`"])
+        rows = (row for at, row in enumerate(content.rows) if at not in content.remarks)
+        text = io.StringIO()
+        csv.writer(text).writerows([["code"], *([row[content.code_columns[0]]] for row in rows)])
+        labels = labels_of(read_taxonomy(text.getvalue()))
+    except AnnotationError as error:
+        raise BuildError(f"failed to read the labels of {owner}/{name} {found.label}: {error}") from None
     return LabelTable(owner=owner, name=name, version=found, classes={it: n for n, it in enumerate(labels)})
 
 

@@ -98,6 +98,8 @@ class Preview:
     encoding: str | None
     sheet: str | None
     heading_line: int
+    source: str | None = None
+    """For a reference table: the source to publish, with the file's layout."""
     fields: tuple[PreviewField, ...]
     unread: tuple[str, ...]
     """Headings of the columns that fill no field."""

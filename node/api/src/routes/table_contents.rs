@@ -1,0 +1,236 @@
+//! The rows of a published table version, and the conversion of HS codes by a correlation table.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    cbor,
+    state::RecordLogEntry,
+    tables::{CONTRACT, HistoryQuery, TableVersion},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    aeo::queries::ask_contract,
+    tables::{first_published, read_owner},
+};
+use crate::{
+    auth::Caller,
+    codes,
+    error::{ApiError, Problem},
+    extract::{ApiJson, ApiPath, ApiQuery},
+    model::{AsOf, ConsistencyParam},
+    port::NodePort,
+    reader::Reader,
+    reading::Reading,
+    records::RecordsPort,
+};
+
+/// Most rows of a page, and most codes of a request.
+const MAX_ITEMS: usize = 10_000;
+
+/// Size at which a page ends early, and largest size of converted codes, in bytes.
+const MAX_BYTES: usize = 4 << 20;
+
+/// A version of a table.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Path)]
+pub(crate) struct VersionPath {
+    /// Owner of the table: a member id, or `common`.
+    owner: String,
+    /// The table's name.
+    name: String,
+    /// The version's number.
+    number: u64,
+}
+
+impl VersionPath {
+    /// Returns the version, with the time at which its file was first published.
+    async fn find(&self, node: &dyn NodePort) -> Result<TableVersion, ApiError> {
+        let VersionPath { owner, name, number } = self;
+        let query = HistoryQuery { owner: read_owner(owner), name: name.clone(), from: *number };
+        let (entries, _): (Vec<RecordLogEntry>, AsOf) =
+            ask_contract(node, (CONTRACT, "history"), &query, ConsistencyParam::default()).await?;
+        let entry = entries.first().and_then(|it| cbor::decode::<TableVersion>(&it.payload).ok());
+        // The entry of a withdrawal has the number of an earlier version.
+        let version = entry.filter(|it| it.number == *number).ok_or_else(|| {
+            ApiError::new(codes::UNKNOWN_TABLE, format!("{owner}/{name} has no version {number}"))
+        })?;
+        let published_ms = first_published(node, (owner, name), version.edition.digest).await?;
+        Ok(TableVersion { published_ms, ..version })
+    }
+
+    fn record(&self, reading: Reading, results: usize) -> Result<(), ApiError> {
+        let asked = json!({ "owner": self.owner, "table": self.name, "version": self.number });
+        reading.record(asked, None, results)
+    }
+}
+
+/// A page of rows.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RowsParams {
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
+    cursor: Option<String>,
+    /// Maximum page size: up to 10,000, which is the default. A page also ends at 4 MiB.
+    limit: Option<usize>,
+}
+
+/// A page of the rows of a table version.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct TableRowsAnswer {
+    /// The headings, which may be empty or repeated.
+    columns: Vec<String>,
+    /// Positions of the code columns, from 0. A correlation table has the older edition first.
+    code_columns: Vec<usize>,
+    /// The rows in the file's order, each with one text for each heading.
+    rows: Vec<Vec<String>>,
+    /// Positions in `rows` of subtitles and notes, from 0.
+    remarks: Vec<usize>,
+    /// Number of rows on all pages.
+    total_rows: usize,
+    /// Value of `cursor` for the next page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
+/// Lists the rows of a table version.
+///
+/// The node reads a file of any supported format with the version's layout. A partner's table needs an agreement,
+/// as its file does. An unreadable file is refused with `bad-file` or `bad-rows`, and a file beyond the decoder's
+/// limits with `too-many-items`.
+#[utoipa::path(
+    get, path = "/v1/tables/{owner}/{name}/versions/{number}/rows", operation_id = "table_rows", tag = "tables",
+    params(VersionPath, RowsParams),
+    responses(
+        (status = 200, description = "One page of results", body = TableRowsAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn rows(
+    State(node): State<Arc<dyn NodePort>>,
+    State(keeper): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    reading: Reading,
+    ApiPath(path): ApiPath<VersionPath>,
+    ApiQuery(page): ApiQuery<RowsParams>,
+) -> Result<Json<TableRowsAnswer>, ApiError> {
+    let bad_cursor =
+        || ApiError::parameter("cursor", "must be the `next` value of the previous page");
+    let first: usize = page.cursor.map_or(Ok(0), |it| it.parse()).map_err(|_| bad_cursor())?;
+    let limit = page.limit.unwrap_or(MAX_ITEMS);
+    if !(1..=MAX_ITEMS).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
+    }
+    let contents = keeper.table_contents(Reader::of(&caller), path.find(&*node).await?).await?;
+    if first > contents.row_count() {
+        return Err(bad_cursor());
+    }
+    let (mut rows, mut bytes) = (Vec::new(), 0);
+    for row in contents.rows(first).take(limit) {
+        bytes += row.iter().map(|it| size(it)).sum::<usize>();
+        rows.push(row.into_iter().map(str::to_owned).collect());
+        if bytes >= MAX_BYTES {
+            break;
+        }
+    }
+    path.record(reading, rows.len())?;
+    let end = first + rows.len();
+    let remarks = contents.remarks.iter().filter(|at| (first..end).contains(at));
+    Ok(Json(TableRowsAnswer {
+        columns: contents.headings.clone(),
+        code_columns: contents.code_columns.clone(),
+        rows,
+        remarks: remarks.map(|at| at - first).collect(),
+        total_rows: contents.row_count(),
+        next: (end < contents.row_count()).then(|| end.to_string()),
+    }))
+}
+
+/// Returns the size of a text in a JSON array, with its quotes and comma.
+fn size(text: &str) -> usize {
+    text.len() + 3
+}
+
+/// HS codes to convert.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CorrelateForm {
+    /// Up to 10,000 codes, with or without dots, spaces and `ex`.
+    #[schema(example = json!(["8525.80"]))]
+    codes: Vec<String>,
+    /// Year of the codes' edition.
+    #[schema(example = 2017)]
+    from: u16,
+    /// Year of the edition to convert to, which may be the older one.
+    #[schema(example = 2022)]
+    to: u16,
+}
+
+/// Converted HS codes.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct CorrelationAnswer {
+    /// One result for each code of the request, in order.
+    codes: Vec<CorrelatedCode>,
+    /// Lines of the table that cannot be read. If there are any, the results may be incomplete.
+    unread_lines: Vec<u64>,
+}
+
+/// A code and its replacements.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct CorrelatedCode {
+    /// The digits of the code.
+    code: String,
+    /// The codes in the other edition: empty if the code ended, and absent if it is unlisted and thus unchanged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    became: Option<Vec<String>>,
+}
+
+/// Converts HS codes between two editions, by a version of a correlation table.
+///
+/// The request changes nothing. A code is never reported as unchanged if the code (`bad-code`) or a line of the
+/// table (`bad-codes`) was not understood.
+#[utoipa::path(
+    post, path = "/v1/tables/{owner}/{name}/versions/{number}/correlate", operation_id = "correlate_codes", tag = "tables",
+    params(VersionPath), request_body = CorrelateForm,
+    responses(
+        (status = 200, description = "The converted codes", body = CorrelationAnswer),
+        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn correlate(
+    State(node): State<Arc<dyn NodePort>>,
+    State(keeper): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    reading: Reading,
+    ApiPath(path): ApiPath<VersionPath>,
+    ApiJson(form): ApiJson<CorrelateForm>,
+) -> Result<Json<CorrelationAnswer>, ApiError> {
+    if form.codes.len() > MAX_ITEMS {
+        return Err(ApiError::new(
+            codes::TOO_MANY_ITEMS,
+            format!("the request has more than {MAX_ITEMS} codes"),
+        ));
+    }
+    let version = path.find(&*node).await?;
+    let table = keeper.correlation(Reader::of(&caller), version, [form.from, form.to]).await?;
+    // The refusal of a code also discloses a part of the table.
+    path.record(reading, form.codes.len())?;
+    let (mut found, mut bytes) = (Vec::new(), 0);
+    for text in &form.codes {
+        let (code, became) =
+            table.of(text).map_err(|it| ApiError::new(it.code, it.message).with_hint(it.hint))?;
+        bytes += became.into_iter().flatten().map(|it| size(it)).sum::<usize>();
+        if bytes > MAX_BYTES {
+            return Err(ApiError::new(
+                codes::TOO_MANY_ITEMS,
+                format!("the results exceed {} MiB", MAX_BYTES >> 20),
+            ));
+        }
+        found.push(CorrelatedCode { code, became: became.map(|it| it.iter().cloned().collect()) });
+    }
+    Ok(Json(CorrelationAnswer { codes: found, unread_lines: table.unread.clone() }))
+}

@@ -1,0 +1,59 @@
+//! Tells the groups of a tariff, such as `0101.2`, from codes that have lost a zero.
+
+use precinto_tabular::Cell;
+
+use super::hs;
+use crate::RowError;
+
+/// The codes of a tariff with an odd number of digits, and the complete codes that may begin with them.
+#[derive(Default)]
+pub(super) struct Groups {
+    complete: Vec<String>,
+    candidates: Vec<Candidate>,
+}
+
+struct Candidate {
+    line: u64,
+    cell: Cell,
+    digits: String,
+    /// Index of the next complete code.
+    next: usize,
+}
+
+impl Groups {
+    /// Notes the code of a row. Returns true if the code may be a group, which [`Groups::errors`] decides.
+    pub(super) fn defers(&mut self, line: u64, cell: &Cell) -> bool {
+        if let Ok(digits) = hs::digits(cell.text()) {
+            self.complete.push(digits);
+            return false;
+        }
+        let padded = hs::digits(&format!("{}0", cell.text())).ok();
+        let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING) else { return false };
+        digits.pop();
+        self.candidates.push(Candidate {
+            line,
+            cell: cell.clone(),
+            digits,
+            next: self.complete.len(),
+        });
+        true
+    }
+
+    /// Returns an error for each deferred code that is not a group.
+    pub(super) fn errors(self, column: &str) -> impl Iterator<Item = RowError> {
+        let Groups { mut complete, mut candidates } = self;
+        candidates
+            .retain(|it| !complete.get(it.next).is_some_and(|next| next.starts_with(&it.digits)));
+        complete.sort_unstable();
+        let keeps_zeros = complete.first().is_some_and(|it| it.starts_with('0'));
+        // A distant code counts only if no leading zero can be missing: 70200 may be 0702.00, although 7020.00 exists.
+        candidates.retain(|Candidate { cell, digits, .. }| {
+            let is_whole = cell.text() != digits || (keeps_zeros && matches!(cell, Cell::Text(_)));
+            let longer = complete.get(complete.partition_point(|it| it < digits));
+            !(is_whole && longer.is_some_and(|it| it.starts_with(digits)))
+        });
+        candidates.into_iter().filter_map(move |Candidate { line, cell, .. }| {
+            Some(RowError::of_cell(line, column, cell.text(), hs::digits(cell.text()).err()?))
+        })
+    }
+}

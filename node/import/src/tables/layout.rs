@@ -1,0 +1,140 @@
+//! The layout of a published file: its sheet, heading row, encoding and code columns.
+//!
+//! The ledger has the layout at the end of a version's `source`, as `layout={...}`. Every module of the contract stores
+//! that text, endorsers sign it, and proofs cover it.
+
+use std::{fmt, io::Cursor};
+
+use precinto_tabular::{Error, Format, Head, Options, Row, fold};
+use serde::{Deserialize, Serialize};
+
+use super::{List, list::HEADINGS};
+
+const MARKER: &str = "layout={";
+
+/// The contract's limit.
+const MAX_SOURCE_BYTES: usize = 200;
+
+/// How every partner reads a file. A layout with an unknown key is refused, so a later release can add keys safely.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Layout {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sheet: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encoding: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    separator: Option<char>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    heading_row: Option<u64>,
+    /// Numbers of the code columns, from 1. A correlation table has the older edition first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    columns: Vec<usize>,
+}
+
+impl Layout {
+    /// Splits a version's `source` into the publisher's text and the layout.
+    ///
+    /// # Errors
+    /// If the layout is malformed, or is that of a later release (`bad-layout`).
+    pub fn split(source: &str) -> Result<(&str, Option<Layout>), Error> {
+        let mut starts = source.match_indices(MARKER).map(|it| it.0);
+        let start = starts.find(|at| *at == 0 || source[..*at].ends_with(' '));
+        let Some(start) = start else { return Ok((source, None)) };
+        let layout = serde_json::from_str(&source[start + MARKER.len() - 1..]).map_err(invalid)?;
+        Ok((source[..start].trim_end(), Some(layout)))
+    }
+
+    pub(super) fn new(head: &Head, positions: &[usize]) -> Layout {
+        let is_json = matches!(head.format, Format::Json | Format::JsonLines);
+        Layout {
+            sheet: head.sheet.clone(),
+            encoding: head.encoding.map(str::to_owned),
+            separator: if let Format::Delimited(it) = head.format { Some(it.into()) } else { None },
+            heading_row: (!is_json).then_some(head.line),
+            columns: positions.iter().map(|at| at + 1).collect(),
+        }
+    }
+
+    /// Returns the `source` that has the publisher's text and this layout.
+    pub(super) fn append_to(&self, text: &str) -> Result<String, Error> {
+        let json = serde_json::to_string(self).map_err(invalid)?;
+        let source = format!("{text} layout={json}").trim_start().to_owned();
+        if source.len() > MAX_SOURCE_BYTES {
+            let message =
+                format!("the source and the table's layout exceed {MAX_SOURCE_BYTES} bytes");
+            let hint = format!("shorten the source by {} bytes", source.len() - MAX_SOURCE_BYTES);
+            return Err(Error::new("bad-argument", message, hint));
+        }
+        Ok(source)
+    }
+
+    /// Returns the positions of the code columns, of which there must be `count` if that is specified.
+    pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
+        let exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
+        if !exist || count.is_some_and(|it| it != self.columns.len()) {
+            return Err(invalid(format!("the columns {:?} do not fit the table", self.columns)));
+        }
+        Ok(self.columns.iter().map(|number| number - 1).collect())
+    }
+
+    fn options(&self) -> Result<Options, Error> {
+        if self.separator.is_some_and(|it| !it.is_ascii() || "\"\r\n".contains(it)) {
+            return Err(invalid("the separator is not allowed"));
+        }
+        Ok(Options {
+            encoding: self.encoding.clone(),
+            separator: self.separator.map(|it| it as u8),
+            sheet: self.sheet.clone(),
+            heading_row: self.heading_row,
+            ..Options::default()
+        })
+    }
+}
+
+impl fmt::Display for Layout {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let columns: Vec<String> = self.columns.iter().map(|it| format!("column {it}")).collect();
+        let parts = [
+            self.sheet.as_ref().map(|it| format!("sheet {it:?}")),
+            self.encoding.as_ref().map(|it| it.escape_debug().to_string()),
+            self.separator.map(|it| format!("separator {it:?}")),
+            self.heading_row.map(|it| format!("headings on line {it}")),
+            (!columns.is_empty()).then(|| format!("codes in {}", columns.join(" and "))),
+        ];
+        f.write_str(&parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+    }
+}
+
+fn invalid(cause: impl fmt::Display) -> Error {
+    let message = format!("cannot use the layout in the version's source: {cause}");
+    Error::new("bad-layout", message, "upgrade Precinto, or publish the file again")
+}
+
+/// Whether the default reading knows a heading. Published versions depend on these names, so they never change.
+pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
+    let (heading, own) = (fold(heading), list.map(List::headings).unwrap_or_default());
+    heading == "from" || HEADINGS.iter().chain(own).any(|known| *known == heading)
+}
+
+/// Runs the table reader with a layout, or for the default reading. Rows that share a line get their position as `line`.
+pub(super) fn scan<S>(
+    bytes: &[u8],
+    list: Option<List>,
+    layout: Option<&Layout>,
+    start: impl FnOnce(Head) -> Result<S, Error>,
+    mut visit: impl FnMut(&mut S, Row) -> Result<(), Error>,
+) -> Result<S, Error> {
+    let options =
+        layout.map_or(Ok(Options { as_stored: true, ..Options::default() }), Layout::options)?;
+    let read = precinto_tabular::read(
+        Cursor::new(bytes),
+        &options,
+        |heading| is_default_heading(list, heading),
+        |head| Ok((head.shares_lines, start(head)?)),
+        |(shares_lines, state), row| {
+            visit(state, Row { line: if *shares_lines { row.position } else { row.line }, ..row })
+        },
+    );
+    read.map(|(_, state)| state)
+}

@@ -1,0 +1,224 @@
+//! Prepares a file for publication: finds its layout, and decides whether the ledger must record it.
+
+use std::io::Cursor;
+
+use precinto_protocol::tables::TableKind;
+use precinto_tabular::{Error, Format, Head, Options, fold};
+
+use super::{
+    Layout, List, Table, Usage, correlation, edition, find_column, layout::is_default_heading,
+    list, load,
+};
+
+/// Headings of the codes in the tariffs of the United States, Korea and Mercosur.
+const TARIFF_HEADINGS: [&str; 4] = ["HTS Number", "htsno", "HS부호", "NCM"];
+
+/// The publisher's choices. Everything else is detected.
+#[derive(Clone, Debug, Default)]
+pub struct Choices {
+    /// Sheet, heading row, encoding and separator.
+    pub options: Options,
+    /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition first.
+    pub columns: Vec<String>,
+}
+
+/// A file as it would be published.
+#[derive(Debug)]
+pub struct Publication {
+    /// The table as every partner will read it.
+    pub table: Table,
+    /// The layout; `None` if the default reading gives the same table.
+    pub layout: Option<Layout>,
+    /// Whether the table is unreadable or has other codes without its layout.
+    pub needs_layout: bool,
+    /// Facts that the publisher should know.
+    pub notes: Vec<String>,
+}
+
+impl Publication {
+    /// Returns the version's `source`. A layout that was copied into `text` from another version is replaced.
+    ///
+    /// # Errors
+    /// If the text leaves no room for the layout.
+    pub fn source(&self, text: &str) -> Result<String, Error> {
+        let (text, _) = Layout::split(text)?;
+        self.layout.as_ref().map_or_else(|| Ok(text.to_owned()), |it| it.append_to(text))
+    }
+}
+
+/// Reads a file that is to be published.
+///
+/// # Errors
+/// If the file is unreadable or too large, a required column is missing (`no-codes`), the label of an HS table names no
+/// edition (`bad-label`), or an earlier release would use other codes (`ambiguous-table`). Bad rows are in [`Table::errors`].
+pub fn prepare(
+    bytes: &[u8],
+    (kind, name, label): (TableKind, &str, &str),
+    choices: &Choices,
+) -> Result<Publication, Error> {
+    let usage = Usage::of(kind, name);
+    let edition = (usage.list() == Some(List::Hs)).then(|| edition(label)).transpose()?;
+    let default = match usage.read(bytes, None) {
+        Err(error) if usage.list().is_some_and(|it| bytes.len() as u64 > it.max_bytes()) => {
+            return Err(error);
+        }
+        Ok(table) if table.head.headings.is_empty() && choices.columns.is_empty() => {
+            return Ok(Publication { table, layout: None, needs_layout: false, notes: Vec::new() });
+        }
+        // Earlier releases refuse this format.
+        default => default.ok().filter(|it| it.head.format != Format::Xls),
+    };
+    let good = default.as_ref().filter(|it| it.errors.is_empty());
+    let (head, positions) =
+        detect(bytes, usage, choices, good.is_some()).map_err(|error| match usage {
+            Usage::Checking(_) => Error { code: "no-codes", ..error },
+            _ => error,
+        })?;
+    let layout = Layout::new(&head, &positions);
+    let table = Table { edition, ..usage.read(bytes, Some(&layout))? };
+    let is_same_place =
+        |it: &Table| it.head.sheet == table.head.sheet && it.positions == table.positions;
+    let same =
+        good.filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
+    let is_default =
+        same.is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
+    let mut notes = table.notes(head.encoding_guessed);
+    if !is_default && table.errors.is_empty() {
+        let note = match (usage, &default) {
+            (Usage::Checking(_), _) if same.is_some() => None,
+            (Usage::Checking(list), _) => at_earlier_nodes(bytes, list, label, &table)?,
+            (Usage::Correlation, Some(it)) if it.pairs == table.pairs => None,
+            (Usage::Correlation, Some(it)) if !is_same_place(it) && !it.pairs.is_empty() => {
+                return Err(ambiguous());
+            }
+            (_, Some(_)) => Some(
+                "clients of earlier releases ignore the layout and read other values; upgrade them before they use this version",
+            ),
+            (_, None) => None,
+        };
+        notes.extend(note.map(str::to_owned));
+    }
+    Ok(Publication {
+        needs_layout: same.is_none(),
+        layout: (!is_default).then_some(layout),
+        table,
+        notes,
+    })
+}
+
+/// Describes what a node that ignores layouts does with a table, and refuses a table that such a node would misread.
+fn at_earlier_nodes(
+    bytes: &[u8],
+    list: List,
+    label: &str,
+    table: &Table,
+) -> Result<Option<&'static str>, Error> {
+    match load(bytes, list, label, None).ok().filter(|_| table.head.format != Format::Xls) {
+        None => Ok(Some(
+            "nodes of earlier releases cannot read this version, and check no records by it until they are upgraded",
+        )),
+        Some(loaded) if loaded.codes == list.with_parents(table.codes.clone()) => Ok(None),
+        Some(loaded) if loaded.warning.is_some() && loaded.codes.is_superset(&table.codes) => {
+            Ok(Some(
+                "nodes of earlier releases log a warning, and accept more codes than this version has",
+            ))
+        }
+        Some(_) => Err(ambiguous()),
+    }
+}
+
+fn ambiguous() -> Error {
+    Error::new(
+        "ambiguous-table",
+        "earlier releases ignore the layout, and would take other codes from this file",
+        "rename the other column `code` or `from`, or save the table alone as CSV",
+    )
+}
+
+/// Finds the headings and the code columns. The headings of a table that `is_plain` are sought as in the default reading first.
+fn detect(
+    bytes: &[u8],
+    usage: Usage,
+    choices: &Choices,
+    is_plain: bool,
+) -> Result<(Head, Vec<usize>), Error> {
+    let tariffs = TARIFF_HEADINGS.map(fold);
+    let tariffs = if usage.list().is_none_or(|it| it == List::Hs) { &tariffs[..] } else { &[] };
+    let attempt = |is_known: &dyn Fn(&str) -> bool| {
+        let head = head(bytes, &choices.options, is_known)?;
+        let positions = match usage {
+            _ if !choices.columns.is_empty() => chosen(&head.headings, &choices.columns, usage)?,
+            Usage::Checking(list) => {
+                let tariffs: Vec<&str> = tariffs.iter().map(String::as_str).collect();
+                vec![find_column(
+                    &head.headings,
+                    &[&list::HEADINGS[..], list.headings(), &tariffs].concat(),
+                )?]
+            }
+            Usage::Correlation => correlation::default_columns(&head.headings)
+                .or_else(|error| correlation::edition_columns(&head.headings).ok_or(error))?,
+            Usage::Other => Vec::new(),
+        };
+        Ok::<_, Error>((head, positions))
+    };
+    let is_chosen = |heading: &str| {
+        choices.columns.iter().any(|it| it.parse::<usize>().is_err() && fold(it) == fold(heading))
+    };
+    let is_default = |heading: &str| is_default_heading(usage.list(), heading);
+    // The UN's workbooks also have a conversion sheet, which keeps one pair for each code and has no such column.
+    let is_relationship = |heading: &str| fold(heading) == "relationship";
+    let is_edition = |heading: &str| correlation::edition_of(heading).is_some();
+    let mut preferred: Vec<&dyn Fn(&str) -> bool> = Vec::new();
+    if usage == Usage::Correlation && !is_plain {
+        preferred.extend([&is_relationship as &dyn Fn(&str) -> bool, &is_edition]);
+    }
+    if !choices.columns.is_empty() {
+        preferred.push(&is_chosen);
+    }
+    for is_known in preferred {
+        if let Ok(found) = attempt(is_known)
+            && found.0.headings.iter().any(|it| is_known(it))
+        {
+            return Ok(found);
+        }
+    }
+    let is_known =
+        |heading: &str| is_default(heading) || (!is_plain && tariffs.contains(&fold(heading)));
+    attempt(&is_known)
+}
+
+/// Returns the positions of the columns that the publisher named.
+fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<usize>, Error> {
+    let position = |name: &String| {
+        let number = name.parse().ok().filter(|it| (1..=headings.len()).contains(it));
+        find_column(headings, &[name, &fold(name)])
+            .or_else(|error| number.map(|it| it - 1).ok_or(error))
+    };
+    let mut positions = columns.iter().map(position).collect::<Result<Vec<usize>, _>>()?;
+    let needed = match (usage, &positions[..]) {
+        (Usage::Checking(_), [_]) | (Usage::Other, _) => return Ok(positions),
+        (Usage::Correlation, &[from, to]) if from != to => {
+            let [from, to] = [from, to].map(|at| correlation::edition_of(&headings[at]));
+            if to.is_some() && from > to {
+                positions.reverse();
+            }
+            return Ok(positions);
+        }
+        (Usage::Checking(_), _) => "one code column",
+        (Usage::Correlation, _) => "two code columns: the older edition, then the newer",
+    };
+    Err(Error::new("no-codes", format!("this table has {needed}"), "name each with --column"))
+}
+
+/// Reads a file up to its headings.
+fn head(bytes: &[u8], options: &Options, is_known: &dyn Fn(&str) -> bool) -> Result<Head, Error> {
+    let mut found = None;
+    let stop = |head| {
+        found = Some(head);
+        Err::<(), Option<Error>>(None)
+    };
+    match precinto_tabular::read(Cursor::new(bytes), options, is_known, stop, |(), _| Ok(())) {
+        Err(Some(error)) => Err(error),
+        _ => Ok(found.expect("the reader fails or passes the headings")),
+    }
+}

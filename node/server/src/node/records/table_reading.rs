@@ -1,0 +1,57 @@
+//! Reads a published table version for a caller: fetches its file, checks access, and decodes it.
+
+use std::sync::Arc;
+
+use precinto_api::{NodeError, Reader, RecordsPort, codes};
+use precinto_decoder::Job;
+use precinto_exchange::CHUNK_BYTES;
+use precinto_protocol::tables::TableVersion;
+use serde::de::DeserializeOwned;
+
+use super::{Keeper, internal, tables};
+use crate::table_cache::Cache;
+
+/// Size of the largest file that is decoded, as for a table that checks records.
+const MAX_FILE_BYTES: u64 = 64 << 20;
+
+impl Keeper {
+    /// Returns the result of a job for a version's file. Access is decided, and reported, on every call.
+    pub(super) async fn decode_table<J, T>(
+        &self,
+        reader: Reader,
+        version: &TableVersion,
+        cache: &'static Cache<J, T>,
+        job: J,
+    ) -> Result<Arc<T>, NodeError>
+    where
+        J: Job + Clone + PartialEq + Sync,
+        T: DeserializeOwned + Send + Sync + 'static,
+    {
+        let (file, mut index) = (version.edition.digest, 0);
+        // The first chunk is always read, because that is the download's check of access.
+        for _ in 0..=MAX_FILE_BYTES / CHUNK_BYTES as u64 {
+            self.published_chunk(reader.clone(), file, version.published_ms, index).await?;
+            let Some(state) = self.file_state(file).await? else { break };
+            if state.bytes > MAX_FILE_BYTES {
+                let message = format!("the table's file exceeds {} MiB", MAX_FILE_BYTES >> 20);
+                let hint = Some("Download the table's file instead.".into());
+                return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
+            }
+            if state.complete {
+                let content = self.blocking(move |it| {
+                    let content =
+                        tables::read(&it.exchange.vault, &file).map_err(|it| internal(&it))?;
+                    // The file may have been erased while this call waited for its turn.
+                    if content.len() as u64 == state.bytes { Ok(content) } else { Err(partial()) }
+                });
+                return cache.get((file, job), content).await;
+            }
+            index = state.chunks;
+        }
+        Err(partial())
+    }
+}
+
+fn partial() -> NodeError {
+    NodeError::new(codes::FILE_NOT_HERE, "this node lacks a part of the table's file").retryable()
+}

@@ -1,0 +1,152 @@
+//! The rows and correlations of published tables, decoded once and kept in memory for a short time.
+//!
+//! All channels share the caches, which decide nothing about access: a caller first checks that it may read the file.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use precinto_api::{NodeError, codes};
+use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
+use precinto_import::{
+    Error,
+    tables::{Contents, Correlation},
+};
+use precinto_protocol::hash::Hash;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use crate::decoding::{ARGUMENT, unavailable};
+
+/// Time after which a table is dropped, so that the content of an erased file does not stay in memory.
+const KEPT_FOR: Duration = Duration::from_secs(300);
+
+const MAX_ENTRIES: usize = 32;
+
+static DECODER: Decoder = Decoder::new(&[ARGUMENT], 1);
+
+pub(crate) static CONTENTS: Cache<ReadContents, Contents> = Cache::new();
+
+pub(crate) static CORRELATIONS: Cache<ReadCorrelation, Correlation> = Cache::new();
+
+/// The arguments of [`Contents::read`].
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ReadContents {
+    pub(crate) name: String,
+    pub(crate) source: String,
+}
+
+impl Job for ReadContents {
+    const LIMITS: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 128 };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        output.message(&Contents::read(file, &self.name, &self.source).map_err(Refusal::from));
+    }
+}
+
+/// The arguments of [`Correlation::read`].
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ReadCorrelation {
+    pub(crate) source: String,
+    pub(crate) editions: [u16; 2],
+}
+
+impl Job for ReadCorrelation {
+    // The UN's largest table takes 0.3 MiB.
+    const LIMITS: Limits = Limits { message_mib: 4, ..ReadContents::LIMITS };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        let [from, to] = self.editions;
+        output.message(&Correlation::read(file, &self.source, from, to).map_err(Refusal::from));
+    }
+}
+
+/// The reason why a file cannot be read, with an error code of the API.
+#[derive(Serialize, Deserialize)]
+struct Refusal {
+    code: String,
+    message: String,
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Refusal {
+        let is_known = ["bad-layout", "bad-rows", "no-codes"].contains(&error.code);
+        let code = if is_known { error.code } else { codes::BAD_FILE };
+        Refusal { code: code.into(), message: error.to_string() }
+    }
+}
+
+/// The latest results of a job, including refusals. Together they are no larger than the job's largest message.
+pub(crate) struct Cache<J, T> {
+    /// Oldest first.
+    entries: Mutex<VecDeque<Cached<J, T>>>,
+    /// Held while a file is in memory, so that concurrent readers of one table decode it once.
+    turn: tokio::sync::Mutex<()>,
+}
+
+struct Cached<J, T> {
+    key: (Hash, J),
+    result: Result<Arc<T>, NodeError>,
+    bytes: usize,
+    created: Instant,
+}
+
+impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'static> Cache<J, T> {
+    const fn new() -> Self {
+        Cache { entries: Mutex::new(VecDeque::new()), turn: tokio::sync::Mutex::const_new(()) }
+    }
+
+    /// Returns the result of a job for the file with this digest. Awaits `file` only if the result is not cached.
+    pub(crate) async fn get(
+        &'static self,
+        key: (Hash, J),
+        file: impl Future<Output = Result<Vec<u8>, NodeError>>,
+    ) -> Result<Arc<T>, NodeError> {
+        let cached = || self.entries().iter().find(|it| it.key == key).map(|it| it.result.clone());
+        if let Some(result) = cached() {
+            return result;
+        }
+        let _turn = self.turn.lock().await;
+        if let Some(result) = cached() {
+            return result;
+        }
+        let read =
+            |child: &mut Child| Ok((child.message::<Result<T, Refusal>>()?, child.received()));
+        let (result, bytes) = match DECODER.run(key.1.clone(), file.await?, read).await {
+            Ok((read, bytes)) => {
+                (read.map(Arc::new).map_err(|it| NodeError::new(it.code, it.message)), bytes)
+            }
+            Err(failure @ Failure::Unavailable(_)) => return Err(unavailable(&failure)),
+            Err(failure) => {
+                let code = if matches!(failure, Failure::Crashed) {
+                    codes::BAD_FILE
+                } else {
+                    codes::TOO_MANY_ITEMS
+                };
+                let hint = Some("Download the table's file instead.".into());
+                (Err(NodeError { hint, ..NodeError::new(code, failure.to_string()) }), 0)
+            }
+        };
+        self.insert(Cached { key, result: result.clone(), bytes, created: Instant::now() });
+        tokio::spawn(async move {
+            tokio::time::sleep(KEPT_FOR).await;
+            self.entries().retain(|it| it.created.elapsed() < KEPT_FOR);
+        });
+        result
+    }
+
+    fn insert(&self, entry: Cached<J, T>) {
+        let mut entries = self.entries();
+        entries.push_back(entry);
+        while entries.len() > MAX_ENTRIES
+            || entries.iter().map(|it| it.bytes as u64).sum::<u64>() > J::LIMITS.message_mib << 20
+        {
+            entries.pop_front();
+        }
+    }
+
+    fn entries(&self) -> MutexGuard<'_, VecDeque<Cached<J, T>>> {
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
