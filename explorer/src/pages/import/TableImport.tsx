@@ -5,7 +5,7 @@ import { api, ApiError, committed, ok, WAIT } from "../../api/client";
 import { upload } from "../../api/files";
 import { useSession } from "../../api/session";
 import { isoDay, useFormat, useText } from "../../text";
-import { announce, Progress } from "../../ui/feedback";
+import { announce, Note, Progress } from "../../ui/feedback";
 import { Button, Check, Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Actions, Facts, Page } from "../../ui/layout";
@@ -90,6 +90,12 @@ export default function TableImport(): ReactElement {
     return (
       <>
         <HowRead file={file} reading={reading} />
+        {reading.notices?.map(({ code, detail }) => (
+          <Note key={code} tone="suspended">
+            <p>{code === "guessed-encoding" ? t("notice.guessed-encoding") : table.code("notice", code)}</p>
+            <small lang="en">{detail}</small>
+          </Note>
+        ))}
         {bad.length === 0 ? (
           <>
             <Verdict tone="valid" then={t("tableFrom", { day: format.day(effective) })}>

@@ -144,6 +144,30 @@ export const messages = {
     "Coluna da edição nova",
     "Colonne de la nouvelle édition",
   ],
+  "notice.rows-without-code": [
+    "Rows without a code are ignored.",
+    "Se ignoran las filas sin código.",
+    "As linhas sem código são ignoradas.",
+    "Les lignes sans code sont ignorées.",
+  ],
+  "notice.hidden-rows": [
+    "Hidden rows are published too.",
+    "También se publican las filas ocultas.",
+    "As linhas ocultas também são publicadas.",
+    "Les lignes masquées sont aussi publiées.",
+  ],
+  "notice.doubtful-cells": [
+    "Some cells are struck through or have no usable value.",
+    "Algunas celdas están tachadas o no tienen un valor válido.",
+    "Algumas células estão tachadas ou não têm um valor válido.",
+    "Certaines cellules sont barrées ou sans valeur exploitable.",
+  ],
+  "notice.earlier-releases": [
+    "Partners need an up-to-date Precinto to use this table.",
+    "Los socios necesitan Precinto actualizado para usar esta tabla.",
+    "Os parceiros precisam do Precinto atualizado para usar esta tabela.",
+    "Les partenaires doivent avoir Precinto à jour pour utiliser cette table.",
+  ],
   noRows: [
     "The table has no rows.",
     "La tabla no tiene filas.",

@@ -136,14 +136,14 @@ impl Publish {
     /// Prints the result of a dry run.
     fn show(
         &self,
-        Publication { table, layout, notes, .. }: &Publication,
+        Publication { table, layout, notices, .. }: &Publication,
         digest: Hash,
         json: bool,
     ) {
         let first = table.understood.iter().take(MAX_SHOWN);
         if json {
-            let first =
-                first.map(|(line, codes)| serde_json::json!({ "line": line, "codes": codes }));
+            let first = first
+                .map(|(place, codes)| serde_json::json!({ "line": place.line, "codes": codes }));
             output::json(&serde_json::json!({
                 "dry_run": true,
                 "format": table.head.format.to_string(),
@@ -157,9 +157,9 @@ impl Publish {
                 "effective": self.from.to_string(),
                 "columns": table.columns,
                 "layout": layout,
-                "notes": notes,
+                "notices": notices,
                 "understood": first.collect::<Vec<_>>(),
-                "skipped": table.skipped,
+                "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
                 "errors": table.errors,
             }));
             return;
@@ -211,13 +211,13 @@ fn print_receivers(receivers: &TableReceivers) {
     output::notice(format_args!("Not shared: {reason}."));
 }
 
-/// Prints the notes and the first errors.
-fn print_problems(Publication { table, notes, .. }: &Publication) {
-    for note in notes {
-        output::notice(format_args!("note: {note}"));
+/// Prints the notices and the first errors.
+fn print_problems(Publication { table, notices, .. }: &Publication) {
+    for notice in notices {
+        output::notice(format_args!("note: {}", notice.detail));
     }
-    for RowError { line, field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
+    for error @ RowError { field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
         let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };
-        output::notice(format_args!("{}: {cell}{reason}", table.name_rows([*line])));
+        output::notice(format_args!("line {}: {cell}{reason}", error.place()));
     }
 }

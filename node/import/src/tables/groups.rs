@@ -3,7 +3,7 @@
 use precinto_tabular::Cell;
 
 use super::hs;
-use crate::RowError;
+use crate::{Place, RowError};
 
 /// The codes of a tariff with an odd number of digits, and the complete codes that may begin with them.
 #[derive(Default)]
@@ -13,7 +13,7 @@ pub(super) struct Groups {
 }
 
 struct Candidate {
-    line: u64,
+    place: Place,
     cell: Cell,
     digits: String,
     /// Index of the next complete code.
@@ -22,7 +22,7 @@ struct Candidate {
 
 impl Groups {
     /// Notes the code of a row. Returns true if the code may be a group, which [`Groups::errors`] decides.
-    pub(super) fn defers(&mut self, line: u64, cell: &Cell) -> bool {
+    pub(super) fn defers(&mut self, place: Place, cell: &Cell) -> bool {
         if let Ok(digits) = hs::digits(cell.text()) {
             self.complete.push(digits);
             return false;
@@ -31,7 +31,7 @@ impl Groups {
         let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING) else { return false };
         digits.pop();
         self.candidates.push(Candidate {
-            line,
+            place,
             cell: cell.clone(),
             digits,
             next: self.complete.len(),
@@ -52,8 +52,8 @@ impl Groups {
             let longer = complete.get(complete.partition_point(|it| it < digits));
             !(is_whole && longer.is_some_and(|it| it.starts_with(digits)))
         });
-        candidates.into_iter().filter_map(move |Candidate { line, cell, .. }| {
-            Some(RowError::of_cell(line, column, cell.text(), hs::digits(cell.text()).err()?))
+        candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
+            Some(RowError::of_cell(place, column, cell.text(), hs::digits(cell.text()).err()?))
         })
     }
 }

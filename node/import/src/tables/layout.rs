@@ -117,24 +117,16 @@ pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
     heading == "from" || HEADINGS.iter().chain(own).any(|known| *known == heading)
 }
 
-/// Runs the table reader with a layout, or for the default reading. Rows that share a line get their position as `line`.
+/// Runs the table reader with a layout, or for the default reading.
 pub(super) fn scan<S>(
     bytes: &[u8],
     list: Option<List>,
     layout: Option<&Layout>,
     start: impl FnOnce(Head) -> Result<S, Error>,
-    mut visit: impl FnMut(&mut S, Row) -> Result<(), Error>,
+    row: impl FnMut(&mut S, Row) -> Result<(), Error>,
 ) -> Result<S, Error> {
     let options =
         layout.map_or(Ok(Options { as_stored: true, ..Options::default() }), Layout::options)?;
-    let read = precinto_tabular::read(
-        Cursor::new(bytes),
-        &options,
-        |heading| is_default_heading(list, heading),
-        |head| Ok((head.shares_lines, start(head)?)),
-        |(shares_lines, state), row| {
-            visit(state, Row { line: if *shares_lines { row.position } else { row.line }, ..row })
-        },
-    );
-    read.map(|(_, state)| state)
+    let is_known = |heading: &str| is_default_heading(list, heading);
+    precinto_tabular::read(Cursor::new(bytes), &options, is_known, start, row)
 }

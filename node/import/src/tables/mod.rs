@@ -36,7 +36,7 @@ use precinto_tabular::{Cell, Error, Format, Head, Misread, Row, RowKind, fold};
 pub use publishing::{Choices, Publication, prepare};
 use serde::de::IgnoredAny;
 
-use crate::RowError;
+use crate::{Notice, Place, RowError};
 
 /// Maximum number of rows in [`Table::understood`].
 const MAX_UNDERSTOOD: usize = 100;
@@ -59,9 +59,9 @@ pub struct Table {
     pub rows: u32,
     /// The first 1,000 errors. A table with errors must not be published.
     pub errors: Vec<RowError>,
-    /// Line and normalized codes of the first 100 rows that have codes. A row of a correlation
+    /// Place and normalized codes of the first 100 rows that have codes. A row of a correlation
     /// table has two codes, `from` and `to`, of which one may be empty.
-    pub understood: Vec<(u64, Vec<String>)>,
+    pub understood: Vec<(Place, Vec<String>)>,
     /// The codes of records that the table checks, if any.
     pub list: Option<List>,
     /// Year of the HS edition, if the table checks HS codes.
@@ -71,7 +71,7 @@ pub struct Table {
     /// Normalized codes of a table that checks records.
     pub codes: BTreeSet<String>,
     /// Lines that have no code and are ignored, such as subtitles and totals.
-    pub skipped: Vec<u64>,
+    pub skipped: Vec<Place>,
     /// Positions of `columns`.
     positions: Vec<usize>,
     /// Rows of a correlation table.
@@ -79,9 +79,9 @@ pub struct Table {
     /// Hash of all cells, to compare two readings of one file.
     cells: u64,
     /// Lines that the sheet hides.
-    hidden: Vec<u64>,
+    hidden: Vec<Place>,
     /// Lines with a cell that is struck through or has no usable value.
-    doubtful: Vec<u64>,
+    doubtful: Vec<Place>,
     /// The start of the first texts that are not ASCII.
     sample: Vec<String>,
 }
@@ -116,9 +116,9 @@ impl Usage {
 }
 
 /// Names the first of these lines: "line 2", "lines 2, 3".
-pub fn name_lines(lines: impl IntoIterator<Item = u64>) -> String {
-    let lines: BTreeSet<u64> = lines.into_iter().collect();
-    let first: Vec<String> = lines.iter().take(MAX_NAMED).map(u64::to_string).collect();
+pub fn name_lines(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
+    let lines: BTreeSet<Place> = lines.into_iter().map(Into::into).collect();
+    let first: Vec<String> = lines.iter().take(MAX_NAMED).map(Place::to_string).collect();
     let plural = if lines.len() == 1 { "" } else { "s" };
     let more = if lines.len() > MAX_NAMED { " and others" } else { "" };
     format!("line{plural} {}{more}", first.join(", "))
@@ -128,7 +128,7 @@ impl Table {
     /// Returns the reason why the table must not be published, if there is one.
     pub fn refusal(&self) -> Option<Error> {
         let first = self.errors.first()?;
-        let lines = self.name_rows(self.errors.iter().map(|error| error.line));
+        let lines = name_lines(self.errors.iter().map(RowError::place));
         let (code, cause) = match (self.list, first.field.is_empty()) {
             (Some(_), true) => ("no-codes", "rows that cannot be read"),
             (None, true) => ("bad-rows", "rows that cannot be read"),
@@ -138,29 +138,30 @@ impl Table {
         Some(Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone()))
     }
 
-    /// Names rows by their lines, or by their positions in a file whose rows share a line.
-    pub fn name_rows(&self, lines: impl IntoIterator<Item = u64>) -> String {
-        let named = name_lines(lines);
-        if self.head.shares_lines { named.replacen("line", "row", 1) } else { named }
+    fn place(&self, row: &Row) -> Place {
+        Place { line: row.line, position: self.head.shares_lines.then_some(row.position as u32) }
     }
 
     /// Describes what the publisher should check, including the encoding if it `is_guessed`.
-    fn notes(&self, is_guessed: bool) -> Vec<String> {
+    fn notices(&self, is_guessed: bool) -> Vec<Notice> {
         let kinds = [
-            ("rows without a code are ignored", &self.skipped),
-            ("hidden rows are part of the table", &self.hidden),
-            ("cells are struck through or have no usable value", &self.doubtful),
+            ("rows-without-code", "rows without a code are ignored", &self.skipped),
+            ("hidden-rows", "hidden rows are part of the table", &self.hidden),
+            ("doubtful-cells", "cells are struck through or have no usable value", &self.doubtful),
         ];
-        let found = kinds.into_iter().filter(|(_, lines)| !lines.is_empty());
-        let notes =
-            found.map(|(note, lines)| format!("{note}: {}", self.name_rows(lines.iter().copied())));
-        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
-            format!(
-                "the encoding {encoding} is a guess; if {:?} looks wrong, pass --encoding",
-                self.sample
-            )
+        let found = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
+        let found = found.map(|(code, fact, rows)| Notice {
+            code,
+            detail: format!("{fact}: {}", name_lines(rows.iter().copied())),
         });
-        notes.chain(guessed).collect()
+        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| Notice {
+            code: "guessed-encoding",
+            detail: format!(
+                "guessed {encoding}; if {:?} looks wrong, pass --encoding",
+                self.sample
+            ),
+        });
+        found.chain(guessed).collect()
     }
 
     fn count(&mut self, row: &Row) {
@@ -173,10 +174,11 @@ impl Table {
         let accented = row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
         let wanted = 3 - self.sample.len();
         self.sample.extend(accented.take(wanted).map(|it| it.chars().take(60).collect::<String>()));
-        self.hidden.extend(row.hidden.then_some(row.line));
+        let place = self.place(row);
+        self.hidden.extend(row.hidden.then_some(place));
         let has_error = row.cells.iter().any(|cell| matches!(cell, Cell::Error(_)));
         if row.kind == RowKind::Data && (has_error || !row.struck.is_empty()) {
-            self.doubtful.push(row.line);
+            self.doubtful.push(place);
         }
     }
 
@@ -208,9 +210,10 @@ impl Table {
         normalize: impl Fn(&str) -> Result<Vec<String>, Misread>,
     ) -> Option<Vec<String>> {
         self.count(row);
+        let place = self.place(row);
         let (mut codes, mut errors) = (Vec::new(), Vec::new());
         if let Some(problem) = &row.problem {
-            errors.push(RowError::of_row(row.line, problem.clone(), ROW_HINT));
+            errors.push(RowError::of_row(place, problem.clone(), ROW_HINT));
         } else {
             for (at, column) in self.positions.iter().zip(&self.columns) {
                 let text = row.cells[*at].text();
@@ -219,17 +222,17 @@ impl Table {
                         let (reason, hint) =
                             ("is struck through", "remove the row or the strikethrough");
                         let misread = Misread { reason: reason.into(), hint: hint.into() };
-                        errors.push(RowError::of_cell(row.line, column, text, misread));
+                        errors.push(RowError::of_cell(place, column, text, misread));
                     }
                     Ok(found) => codes.extend(found),
-                    Err(misread) => errors.push(RowError::of_cell(row.line, column, text, misread)),
+                    Err(misread) => errors.push(RowError::of_cell(place, column, text, misread)),
                 }
             }
         }
         // A subtitle may be a word that has the form of a label or a unit.
         let is_word = row.kind == RowKind::Title && self.list != Some(List::Hs);
         if is_remark(row) && (is_word || !errors.is_empty()) {
-            self.skipped.push(row.line);
+            self.skipped.push(place);
             return None;
         }
         if !errors.is_empty() {
@@ -239,12 +242,12 @@ impl Table {
         }
         if codes.iter().all(String::is_empty) {
             if !self.positions.is_empty() {
-                self.skipped.push(row.line);
+                self.skipped.push(place);
             }
             return None;
         }
         if self.understood.len() < MAX_UNDERSTOOD {
-            self.understood.push((row.line, codes.clone()));
+            self.understood.push((place, codes.clone()));
         }
         Some(codes)
     }
@@ -275,7 +278,7 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
     let table = scan(bytes, Some(list), layout, start, |table, row| {
         if has_groups
             && row.problem.is_none()
-            && groups.defers(row.line, &row.cells[table.positions[0]])
+            && groups.defers(table.place(&row), &row.cells[table.positions[0]])
         {
             table.count(&row);
             return Ok(());
@@ -286,7 +289,7 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
     });
     let mut table = table.map_err(|error| Error { code: "no-codes", ..error })?;
     table.errors.extend(groups.errors(&table.columns[0]).take(MAX_ERRORS));
-    table.errors.sort_by_key(|error| error.line);
+    table.errors.sort_by_key(RowError::place);
     table.errors.truncate(MAX_ERRORS);
     if table.codes.is_empty() && table.errors.is_empty() {
         let message = "the table has no codes, so every record would be refused";

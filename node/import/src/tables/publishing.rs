@@ -9,6 +9,7 @@ use super::{
     Layout, List, Table, Usage, correlation, edition, find_column, layout::is_default_heading,
     list, load,
 };
+use crate::Notice;
 
 /// Headings of the codes in the tariffs of the United States, Korea and Mercosur.
 const TARIFF_HEADINGS: [&str; 4] = ["HTS Number", "htsno", "HS부호", "NCM"];
@@ -32,7 +33,7 @@ pub struct Publication {
     /// Whether the table is unreadable or has other codes without its layout.
     pub needs_layout: bool,
     /// Facts that the publisher should know.
-    pub notes: Vec<String>,
+    pub notices: Vec<Notice>,
 }
 
 impl Publication {
@@ -63,7 +64,12 @@ pub fn prepare(
             return Err(error);
         }
         Ok(table) if table.head.headings.is_empty() && choices.columns.is_empty() => {
-            return Ok(Publication { table, layout: None, needs_layout: false, notes: Vec::new() });
+            return Ok(Publication {
+                table,
+                layout: None,
+                needs_layout: false,
+                notices: Vec::new(),
+            });
         }
         // Earlier releases refuse this format.
         default => default.ok().filter(|it| it.head.format != Format::Xls),
@@ -82,7 +88,7 @@ pub fn prepare(
         good.filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
     let is_default =
         same.is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
-    let mut notes = table.notes(head.encoding_guessed);
+    let mut notices = table.notices(head.encoding_guessed);
     if !is_default && table.errors.is_empty() {
         let note = match (usage, &default) {
             (Usage::Checking(_), _) if same.is_some() => None,
@@ -96,13 +102,13 @@ pub fn prepare(
             ),
             (_, None) => None,
         };
-        notes.extend(note.map(str::to_owned));
+        notices.extend(note.map(|it| Notice { code: "earlier-releases", detail: it.into() }));
     }
     Ok(Publication {
         needs_layout: same.is_none(),
         layout: (!is_default).then_some(layout),
         table,
-        notes,
+        notices,
     })
 }
 

@@ -30,7 +30,7 @@ pub(super) enum Message {
     /// The place of the first row, and the lines with their errors.
     Refused(Place, Vec<u64>, Vec<RowError>),
     /// A line of a reference table, with its codes by column.
-    Codes(u64, BTreeMap<String, String>),
+    Codes(Place, BTreeMap<String, String>),
     Authorization(aeo::Row),
     Record(Unchecked),
     /// Places of the records whose reference appears again further down.
@@ -75,9 +75,14 @@ pub(super) fn receive(
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
-            Message::Codes(line, codes) => {
+            Message::Codes(Place { line, position }, codes) => {
                 let (lines, understood) = (vec![line], Some(codes));
-                rows.push(ImportRowAnswer { lines, understood, ..ImportRowAnswer::default() })?;
+                rows.push(ImportRowAnswer {
+                    lines,
+                    position,
+                    understood,
+                    ..ImportRowAnswer::default()
+                })?;
             }
             Message::Authorization(row) => {
                 check_size(child.received())?;

@@ -67,13 +67,13 @@ pub(super) fn read(
             .with_hint(hint));
     }
     let mut answer = ImportPreviewAnswer::new(&table.head);
-    for (line, codes) in &table.understood {
+    for (place, codes) in &table.understood {
         // One cell can hold several codes.
         let understood = match codes.len() == table.columns.len() {
             true => table.columns.iter().cloned().zip(codes.iter().cloned()).collect(),
             false => [(table.columns.join(", "), codes.join(", "))].into(),
         };
-        output.message(&Message::Codes(*line, understood));
+        output.message(&Message::Codes(*place, understood));
     }
     send_errors(&table.errors, output);
     if table.errors.is_empty() {
@@ -81,5 +81,6 @@ pub(super) fn read(
     }
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
+    answer.notices = publication.notices.into_iter().map(Into::into).collect();
     Ok(answer)
 }
