@@ -113,7 +113,8 @@ def test_a_node_without_previews_publishes_unchecked(tmp_path: Path) -> None:
     file.write_text("code;name\n001;Montevideo\n")
     transport = Mock()
     transport.get.return_value = {"complete": True}
-    transport.post.side_effect = [PrecintoError(it, "", "") for it in ("unknown-path", "overloaded")]
+    transport.post_long.side_effect = PrecintoError("unknown-path", "", "")
+    transport.post.side_effect = PrecintoError("overloaded", "", "")
     with pytest.raises(PrecintoError, match="overloaded"):
         Tables(transport).publish(file, name="offices", kind="codes", label="1", effective=date(2026, 1, 1))
     request = transport.post.call_args

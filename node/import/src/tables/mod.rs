@@ -14,8 +14,6 @@ mod layout;
 mod list;
 mod loading;
 mod publishing;
-#[cfg(test)]
-mod tests;
 
 use std::{
     collections::BTreeSet,

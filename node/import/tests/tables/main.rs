@@ -1,4 +1,7 @@
 //! Files in the shapes of official tables are published unchanged, and partners read them alike.
+#![cfg(test)]
+
+mod codes;
 
 use precinto_import::{
     Error,

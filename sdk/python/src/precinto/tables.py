@@ -327,8 +327,11 @@ class Tables:
         if errors := [error for row in preview.rows for error in row.errors]:
             first, lines = errors[0], name_lines(sorted({it.line for it in errors}))
             cause = f"{first.field} {first.value!r} {first.reason}" if first.field else first.reason
+            cause += f" (row {first.position})" if first.position else ""
             detail = f"the table has errors on {lines}; the first: {cause}"
             raise PrecintoError("bad-codes" if first.field else "bad-rows", detail, first.hint)
+        for notice in preview.notices:
+            _log.warning("%s", notice.detail)
         return preview
 
     def _attach(self, content: bytes) -> str:

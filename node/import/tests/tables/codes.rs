@@ -1,5 +1,8 @@
 //! Tests of reading, refusing and loading reference tables.
 
+use std::collections::BTreeSet;
+
+use precinto_import::tables::{Table, edition};
 use precinto_records::Tables;
 
 use super::*;
