@@ -12,7 +12,7 @@ use precinto_client::{
     Client, ClientError,
     types::{BatchMode, ComparedFiling, Fault, Filing, FilingOptions},
 };
-use precinto_import::Place;
+use precinto_import::{Place, records::rivals};
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
     Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
@@ -96,7 +96,8 @@ struct Refused {
 /// Says everything that is wrong with the documents of a file.
 pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
-    let refused = faults(record_type, &documents);
+    let mut refused = faults(record_type, &documents);
+    refuse_rivals(record_type, &documents, &mut refused);
     if json {
         let good = documents.len() - refused.len();
         output::json(&serde_json::json!({ "good": good, "refused": refused }));
@@ -130,6 +131,25 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
         Some(Refused { place: document.place, faults, error: None })
     };
     documents.iter().filter_map(bad).collect()
+}
+
+/// Adds the valid documents that contradict each other to `refused`, and sorts the list.
+fn refuse_rivals(
+    record_type: RecordType,
+    documents: &[documents::Document],
+    refused: &mut Vec<Refused>,
+) {
+    let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+    let valid = documents.iter().filter(|it| !bad.contains(&it.place));
+    for (place, other) in rivals(record_type, valid.map(|it| (it.place, it.text.as_str()))) {
+        let hint = format!(
+            "has the same reference as the different document on line {other}; keep only one"
+        );
+        let code = precinto_records::Fault::Contradiction.code().into();
+        let faults = vec![Fault { pointer: String::new(), code, hint }];
+        refused.push(Refused { place, faults, error: None });
+    }
+    refused.sort_by_key(|it| it.place);
 }
 
 impl File {
@@ -176,7 +196,7 @@ impl File {
             },
         )
         .await?;
-        refused.sort_by_key(|it| it.place);
+        refuse_rivals(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);
             let example =
@@ -344,6 +364,20 @@ fn print(refused: &[Refused]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn different_documents_with_one_reference_are_all_refused() {
+        let written =
+            [("A", "B1"), ("B", "A1"), ("A", "A1"), ("B", "A1"), ("A", "B1"), ("C", "A1")];
+        let document = |((reference, result), line): (_, u64)| documents::Document {
+            place: line.into(),
+            text: format!(r#"{{"reference":"{reference}","result":"{result}"}}"#),
+        };
+        let documents: Vec<_> = written.into_iter().zip(1..).map(document).collect();
+        let mut refused = Vec::new();
+        refuse_rivals(RecordType::ControlResult, &documents, &mut refused);
+        assert_eq!(refused.iter().map(|it| it.place.line).collect::<Vec<_>>(), [1, 3, 5]);
+    }
 
     #[test]
     fn requests_are_no_larger_than_a_node_reads() {

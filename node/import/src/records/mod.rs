@@ -3,6 +3,7 @@
 mod exported;
 mod layout;
 mod merging;
+mod rivals;
 mod shape;
 #[cfg(test)]
 mod tests;
@@ -22,7 +23,10 @@ use precinto_tabular::{Cell, Error, Head, Row, RowKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::exported::{Export, ExportedRow};
+pub use self::{
+    exported::{Export, ExportedRow},
+    rivals::rivals,
+};
 use self::{layout::Layout, merging::Group, shape::Shape, tree::Tree};
 use crate::{
     Mapping, Notice, Place, RowError,

@@ -1,0 +1,40 @@
+//! Different documents of one file that have the same reference.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::hash::sha256;
+use precinto_records::{RecordType, with_normal_number};
+use serde_json::Value;
+
+use super::layout::key_of;
+use crate::Place;
+
+/// Returns the place of each JSON document that has a rival, with the place of one rival. A file is sent in concurrent
+/// requests, so no node sees both documents together, and chance would decide which one stays on record.
+pub fn rivals<'a>(
+    record_type: RecordType,
+    documents: impl Iterator<Item = (Place, &'a str)>,
+) -> BTreeMap<Place, Place> {
+    let pointer = format!("/{}", key_of(record_type));
+    let digests = |(place, text): (Place, &str)| {
+        let document: Value = match record_type {
+            RecordType::Aeo => serde_json::from_str(&with_normal_number(text)).ok()?,
+            _ => serde_json::from_str(text).ok()?,
+        };
+        let reference = document.pointer(&pointer)?.as_str()?;
+        Some((sha256(&[reference.as_bytes()]), sha256(&[document.to_string().as_bytes()]), place))
+    };
+    let mut all: Vec<_> = documents.filter_map(digests).collect();
+    all.sort_unstable();
+    let mut found = BTreeMap::new();
+    for same in all.chunk_by(|one, next| one.0 == next.0) {
+        if let [first, .., last] = same
+            && first.1 != last.1
+        {
+            found.extend(
+                same.iter().map(|it| (it.2, if it.1 == first.1 { last.2 } else { first.2 })),
+            );
+        }
+    }
+    found
+}
