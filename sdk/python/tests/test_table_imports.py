@@ -169,7 +169,13 @@ def awkward_results() -> list[dict]:
     documents = [
         *(json.loads(it.read_text()) for it in sorted(GOOD.iterdir())),
         {**COCAINE, "lines": COCAINE["lines"] + lines, "irregularities": irregularities, "office": "007"},
-        {**RICE, "irregularities": [], "route": {}, "office": "7", "controlled": "2026-01-01T00:00:00+00:00"},
+        {
+            **RICE,
+            "irregularities": [],
+            "route": {},
+            "office": "7",
+            "controlled": "2026-01-01T00:00:00+00:00",
+        },
     ]
     references = ("0077", "77", "1E5", "-1", "TOTAL", "NULL")
     return [{**it, "reference": name} for it, name in zip(documents, references, strict=True)]
