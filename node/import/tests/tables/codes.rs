@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use precinto_import::tables::{Table, edition};
+use precinto_import::tables::{Table, codes_of_line, edition};
 use precinto_records::Tables;
 
 use super::*;
