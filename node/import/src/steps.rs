@@ -18,6 +18,10 @@ const ANY: &str = "*";
 const RESTORE_ZEROS: &str =
     "format the column as text, or give the code's full length as `pad` in the mapping";
 
+/// `pad` cannot restore the zeros after a point.
+pub(crate) const RESTORE_DECIMALS: &str =
+    "give the column the format 0000.00, or enter the codes as text";
+
 /// What a field holds, as far as the reading of its column depends on that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
@@ -238,7 +242,8 @@ fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Mis
     let (code, width) = (digits(cell), usize::from(pad.unwrap_or(0)));
     let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
     if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
-        return Err(misread("is stored as a number, and may have lost zeros", RESTORE_ZEROS));
+        let hint = if is_digits { RESTORE_ZEROS } else { RESTORE_DECIMALS };
+        return Err(misread("is stored as a number, and may have lost zeros", hint));
     }
     if cell.text().contains("E+") || cell.text().contains("e+") {
         return Err(misread(

@@ -8,6 +8,7 @@ use super::{
     exported::{self, MARKER},
     shape::{Shape, Step, name},
     tree::{Origin, Source, Tree},
+    units,
     value::Kind,
 };
 use crate::{Binding, Mapping, RowError, binding::bad_columns, problem::misread, steps::Class};
@@ -123,6 +124,10 @@ impl Layout {
     pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
         let (cells, mut tree, mut errors) = (self.binding.cells(row)?, Tree::new(), Vec::new());
         let place = self.binding.place(row);
+        let text_of = |name: &str| {
+            let at = self.binding.fields.iter().position(|it| it.name == name)?;
+            Some(cells[at].text().to_owned()).filter(|it| !it.is_empty())
+        };
         for (field, cell) in cells.iter().enumerate().filter(|(_, cell)| !cell.is_empty()) {
             let (path, kind) = &self.fields[field];
             let source = match self.binding.fields[field].columns() {
@@ -131,7 +136,12 @@ impl Layout {
                 _ => Source::Own,
             };
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
-            match self.value(kind, cell) {
+            let bound = &self.binding.fields[field];
+            let unit = match bound.columns() {
+                [at] if is_amount => units::check(&bound.name, &row.cells[*at], text_of),
+                _ => Ok(()),
+            };
+            match unit.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(path, value, Origin { place, field, source, is_amount }),
                 Err(misread) => {
                     let column = &self.binding.fields[field].column;

@@ -17,6 +17,15 @@ use crate::{
 /// Rows of one record: more than the 999 lines of the longest declaration.
 const MAX_ROWS: usize = 2_000;
 
+/// The rows that repeat values of their record.
+#[derive(Default)]
+pub(super) struct Repeats {
+    /// Rows whose repeated values count once.
+    pub once: Examples,
+    /// Rows that became a further declaration line without the user's decision.
+    pub further: Examples,
+}
+
 /// The rows of one record that have been read so far.
 pub(super) struct Group {
     pub reference: Option<String>,
@@ -50,15 +59,14 @@ impl Group {
     }
 
     /// Returns the record. One bad row refuses all of it, because the others alone would be a different record.
-    /// Adds to `repeated` the rows that count only once.
     pub(super) fn finish(
         mut self,
         columns: &Arc<[String]>,
         equal_rows: Option<Decision>,
-        repeated: &mut Examples,
+        repeated: &mut Repeats,
     ) -> Result<Record, Refused> {
         self.remove_copies(columns);
-        self.number_lines();
+        self.number_lines(equal_rows, &mut repeated.further);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
         let (mut tree, mut conflicts) = (rows.next().unwrap_or_else(Tree::new), Vec::new());
         for row in rows {
@@ -75,7 +83,7 @@ impl Group {
                 let hint = "count every row with --equal-rows read, or only the first with --equal-rows skip";
                 self.errors.push(RowError::of_row(place, reason, hint));
             } else if is_equal || merge.has_dropped {
-                repeated.add(place);
+                repeated.once.add(place);
             }
         }
         for [(first, earlier), (second, Origin { place, field, .. })] in conflicts {
@@ -116,6 +124,9 @@ impl Group {
         while let Some((row, earlier)) = rows.split_last_mut() {
             if let Some(previous) = earlier.last() {
                 row.remove_copies(previous, false, &mut shared);
+            } else {
+                // The cell starts in another record.
+                shared.extend(row.find(&|it| it.is_amount && it.source == Source::Copy));
             }
             rows = earlier;
         }
@@ -128,12 +139,15 @@ impl Group {
 
     /// Numbers declaration lines that have no number. In a table with one row for each line, an irregularity concerns
     /// the line of its row.
-    fn number_lines(&mut self) {
+    fn number_lines(&mut self, equal_rows: Option<Decision>, further: &mut Examples) {
         let (path, is_merged) = ([Step::Name("line".into())], self.trees.len() > 1);
         let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         // The previous row's lines as they were written, with their numbers.
         let mut written: Vec<(Value, Value)> = Vec::new();
+        // The number and the row of each different line that was written without a number.
+        let mut firsts: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
+            let has_finding = tree.entries("irregularities").next().is_some();
             let (mut numbers, previous) = (Vec::new(), std::mem::take(&mut written));
             for entry in tree.entries(LINES) {
                 let Some(origin) = entry.origin() else { continue };
@@ -141,11 +155,27 @@ impl Group {
                 let continued = previous
                     .get(written.len())
                     .filter(|it| it.0 == unnumbered && entry.is_continued());
-                entry.insert(
-                    &path,
-                    continued.map_or((seen.len() + 1).into(), |it| it.1.clone()),
-                    origin,
-                );
+                let mut number = continued.map_or((seen.len() + 1).into(), |it| it.1.clone());
+                if is_merged && continued.is_none() && unnumbered.get("line").is_none() {
+                    let (first, place) = firsts
+                        .entry(unnumbered.to_string())
+                        .or_insert((number.clone(), origin.place));
+                    match equal_rows {
+                        _ if *place == origin.place => {}
+                        Some(Decision::Read) => {}
+                        Some(Decision::Skip) => number = first.clone(),
+                        // A database repeats a line for each of its findings.
+                        None if has_finding && entry.find(&|it| it.is_amount).is_some() => {
+                            let reason = format!(
+                                "the row repeats an amount of the declaration line on line {place}"
+                            );
+                            let hint = "number the lines in a column, or count the line again with --equal-rows read, or once with --equal-rows skip";
+                            self.errors.push(RowError::of_row(origin.place, reason, hint));
+                        }
+                        None => further.add(origin.place),
+                    }
+                }
+                entry.insert(&path, number, origin);
                 let value = entry.value();
                 let number = value["line"].clone();
                 let (first, line) =

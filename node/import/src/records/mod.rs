@@ -8,6 +8,7 @@ mod shape;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod units;
 mod value;
 
 use std::{
@@ -27,7 +28,12 @@ pub use self::{
     exported::{Export, ExportedRow},
     rivals::rivals,
 };
-use self::{layout::Layout, merging::Group, shape::Shape, tree::Tree};
+use self::{
+    layout::Layout,
+    merging::{Group, Repeats},
+    shape::Shape,
+    tree::Tree,
+};
 use crate::{
     Mapping, Notice, Place, RowError,
     problem::{Examples, misread},
@@ -149,7 +155,10 @@ pub fn read<E: From<Error>>(
     };
     see(reader.finish(last))?;
     let repeated = "these lines repeat values of their record, which count once (see --equal-rows)";
-    reader.summary.notices.extend(reader.repeated.notice("equal-rows", repeated));
+    reader.summary.notices.extend(reader.repeated.once.notice("equal-rows", repeated));
+    let further =
+        "these lines repeat a declaration line, and count as a further one (see --equal-rows)";
+    reader.summary.notices.extend(reader.repeated.further.notice("equal-lines", further));
     let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
     reader.summary.notices.extend(reader.formatted.notice("shown-references", formatted));
@@ -162,7 +171,7 @@ struct Reader {
     group: Option<Group>,
     /// The first line of each reference, by a digest, so that memory does not depend on the references' length.
     first_lines: BTreeMap<[u8; 16], Place>,
-    repeated: Examples,
+    repeated: Repeats,
     /// References whose display format adds to the stored number.
     formatted: Examples,
     summary: Summary,
@@ -185,7 +194,7 @@ impl Reader {
             columns,
             group: None,
             first_lines: BTreeMap::new(),
-            repeated: Examples::default(),
+            repeated: Repeats::default(),
             formatted: Examples::default(),
             summary,
         }

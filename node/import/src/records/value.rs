@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::{
     mapping::code_key,
     problem::misread,
-    steps::{Class, without_fraction},
+    steps::{Class, RESTORE_DECIMALS, without_fraction},
 };
 
 /// Decimals that a number of a record can have.
@@ -129,7 +129,7 @@ fn commodity_code(cell: &Cell) -> Result<String, Misread> {
         }
         let is_cut = digits.len() < 6 && digits.len() % 2 == 1;
         if is_cut || (!digits.is_empty() && matches!(cell, Cell::Number(_))) {
-            return Err(misread("has lost zeros", LOST_ZEROS));
+            return Err(misread("has lost zeros", RESTORE_DECIMALS));
         }
         digits.push_str(group);
     }

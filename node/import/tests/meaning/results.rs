@@ -154,6 +154,18 @@ fn equal_rows_are_never_dropped_silently() {
 }
 
 #[test]
+fn an_equal_line_without_a_number_is_never_doubled_silently() {
+    let lines = |read: &Results| read.documents[0]["lines"].as_array().unwrap().len();
+    let plain = results("reference,lines/net_mass\nA,50\nA,50", "");
+    assert_eq!((lines(&plain), plain.notices[0].code), (2, "equal-lines"));
+    let joined = "reference,lines/net_mass,irregularities/severity\nA,50,minor\nA,50,major";
+    assert_refused(&results(joined, "").errors, &[3], "repeats an amount");
+    assert_eq!(lines(&results(joined, "equal_rows = 'read'")), 2);
+    let once = results(joined, "equal_rows = 'skip'");
+    assert_eq!((lines(&once), &once.documents[0]["irregularities"][1]["line"]), (1, &1.into()));
+}
+
+#[test]
 fn rows_on_one_line_have_positions() {
     let file = br#"[{"reference":"A"},{"reference":"B"},{"reference":"A"}]"#;
     let read = results_of(file, "", "");

@@ -8,9 +8,12 @@ use zip::{ZipWriter, write::SimpleFileOptions};
 use crate::{Results, assert_refused, first_line, list, list_of, results_of};
 
 const STYLES: &str = r#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="&quot;OEA-&quot;0000"/>
-<numFmt numFmtId="165" formatCode="0000000000"/></numFmts><fonts><font></font><font><strike/></font></fonts>
+<numFmt numFmtId="165" formatCode="0000000000"/><numFmt numFmtId="166" formatCode="0.0&quot; t&quot;"/>
+<numFmt numFmtId="167" formatCode="0&quot; kg&quot;"/><numFmt numFmtId="168" formatCode="[$CHF] 0"/>
+<numFmt numFmtId="169" formatCode="0000.00"/></numFmts><fonts><font></font><font><strike/></font></fonts>
 <cellXfs><xf numFmtId="0" fontId="0"/><xf numFmtId="9" fontId="0"/><xf numFmtId="164" fontId="0"/>
-<xf numFmtId="165" fontId="0"/><xf numFmtId="0" fontId="1"/></cellXfs></styleSheet>"#;
+<xf numFmtId="165" fontId="0"/><xf numFmtId="0" fontId="1"/>
+<xf numFmtId="166" fontId="0"/><xf numFmtId="167" fontId="0"/><xf numFmtId="168" fontId="0"/><xf numFmtId="169" fontId="0"/></cellXfs></styleSheet>"#;
 
 /// Returns a workbook. A row that starts with `!` is hidden, and `77@2` is a number with the third of [`STYLES`].
 fn workbook(text: &str, merged: &[&str]) -> Vec<u8> {
@@ -123,6 +126,27 @@ fn a_merged_amount_counts_once() {
     assert_eq!(one_line.documents[0]["irregularities"][1]["line"], 1);
     let total = results("reference,lines/hs,lines/net_mass\nA,080390,900\nA,100630,", &["C2:C3"]);
     assert_refused(&total.errors, &[3], "one merged amount");
+    let two_records =
+        results("reference,lines/hs,lines/net_mass\nA,080390,900\nB,080390,", &["C2:C3"]);
+    assert_refused(&two_records.errors, &[3], "one merged amount");
+}
+
+#[test]
+fn an_amount_that_is_shown_in_another_unit_is_refused() {
+    for text in [
+        "reference,lines/net_mass\nA,2.5@5\nB,25@6",
+        "reference,irregularities/quantity/amount,irregularities/quantity/unit\nA,25@6,GRM\nB,25@6,kgm",
+        "reference,lines/value/amount,lines/value/currency\nA,100@7,EUR\nB,100@7,CHF",
+    ] {
+        assert_refused(&results(text, &[]).errors, &[2], "is shown in");
+    }
+}
+
+#[test]
+fn the_format_that_a_hint_advises_restores_a_code() {
+    assert!(results("reference,lines/hs\nA,803.9@0", &[]).errors[0].hint.contains("0000.00"));
+    let formatted = results("reference,lines/hs\nA,803.9@8\nB,1006.21@8", &[]);
+    assert_eq!(formatted.values("/lines/0/hs"), ["080390", "100621"]);
 }
 
 #[test]
