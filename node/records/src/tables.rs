@@ -113,7 +113,10 @@ fn missing_hint(table: &str) -> String {
 
 impl InForce<'_> {
     fn version(&self, list: &str) -> Option<&Option<Codes>> {
-        Some(self.tables.lists.get(list)?.range(..=self.day).next_back()?.1)
+        let versions = self.tables.lists.get(list)?;
+        // A record names its HS edition, so the edition's first version also applies to earlier days.
+        let first = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
+        Some(versions.range(..=self.day).next_back().or_else(first)?.1)
     }
 
     /// Returns a hint if the file of a list is missing.
@@ -179,5 +182,11 @@ mod tests {
         assert!(known("2019-12-31", "SS") && !known("2019-12-31", "UY"));
         assert!(known("2020-01-01", "UY") && !known("2020-01-01", "SS"));
         assert!(known("2011-07-08", "XX"), "there was no table yet");
+        let tables = tables.with("hs-2022", day("2026-01-01"), codes("080390"));
+        let tables = tables.with("hs-2022", day("2030-01-01"), codes("080399"));
+        let known =
+            |at| ["080390", "080399"].map(|it| tables.on(day(at)).refusal("hs-2022", it).is_none());
+        let days = ["2025-12-31", "2029-12-31", "2030-01-01"];
+        assert_eq!(days.map(known), [[true, false], [true, false], [false, true]]);
     }
 }

@@ -18,7 +18,7 @@ use precinto_protocol::{
     hash::Hash,
     tables::{COMMON, TableKind, TableVersion},
 };
-use precinto_records::{ALWAYS, Checker, RecordType, Schema, Tables};
+use precinto_records::{Checker, RecordType, Schema, Tables};
 
 use super::Parts;
 use crate::decoding::{self, Codes};
@@ -58,8 +58,8 @@ impl Content {
 enum List {
     /// It has this name, and counts from this day on.
     Codes(String, Date),
-    /// The edition of the Harmonized System that this label names.
-    Edition(String),
+    /// The edition of the Harmonized System that this label names, as it counts from this day on.
+    Edition(String, Date),
     /// The taxonomy and the version with these names.
     Labels(String, String),
 }
@@ -141,7 +141,7 @@ impl Published {
                 at.map_or_else(|| source.load(vault), |at| before.swap_remove(at).1)
             };
             known.contents = sources.iter().map(content).collect();
-            // Oldest first: of two labels that name one HS edition, the newer version counts.
+            // Oldest first: of two labels that name one HS edition on one day, the newer version counts.
             let versions = sources.iter().zip(&known.contents).rev();
             let tables = versions
                 .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
@@ -241,8 +241,8 @@ impl Source {
                 known.with_taxonomy(name, version, codes.map(Codes::iter))
             }
             (List::Codes(name, from), Some(codes)) => known.with(name, *from, codes.iter()),
-            (List::Edition(_), Some(codes @ Codes { edition: Some(year), .. })) => {
-                known.with(&format!("hs-{year}"), ALWAYS, codes.iter())
+            (List::Edition(_, from), Some(codes @ Codes { edition: Some(year), .. })) => {
+                known.with(&format!("hs-{year}"), *from, codes.iter())
             }
             _ => known,
         }
@@ -253,8 +253,8 @@ impl Source {
         match &self.list {
             List::Labels(name, version) => known.with_missing_taxonomy(name, version),
             List::Codes(name, from) => known.with_missing(name, *from),
-            List::Edition(label) => match tables::edition(label) {
-                Ok(year) => known.with_missing(&format!("hs-{year}"), ALWAYS),
+            List::Edition(label, from) => match tables::edition(label) {
+                Ok(year) => known.with_missing(&format!("hs-{year}"), *from),
                 Err(_) => known,
             },
         }
@@ -269,7 +269,7 @@ impl Source {
         if !self.here {
             return Content::Unusable;
         }
-        let label = if let List::Edition(label) = list { label.as_str() } else { "" };
+        let label = if let List::Edition(label, _) = list { label.as_str() } else { "" };
         let layout = match tables::Layout::split(&self.text) {
             Ok((_, layout)) => layout,
             Err(error) => {
@@ -318,7 +318,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
         for TableVersion { edition, owner, published_ms, .. } in versions {
             let list = match name.as_str() {
                 name if is_taxonomy => List::Labels(name.into(), edition.label),
-                "hs" => List::Edition(edition.label),
+                "hs" => List::Edition(edition.label, edition.effective),
                 name => List::Codes(name.into(), edition.effective),
             };
             // The newest of a day comes first, and is the one that counts.
