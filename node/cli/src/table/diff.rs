@@ -25,8 +25,8 @@ pub struct Diff {
     /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Column that identifies a row, or several columns separated by commas; default: the first column with unique
-    /// values
+    /// Column that identifies a row, or several columns separated by commas; default: the code, or else the first column
+    /// with unique values
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     key: Vec<String>,
     #[command(flatten)]
@@ -83,14 +83,11 @@ impl Diff {
         let started_ms = self.proof.start(client).await?;
         let (was, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
         let (is, mut new) = read(client, (owner, name), self.new.as_deref(), known).await?;
-        // The subtitles of a tariff have no code, so no column tells them apart.
-        if self.key.is_empty() && [&old, &new].iter().any(|it| default_key(it, it).is_err()) {
-            let [before, after] = [&mut old, &mut new].map(Rows::drop_uncoded);
-            if before + after > 0 {
-                output::notice(format_args!(
-                    "note: rows without a code are not compared: {before} old, {after} new"
-                ));
-            }
+        let [before, after] = drop_subtitles([&mut old, &mut new], &self.key);
+        if before + after > 0 {
+            output::notice(format_args!(
+                "note: rows without a code are not compared: {before} old, {after} new"
+            ));
         }
         let difference = compare(old, &new, self.key)?;
         if json {
@@ -118,6 +115,23 @@ async fn read(
 
 fn words(version: &TableVersion) -> String {
     format!("{} (in force from {})", version.label, version.effective)
+}
+
+/// Removes the rows without a code if no key tells them apart, as in a tariff. Returns their numbers.
+fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
+    let mut collide = false;
+    for rows in &mut versions {
+        let mut key = key.to_vec();
+        respell(&mut key, &rows.columns);
+        collide |= match key.first() {
+            Some(first) => {
+                rows.code = rows.columns.iter().position(|it| it == first);
+                rows.by(&key).is_err()
+            }
+            None => default_key(rows, rows).is_err(),
+        };
+    }
+    if collide { versions.map(Rows::drop_uncoded) } else { [0; 2] }
 }
 
 /// Compares the rows of two versions.
@@ -174,13 +188,13 @@ fn respell(names: &mut [String], headings: &[String]) {
     }
 }
 
-/// The first column that tells the rows of both versions apart.
+/// The code column, or else the first column, that tells the rows of both versions apart.
 fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
     let does = |column: &&String| {
         let key = std::slice::from_ref(*column);
         old.by(key).is_ok() && new.by(key).is_ok()
     };
-    let found = new.columns.iter().find(does);
+    let found = new.code.iter().map(|at| &new.columns[*at]).chain(&new.columns).find(does);
     found
         .map(|column| vec![column.clone()])
         .context("no column has unique values: specify the key columns with --key")
@@ -244,9 +258,21 @@ mod tests {
     use super::*;
 
     fn difference(old: &str, new: &str, key: &[&str]) -> anyhow::Result<Difference> {
-        let key = key.iter().map(|it| (*it).to_owned()).collect();
+        let key: Vec<_> = key.iter().map(|it| (*it).to_owned()).collect();
         let read = |text: &str| Contents::read(text.as_bytes(), "duties", "").map(Rows::from);
-        compare(read(old)?, &read(new)?, key)
+        let (mut old, mut new) = (read(old)?, read(new)?);
+        drop_subtitles([&mut old, &mut new], &key);
+        compare(old, &new, key)
+    }
+
+    #[test]
+    fn neither_a_row_counter_nor_subtitles_hide_a_new_code() {
+        for (old, key) in
+            [("nr,code\n1,0101\n", &[][..]), ("hts,text\n,Other\n,Other\n0101,Horses\n", &["HTS"])]
+        {
+            let found = difference(old, &old.replace("0101", "0102"), key).unwrap();
+            assert_eq!((found.added.len(), found.removed.len()), (1, 1));
+        }
     }
 
     #[test]
