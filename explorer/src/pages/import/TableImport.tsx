@@ -31,6 +31,7 @@ export default function TableImport(): ReactElement {
   const [file, setFile] = useState<Upload>();
   const [reading, setReading] = useState<Reading>();
   const [layout, setLayout] = useState(DETECTED);
+  const [refused, setRefused] = useState(false);
   const [sent, setSent] = useState<number>();
   const { name, kind, effective, common } = draft.value;
   const label = draft.value.label.trim();
@@ -69,7 +70,12 @@ export default function TableImport(): ReactElement {
       separator: layout.separator || undefined,
     };
     const version = { kind, name, label, source: draft.value.source, columns };
-    setReading(file && (await read("table", file, { table: version, mapping })));
+    try {
+      setReading(file && (await read("table", file, { table: version, mapping })));
+    } catch (error) {
+      setRefused(true);
+      throw error;
+    }
   }
   /** Each option shows its flag, because the node's hints name the flags. */
   const option = (key: keyof typeof DETECTED, flag = key.replace("_", "-")) => ({
@@ -157,8 +163,9 @@ export default function TableImport(): ReactElement {
             <Input type="date" label={table("effective")} required {...draft.bind("effective")} />
           </div>
           <Input label={table("source")} hint={t("sourceHint")} optional maxLength={200} {...draft.bind("source")} />
-          <details open={layout !== DETECTED}>
+          <details open={refused || layout !== DETECTED}>
             <summary>{table("layout")}</summary>
+            <p>{table("chooseLayout")}</p>
             <div className={css.options}>
               <Input label={t("option.sheet")} {...option("sheet")} />
               <Input label={table(kind === "correlation" ? "olderColumn" : "codeColumn")} {...option("column")} />

@@ -150,6 +150,18 @@ export const messages = {
     "As linhas sem código são ignoradas.",
     "Les lignes sans code sont ignorées.",
   ],
+  "notice.unpaired-codes": [
+    "An empty cell means “no code”. It does not repeat the code above.",
+    "Una celda vacía significa «sin código». No repite el código de arriba.",
+    "Uma célula vazia significa “sem código”. Ela não repete o código acima.",
+    "Une cellule vide signifie « aucun code ». Elle ne répète pas le code précédent.",
+  ],
+  chooseLayout: [
+    "If the file has several sheets, or its codes were not found, name the sheet and the column here.",
+    "Si el archivo tiene varias hojas o no se encontraron sus códigos, indique aquí la hoja y la columna.",
+    "Se o arquivo tem várias planilhas ou os códigos não foram encontrados, indique aqui a planilha e a coluna.",
+    "Si le fichier a plusieurs feuilles ou si ses codes sont introuvables, indiquez ici la feuille et la colonne.",
+  ],
   "notice.hidden-rows": [
     "Hidden rows are published too.",
     "También se publican las filas ocultas.",

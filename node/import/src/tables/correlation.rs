@@ -28,8 +28,10 @@ impl Correlation {
     /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name other editions.
     pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
         let table = read(bytes, Layout::split(source)?.1.as_ref())?;
-        let (backwards, editions) =
-            (from > to, edition_of(&table.columns[0]).zip(edition_of(&table.columns[1])));
+        let (backwards, editions) = (
+            from > to,
+            year_in(&table.columns[0]).zip(year_in(&table.columns[1])).filter(|it| it.0 != it.1),
+        );
         if let Some((older, newer)) = editions.filter(|it| *it != (from.min(to), from.max(to))) {
             let message = format!(
                 "the table correlates HS {older} and HS {newer}, not HS {from} and HS {to}"
@@ -100,6 +102,11 @@ pub(super) fn edition_of(heading: &str) -> Option<u16> {
     hs::edition(year).ok().and(year.parse().ok())
 }
 
+/// Returns the edition in any heading of a column that is known to hold codes, such as `Versión 2017`.
+pub(super) fn year_in(heading: &str) -> Option<u16> {
+    hs::edition(heading).ok()?.parse().ok()
+}
+
 /// Finds the columns `from` and `to`.
 pub(super) fn default_columns(headings: &[String]) -> Result<Vec<usize>, Error> {
     ["from", "to"].into_iter().map(|name| find_column(headings, &[name])).collect()
@@ -126,6 +133,9 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
     let cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
     let table = scan(bytes, None, layout, start, |table, row| {
         let pair = table.add(&row, cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
+        if pair.is_some() && table.positions.iter().any(|at| row.cells[*at].is_empty()) {
+            table.unpaired.push(table.place(&row));
+        }
         table.pairs.extend(pair);
         Ok(())
     })?;

@@ -3,13 +3,16 @@
 use precinto_tabular::Cell;
 
 use super::hs;
-use crate::{Place, RowError};
+use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS};
 
 /// The codes of a tariff with an odd number of digits, and the complete codes that may begin with them.
 #[derive(Default)]
 pub(super) struct Groups {
     complete: Vec<String>,
     candidates: Vec<Candidate>,
+    /// Headings that are stored as numbers. Beside the number 2715.11, the number 2716 may have been 2716.00.
+    numbers: Vec<(Place, String)>,
+    has_decimals: bool,
 }
 
 struct Candidate {
@@ -23,12 +26,19 @@ struct Candidate {
 impl Groups {
     /// Notes the code of a row. Returns true if the code may be a group, which [`Groups::errors`] decides.
     pub(super) fn defers(&mut self, place: Place, cell: &Cell) -> bool {
+        let is_decimal = matches!(cell, Cell::Number(it) if it.contains('.'));
+        self.has_decimals |= is_decimal;
         if let Ok(digits) = hs::digits(cell.text()) {
+            if matches!(cell, Cell::Number(it) if it.len() == 4) {
+                self.numbers.push((place, digits.clone()));
+            }
             self.complete.push(digits);
             return false;
         }
         let padded = hs::digits(&format!("{}0", cell.text())).ok();
-        let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING) else { return false };
+        let Some(mut digits) = padded.filter(|it| it.len() >= hs::SUBHEADING && !is_decimal) else {
+            return false;
+        };
         digits.pop();
         self.candidates.push(Candidate {
             place,
@@ -41,7 +51,7 @@ impl Groups {
 
     /// Returns an error for each deferred code that is not a group.
     pub(super) fn errors(self, column: &str) -> impl Iterator<Item = RowError> {
-        let Groups { mut complete, mut candidates } = self;
+        let Groups { mut complete, mut candidates, mut numbers, has_decimals } = self;
         candidates
             .retain(|it| !complete.get(it.next).is_some_and(|next| next.starts_with(&it.digits)));
         complete.sort_unstable();
@@ -52,8 +62,17 @@ impl Groups {
             let longer = complete.get(complete.partition_point(|it| it < digits));
             !(is_whole && longer.is_some_and(|it| it.starts_with(digits)))
         });
-        candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
+        numbers.retain(|(_, digits)| {
+            let longer = complete.get(complete.partition_point(|it| it <= digits));
+            has_decimals && !longer.is_some_and(|it| it.starts_with(digits))
+        });
+        let cut = numbers.into_iter().map(move |(place, digits)| {
+            let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS);
+            RowError::of_cell(place, column, &digits, error)
+        });
+        let odd = candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
             Some(RowError::of_cell(place, column, cell.text(), hs::digits(cell.text()).err()?))
-        })
+        });
+        odd.chain(cut)
     }
 }

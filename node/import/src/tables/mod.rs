@@ -74,6 +74,8 @@ pub struct Table {
     positions: Vec<usize>,
     /// Rows of a correlation table.
     pairs: Vec<[String; 2]>,
+    /// Lines of a correlation table with one empty cell.
+    unpaired: Vec<Place>,
     /// Hash of all cells, to compare two readings of one file.
     cells: u64,
     /// Lines that the sheet hides.
@@ -144,6 +146,7 @@ impl Table {
     fn notices(&self, is_guessed: bool) -> Vec<Notice> {
         let kinds = [
             ("rows-without-code", "rows without a code are ignored", &self.skipped),
+            ("unpaired-codes", "an empty cell means no code, not the code above", &self.unpaired),
             ("hidden-rows", "hidden rows are part of the table", &self.hidden),
             ("doubtful-cells", "cells are struck through or have no usable value", &self.doubtful),
         ];
@@ -193,6 +196,7 @@ impl Table {
             skipped: Vec::new(),
             positions,
             pairs: Vec::new(),
+            unpaired: Vec::new(),
             cells: 0,
             hidden: Vec::new(),
             doubtful: Vec::new(),

@@ -196,15 +196,17 @@ fn detect(
 /// Returns the positions of the columns that the publisher named.
 fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<usize>, Error> {
     let position = |name: &String| {
-        let number = name.parse().ok().filter(|it| (1..=headings.len()).contains(it));
-        find_column(headings, &[name, &fold(name)])
-            .or_else(|error| number.map(|it| it - 1).ok_or(error))
+        let number = name.parse::<usize>().ok().filter(|it| (1..=headings.len()).contains(it));
+        find_column(headings, &[name, &fold(name)]).or_else(|error| {
+            let at: usize = number.ok_or(error)? - 1;
+            check_heading(&headings[at], usage).map(|()| at)
+        })
     };
     let mut positions = columns.iter().map(position).collect::<Result<Vec<usize>, _>>()?;
     let needed = match (usage, &positions[..]) {
         (Usage::Checking(_), [_]) | (Usage::Other, _) => return Ok(positions),
         (Usage::Correlation, &[from, to]) if from != to => {
-            let [from, to] = [from, to].map(|at| correlation::edition_of(&headings[at]));
+            let [from, to] = [from, to].map(|at| correlation::year_in(&headings[at]));
             if to.is_some() && from > to {
                 positions.reverse();
             }
@@ -214,6 +216,17 @@ fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<u
         (Usage::Correlation, _) => "two code columns: the older edition, then the newer",
     };
     Err(Error::new("no-codes", format!("this table has {needed}"), "name each with --column"))
+}
+
+/// Refuses a heading that is a code, because the file probably has no headings and would lose its first row.
+fn check_heading(heading: &str, usage: Usage) -> Result<(), Error> {
+    let list = usage.list().unwrap_or(List::Hs);
+    let is_code = list.codes(heading.trim_start_matches("ex")).is_ok_and(|it| !it.is_empty());
+    if !is_code || is_default_heading(Some(list), heading) {
+        return Ok(());
+    }
+    let hint = "add a row of headings; if this is the heading, pass its text to --column";
+    Err(Error::new("no-codes", format!("the heading {heading:?} looks like a code"), hint))
 }
 
 /// Reads a file up to its headings.

@@ -165,3 +165,26 @@ fn a_layout_is_never_cut_repeated_or_half_understood() {
         assert_eq!(refused.unwrap_err().code, "bad-layout", "{layout}");
     }
 }
+
+#[test]
+fn a_file_without_headings_does_not_lose_its_first_row() {
+    let tariff = admitted(b"080390\n100630\n", &choices(None, &["1"])).unwrap_err();
+    let pairs = prepare(b"852580,852581\n851712,851713\n", CHANGES, &choices(None, &["1", "2"]));
+    assert!([tariff, pairs.unwrap_err()].iter().all(|it| it.message.contains("looks like a code")));
+}
+
+#[test]
+fn chosen_columns_are_ordered_by_their_years_and_an_empty_cell_is_reported() {
+    let file = "Versión 2022,Versión 2017\n852581,852580\n852582,\n".as_bytes();
+    let source = source_of_changes(file, &["1", "2"]);
+    assert_eq!(became(file, &source, [2017, 2022], "852580").unwrap(), "852581");
+    assert_eq!(became(file, &source, [2002, 2007], "852580").unwrap_err().code, "no-codes");
+    let notices = prepare(file, CHANGES, &choices(None, &["1", "2"])).unwrap().notices;
+    assert!(notices[0].code == "unpaired-codes" && notices[0].detail.ends_with("line 3"));
+}
+
+#[test]
+fn a_decimal_number_may_have_lost_its_last_zeros() {
+    let table = tariff(r#"[{"code":2716},{"code":8525},{"code":8525.8},{"code":8525.81}]"#).table;
+    assert_eq!(Vec::from_iter(table.errors.iter().map(|it| &*it.value)), ["2716", "8525.8"]);
+}
