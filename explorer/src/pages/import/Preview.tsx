@@ -14,7 +14,7 @@ import { useWords } from "../controls/words";
 import { terms } from "../operators/terms";
 import css from "./import.module.css";
 import { messages } from "./messages";
-import { DownloadErrors, Errors, Rows } from "./parts";
+import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
 import { isEarlier, isOpen, plan } from "./writing";
 
@@ -30,6 +30,9 @@ function changeOf(row: ReadRow): string {
   // A row whose authorization is unchanged may still bring a name.
   return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
 }
+
+/** Kinds of rows that need a reading option. Their errors have no code, but the hints name the option's flag. */
+const DECISIONS = ["hidden", "struck", "equal"] as const;
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
@@ -66,12 +69,14 @@ export function Preview({
       </Verdict>
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
-      {notices.map(({ code, detail }) => (
-        <Note key={detail} tone="suspended">
-          <p>{t.code("notice", code)}</p>
-          <small lang="en">{detail}</small>
-        </Note>
-      ))}
+      <Notices notices={notices} />
+      {DECISIONS.filter((name) => bad.some((row) => row.errors.some((it) => it.hint.includes(`--${name}-rows`)))).map(
+        (name) => (
+          <Note key={name} tone="suspended">
+            {t("decideRows", { back: t("back"), section: t("options"), option: t(`option.${name}_rows`) })}
+          </Note>
+        ),
+      )}
       {[...warnings].map((it) => (
         <Note key={it} tone="suspended">
           {t("warning")} <span lang="en">{it}</span>

@@ -8,7 +8,7 @@ import { Button, LinkButton } from "../../ui/fields";
 import { Actions, Section } from "../../ui/layout";
 import { Status, Verdict } from "../../ui/marks";
 import { messages } from "./messages";
-import { DownloadErrors, Errors, Rows } from "./parts";
+import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, type Reading, type RowKind } from "./reading";
 import { compare, isOpen, plan, type Task, write } from "./writing";
 
@@ -104,6 +104,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
         {t("result.imported", { count: count("imported") })}
       </Verdict>
       {nameless > 0 && <Note tone="suspended">{t("nameless", { count: nameless })}</Note>}
+      <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
       <Actions>
         <LinkButton kind="primary" href={list}>
           {t("toList")}

@@ -196,6 +196,12 @@ export const messages = {
     "Verifique como os números e as datas foram lidos.",
     "Vérifiez la lecture des nombres et des dates.",
   ],
+  decideRows: [
+    "Some rows need your decision. Select “{back}”, then set “{option}” under “{section}”.",
+    "Algunas filas requieren su decisión. Seleccione «{back}» y defina «{option}» en «{section}».",
+    "Algumas linhas exigem sua decisão. Selecione “{back}” e defina “{option}” em “{section}”.",
+    "Certaines lignes demandent votre décision. Choisissez « {back} », puis réglez « {option} » dans « {section} ».",
+  ],
   "notice.skipped-rows": [
     "Hidden or struck-through rows are left out.",
     "Se omiten filas ocultas o tachadas.",

@@ -88,6 +88,20 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
   );
 }
 
+export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElement {
+  const t = useText(messages);
+  return (
+    <>
+      {notices.map(({ code, detail }) => (
+        <Note key={detail} tone="suspended">
+          <p>{t.code("notice", code)}</p>
+          <small lang="en">{detail}</small>
+        </Note>
+      ))}
+    </>
+  );
+}
+
 const MAX_ERRORS_SHOWN = 5;
 
 /** The errors of a row: the column, the value and the cause, and the line if the record has several. */
