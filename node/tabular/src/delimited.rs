@@ -52,6 +52,13 @@ fn layout(
     let (mut best, mut failure) = (None::<(u8, Headings)>, None);
     for separator in candidates {
         let mut sample = Sample::new(options);
+        if let Some(named @ 3..) = options.heading_row {
+            let mut parser = Parser::new(source, separator, 1)?;
+            while let Ok(Some(title)) = parser.next()
+                && title.number + 1 < named
+                && sample.add_title(title)
+            {}
+        }
         // The line above the named one may be an upper row of headings, or any text.
         if let Some(named @ 2..) = options.heading_row
             && let Ok(Some(above)) = Parser::new(source, separator, named - 1)?.next()

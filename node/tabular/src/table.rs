@@ -142,6 +142,10 @@ pub struct Head {
     pub headings: Vec<String>,
     /// The heading above each heading, or an empty text. The list is empty if the headings take one row.
     pub groups: Vec<String>,
+    /// Line and text of the cells above the headings.
+    pub titles: Vec<(u64, String)>,
+    /// Line and text of the comments on the cells of an XLSX or ODS sheet.
+    pub comments: Vec<(u64, String)>,
     /// Columns that the sheet hides, counted from 0.
     pub hidden_columns: Vec<usize>,
     /// Whether several rows start on one line, as in compact JSON.

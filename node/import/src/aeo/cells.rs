@@ -14,6 +14,8 @@ use precinto_tabular::{Cell, Misread, composed, fold};
 use super::{
     columns::{Columns, OPERATOR, suggestion},
     details::Address,
+    labels,
+    remarks::{marks_name, marks_number},
     row::{ListedTerms, Row},
     status::{Listed, Status},
 };
@@ -59,6 +61,10 @@ impl Checker {
         let valid_until = fields.valid_until(valid_from);
         let (consent, publish) = (fields.boolean("consent"), fields.boolean("publish"));
         let status = fields.status();
+        if status.is_none() {
+            fields.unmarked("number", marks_number);
+            fields.unmarked("name", marks_name);
+        }
         let (name, city) = (fields.words("name"), fields.words("city"));
         let country = fields.words("country").map(|it| it.to_ascii_uppercase());
         if !fields.errors.is_empty() {
@@ -177,6 +183,14 @@ impl<'a> Fields<'a> {
             return self.wrong("status", "is not a known status", &hint);
         };
         Some(Status { column: column.into(), text: text.into(), listed })
+    }
+
+    /// Records an error if a field of a row without a status includes one.
+    fn unmarked(&mut self, field: &str, is_marked: fn(&str) -> bool) {
+        if self.get(field).is_some_and(|it| is_marked(it.text())) {
+            let hint = "move the status into a column named status; if the value is correct, write valid there";
+            self.wrong::<()>(field, "may include a status", hint);
+        }
     }
 
     fn operator(&mut self) -> Option<Hash> {
@@ -321,6 +335,7 @@ impl<'a> Fields<'a> {
 
     fn roles(&mut self) -> Option<Vec<SupplyChainRole>> {
         self.set("roles", |fields, name| {
+            let name = labels::role(name).unwrap_or(name);
             let role = fields.named("roles", name, SupplyChainRole::ALL, SupplyChainRole::name);
             role.map(|it| vec![it])
         })

@@ -1,9 +1,13 @@
 //! The fields of a list, and the columns that hold them.
 
+use std::collections::BTreeSet;
+
 use precinto_records::nearest;
 use precinto_tabular::{Format, Head, Row, fold};
 
 use super::{
+    labels,
+    remarks::check_titles,
     status,
     unread::{Watch, is_adverse, status_error},
     vocabulary::words,
@@ -104,7 +108,7 @@ pub fn field(heading: &str) -> Option<String> {
     let is_it = |(name, others): &&(&str, &str)| {
         fold(name) == folded || others.split_whitespace().any(|it| it == folded)
     };
-    FIELDS.iter().find(is_it).map(|(name, _)| (*name).to_owned())
+    FIELDS.iter().find(is_it).map(|it| it.0).or_else(|| labels::column(heading)).map(str::to_owned)
 }
 
 /// Like [`field`], but also finds the two columns that must never be overlooked by a word of their heading.
@@ -170,6 +174,14 @@ impl Columns {
             .iter()
             .enumerate()
             .filter(|(at, _)| !mapping.ignores(&head.headings, *at));
+        // A label counts only if no other heading names its field.
+        let named = read.clone().filter(|it| labels::column(it.1).is_none());
+        let named: BTreeSet<String> = named.filter_map(|it| field(it.1)).collect();
+        let find =
+            |heading: &str| match labels::column(heading).or_else(|| labels::date(head, heading)) {
+                Some(name) => (!named.contains(name)).then(|| name.to_owned()),
+                None => likely_field(heading),
+            };
         let has_name = read
             .map(|it| it.1)
             .chain(mapping.fields.keys())
@@ -179,7 +191,7 @@ impl Columns {
             has_name || !matches!(field, "city" | "country") || mapping.fields.contains_key(heading)
         };
         let mut binding =
-            mapping.bind(head, |it| likely_field(it).filter(|field| is_read(it, field)), class)?;
+            mapping.bind(head, |it| find(it).filter(|field| is_read(it, field)), class)?;
         binding.unread.retain(|(_, heading)| !is_status_since(heading));
         let is_unread = |(at, heading): &(usize, &String)| {
             let is_other = mapping.ignores(&head.headings, *at)
@@ -198,6 +210,9 @@ impl Columns {
             let message = format!("the name of the sheet {sheet:?} looks like a status");
             let hint = "choose another sheet with --sheet, or give the rows a status in a column or a mapping";
             return Err(Error::new("bad-columns", message, hint));
+        }
+        if columns.places("status").next().is_none() {
+            check_titles(head)?;
         }
         Ok(columns)
     }

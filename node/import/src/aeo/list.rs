@@ -1,7 +1,7 @@
 //! A whole list: every row is checked, and no number appears twice.
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeMap, HashMap},
     io::{Read, Seek},
 };
 
@@ -12,10 +12,11 @@ use super::{
     cells::Checker,
     columns::{Columns, NUMBER_RIVALS, field},
     ledger::without_zeros,
+    remarks::{check_remark, refusal},
     row::Row,
     unread::{UnknownColumn, is_adverse},
 };
-use crate::{Error, Mapping, Notice, RowError, problem::shortened, survey::Table};
+use crate::{Error, Mapping, Notice, RowError, survey::Table};
 
 /// Number of errors after which a file is refused as a whole; bounds the memory that errors take.
 const MAX_ERRORS: usize = 500_000;
@@ -55,22 +56,16 @@ impl List {
         let mut table = Table { input, mapping, field: &field };
         let (head, columns, notices) = table.survey(|head| Columns::bind(head, mapping))?;
         let mut checker = Checker::new(columns, accept_irregular_rfc);
+        let adverse = head.comments.iter().filter(|it| it.0 > head.line && is_adverse(&it.1));
+        let mut comments: BTreeMap<u64, &str> = adverse.map(|it| (it.0, &*it.1)).collect();
         table.rows(&head, |row| {
             let (columns, place) = (&checker.columns, checker.columns.binding.place(&row));
             if columns.binding.skips(&row) {
+                comments.remove(&row.line);
                 return Ok(());
             }
             if row.kind == RowKind::Note {
-                if is_adverse(&row.text()) {
-                    let reason =
-                        format!("the note {:?} may state a status", shortened(&row.text()));
-                    errors.push(RowError::of_row(
-                        place,
-                        reason,
-                        "move the status into a column, and remove the note",
-                    ));
-                }
-                return check_count(&errors);
+                return check_remark(&row);
             }
             let cells =
                 columns.binding.cells(&row).and_then(|it| columns.check_keys(&row).map(|()| it));
@@ -79,13 +74,23 @@ impl List {
                     // A remark may explain the status that the row states.
                     if checked.status.as_ref().is_none_or(|it| it.listed == Listed::Valid) {
                         checker.columns.check_unread(&row)?;
+                    } else {
+                        comments.remove(&row.line);
                     }
                     rows.push(checked);
                 }
-                Err(found) => errors.extend(found),
+                Err(found) => {
+                    if !checker.columns.is_json {
+                        check_remark(&row)?;
+                    }
+                    errors.extend(found);
+                }
             }
             check_count(&errors)
         })?;
+        if let Some((line, text)) = comments.pop_first() {
+            return Err(refusal("comment", text, line));
+        }
         if rows.is_empty() && errors.is_empty() {
             let hint = "write one row for each authorization below the headings";
             return Err(Error::new("no-rows", "the file has no rows", hint));

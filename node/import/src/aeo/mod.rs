@@ -7,8 +7,10 @@ mod cells;
 mod columns;
 mod details;
 mod difference;
+mod labels;
 mod ledger;
 mod list;
+mod remarks;
 mod row;
 mod status;
 #[cfg(test)]

@@ -17,13 +17,15 @@ const STATUSES: [(Listed, &str); 4] = [
         "valid,not yet valid,active,in force,certified,authorized,authorised,válido,válida,vigente,activo,activa,\
          habilitado,habilitada,autorizado,autorizada,ativo,ativa,certificado,certificada,valide,actif,en vigueur,\
          ساري,سارية,ساري المفعول,نشط,فعال,действует,действующий,действующее,действительно,активен,активный,чинний,\
-         有效,正常,有効,유효,정상,gültig,aktiv,attivo,attiva,geçerli,aktif,geldig,actief,ważne,aktywny,berlaku,còn hiệu lực,सक्रिय",
+         有效,正常,有効,유효,정상,gültig,aktiv,attivo,attiva,geçerli,aktif,geldig,actief,ważne,aktywny,berlaku,còn hiệu lực,सक्रिय,\
+         érvényes,platné,valabilă,giltigt,gyldig,voimassa,σε ισχύ,валидно",
     ),
     (
         Listed::Suspended,
         "suspended,suspendido,suspendida,suspenso,suspensa,suspendu,suspendue,معلق,معلقة,موقوف,موقوفة,\
          приостановлен,приостановлено,приостановлена,зупинено,暂停,暫停,中止,停止,一時停止,정지,효력정지,ausgesetzt,suspendiert,\
-         sospeso,sospesa,askıda,askıya alındı,geschorst,zawieszone,dibekukan,tạm đình chỉ,निलंबित,ระงับ",
+         sospeso,sospesa,askıda,askıya alındı,geschorst,zawieszone,dibekukan,tạm đình chỉ,निलंबित,ระงับ,\
+         felfüggesztve,pozastaveno,pozastavené,suspendat,suspendată,suspenderet,keskeytetty,σε αναστολή,спряно",
     ),
     (
         Listed::Expired,
@@ -51,7 +53,13 @@ pub(super) static ADVERSE: LazyLock<Phrases> = LazyLock::new(|| {
          *无效*,*無効*,*廃止*,*廢止*,*정지,정지됨,정지되*,정지중,*취소*,*철회*,*무효*,ausgesetzt,suspendiert,widerrufen,entzogen,\
          inaktiv,ungültig,sospeso,sospesa,revocato,revocata,annullat*,inattiv*,askıda,askıya,iptal*,geçersiz,geri alındı,\
          geschorst,ingetrokken,zawieszon*,cofnięt*,dibekukan,dicabut,tidak aktif,tạm đình chỉ,bị đình chỉ,निलंबित,रद्द,\
-         *ระงับ*,*เพิกถอน*,*ยกเลิก*",
+         *ระงับ*,*เพิกถอน*,*ยกเลิก*,excluído do programa,excluída do programa,excluido del programa,excluida del programa,\
+         retirado del programa,retirada del programa,exclu du programme,exclue du programme,retiré du programme,\
+         removed from the program*,excluded from the program*,descredenciad*,ausgesetzte*,widerrufene*,sospesi,sospese,revocati,\
+         geschorste,opgeschort*,ongeldig,unieważnion*,uchylon*,nieważn*,felfüggesztve,felfüggesztett*,visszavon*,érvénytelen*,\
+         törölve,pozastaven*,zrušen*,neplatn*,suspendat*,revocat,anulat,anulată,retrasă,återkalla*,upphäv*,ogiltig*,suspenderad,\
+         suspenderet,tilbagekaldt,ugyldig,keskeytetty,peruutettu,kumottu,αναστολή,ανεστάλη,ανακλήθηκε,ανάκληση,ακυρώθηκε,\
+         спрян*,отнето,отменен*,анулиран*,suspendiran*,ukinut*,opozvan*",
     )
 });
 
@@ -63,7 +71,8 @@ pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
          revocación,cancelación,anulación,vencido,vencida,caducado,caducada,expirado,expirada,retirado,retirada,excluido,\
          excluida,bloqueado,bloqueada,suspensão,revogação,cancelamento,baixado,baixada,inapta,retrait,retiré,retirée,radié,\
          radiée,annulation,إيقاف,الإيقاف,إلغاء,الإلغاء,истек,Aussetzung,Widerruf,abgelaufen,gesperrt,erloschen,ruhend,\
-         sospensione,revoca,scaduto,scaduta,cessata,pasif,suspensions,suspensiones,suspensos,bajas,vencidos,excluidos,retirés,annulés",
+         sospensione,revoca,scaduto,scaduta,cessata,pasif,suspensions,suspensiones,suspensos,bajas,vencidos,excluidos,retirés,annulés,\
+         exclu,exclue,exclusão,exclusión,suspensas,felfüggesztés,lejárt,zawieszenie,wygasło,schorsing,suspendare,expirat",
     )
 });
 
@@ -72,14 +81,16 @@ pub(super) static FILLERS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "aeo,oea,уэо,certific*,authori*,autori*,licen*,opera*,agrément,current,actual,atual,tempor*,provis*,defin*,\
          volunt*,preventiv*,date,fecha,data,datum,the,of,in,under,is,de,del,do,da,du,di,der,des,dell,en,em,el,la,le,l,d,\
-         свидетельства,сертификата,Zertifikat*,Bewilligung*,belge,sertifika,تاريخ,الشهادة,공인,인증",
+         свидетельства,сертификата,Zertifikat*,Bewilligung*,belge,sertifika,تاريخ,الشهادة,공인,인증,list,lista,liste,\
+         listado,empresas,companies,program*,dos,das,a,au,al",
     )
 });
 
 /// Words after which a clause gives the date or the reason of a status.
 pub(super) static SINCE: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
-        "since,from,until,on,due,pending,desde,hasta,por,según,res,resolución,até,depuis,jusqu,seit,ab,am,bis,dal",
+        "since,from,until,on,due,pending,desde,hasta,por,según,res,resolución,até,depuis,jusqu,seit,ab,am,bis,dal,\
+         pedido,solicitud,demande",
     )
 });
 
@@ -88,7 +99,7 @@ pub(super) static HEADINGS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "status,estado,statut,situação,situación,condition,condición,condição,valid,enabled,válido,habilitado,حالة,الحالة,\
          الوضع,статус,состояние,стан,действует,*状态,*狀態,*状態,*状況,ステータス,是否有效,*상태,Zustand,aktiv,gültig,stato,attivo,\
-         durum,durumu,aktif,स्थिति,สถานะ",
+         durum,durumu,aktif,स्थिति,สถานะ,állapot,státusz,stav,κατάσταση",
     )
 });
 
@@ -96,6 +107,13 @@ pub(super) static HEADINGS: LazyLock<Phrases> = LazyLock::new(|| {
 pub(super) static LEVELS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "riesgo,risk,prioridad,nivel,criticidad,frecuencia,planta,piso,city,town,ciudad,localidad,zona",
+    )
+});
+
+/// The last words of legal forms, which end a company's name.
+pub(super) static LEGAL_FORMS: LazyLock<Phrases> = LazyLock::new(|| {
+    Phrases::new(
+        "sa,sas,sarl,srl,sl,spa,sac,cv,ltd,ltda,limited,llc,inc,plc,corp,gmbh,ag,kg,bv,nv,kft,zrt,sro,oo,ab,oy,aş",
     )
 });
 
@@ -134,6 +152,13 @@ impl Phrases {
             [edge(it.starts_with('*')), &phrase, edge(it.ends_with('*'))].concat()
         };
         Phrases(AhoCorasick::new(list.split(',').map(pattern)).expect("the lists are small"))
+    }
+
+    /// Returns the largest number of these words, from the first on, that one entry matches.
+    pub(super) fn leading(&self, words: &[String]) -> Option<usize> {
+        let (first, text) = (words.first()?, format!(" {} ", words.join(" ")));
+        let found = self.0.find_overlapping_iter(&text).filter(|it| it.start() <= first.len());
+        found.map(|it| text[..it.end()].split_whitespace().count()).max()
     }
 
     /// Whether an entry occurs in these [`words`], which are separated by spaces.

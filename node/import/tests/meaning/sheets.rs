@@ -151,12 +151,11 @@ fn the_format_that_a_hint_advises_restores_a_code() {
 
 #[test]
 fn a_note_is_reported_unless_it_states_a_status() {
-    let read = |note: &str| {
-        list(&format!("number,consent,publish,types\nA,yes,yes,AEOS\n\n{note}"), "").unwrap()
-    };
-    let source = read("Fuente: registro de operadores");
+    let read =
+        |note: &str| list(&format!("number,consent,publish,types\nA,yes,yes,AEOS\n\n{note}"), "");
+    let source = read("Fuente: registro de operadores").unwrap();
     assert_eq!((source.bad(), source.notices[0].code), (0, "notes"));
-    assert_refused(&read("Nota: A suspendido desde junio").errors, &[4], "may state a status");
+    assert_eq!(read("Nota: A suspendido desde junio").unwrap_err().line, Some(4));
 }
 
 #[test]

@@ -58,6 +58,7 @@ pub(crate) struct Headings {
     pub(crate) line: u64,
     pub(crate) names: Vec<String>,
     groups: Vec<String>,
+    titles: Vec<(u64, String)>,
     /// The heading rows as the file has them.
     rows: Vec<Vec<String>>,
     /// Number of headings that the caller knows.
@@ -69,7 +70,14 @@ pub(crate) struct Headings {
 impl Headings {
     pub(crate) fn head(&self, format: Format) -> Head {
         let (headings, groups) = (self.names.clone(), self.groups.clone());
-        Head { format, line: self.line, headings, groups, ..Head::default() }
+        Head {
+            format,
+            line: self.line,
+            headings,
+            groups,
+            titles: self.titles.clone(),
+            ..Head::default()
+        }
     }
 }
 
@@ -79,12 +87,22 @@ pub(crate) struct Sample {
     as_stored: bool,
     lines: Vec<Line>,
     bytes: usize,
+    /// The first of the lines above the sample, within the same limits.
+    above: Vec<Line>,
+    above_bytes: usize,
 }
 
 impl Sample {
     pub(crate) fn new(options: &Options) -> Sample {
         let Options { heading_row, as_stored, .. } = *options;
-        Sample { heading_row, as_stored, lines: Vec::new(), bytes: 0 }
+        Sample {
+            heading_row,
+            as_stored,
+            lines: Vec::new(),
+            bytes: 0,
+            above: Vec::new(),
+            above_bytes: 0,
+        }
     }
 
     /// Adds a non-empty line, and returns whether the sample takes more.
@@ -95,8 +113,18 @@ impl Sample {
         }
         if line.number + tiers::MAX_TIERS as u64 >= first {
             self.lines.push(line);
+        } else {
+            self.add_title(line);
         }
         self.lines.len() < SAMPLE_LINES && self.bytes < MAX_ROW_BYTES
+    }
+
+    /// Adds a line that cannot hold headings, and returns whether it was within the limits.
+    pub(crate) fn add_title(&mut self, line: Line) -> bool {
+        self.above_bytes += line.bytes() + line.cells.len();
+        let fits = self.above.len() < SAMPLE_LINES && self.above_bytes < MAX_ROW_BYTES;
+        self.above.extend(fits.then_some(line));
+        fits
     }
 
     pub(crate) fn headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
@@ -118,6 +146,7 @@ impl Sample {
             line: line.number,
             names: line.texts(),
             groups: Vec::new(),
+            titles: Vec::new(),
             rows: vec![line.texts()],
             known: count(line),
             alike: self.lines.iter().filter(alike).count(),
@@ -125,6 +154,13 @@ impl Sample {
         if !self.as_stored {
             let at = self.lines.partition_point(|it| it.number < line.number);
             tiers::join(&mut headings, &self.lines, at, is_known);
+        }
+        let top = headings.line + 1 - headings.rows.len() as u64;
+        for line in self.above.iter().chain(&self.lines).take_while(|it| it.number < top) {
+            let is_group =
+                |at: usize| headings.groups.get(at).is_some_and(|it| it == line.text(at));
+            let own = (0..line.width()).filter(|at| !line.text(*at).is_empty() && !is_group(*at));
+            headings.titles.extend(own.map(|at| (line.number, line.text(at).to_owned())));
         }
         Ok(headings)
     }

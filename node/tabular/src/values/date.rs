@@ -13,24 +13,27 @@ use crate::Error;
 /// The date format that stands for spreadsheet serial numbers.
 pub(super) const SERIAL: &str = "excel";
 
-/// Folded names in English, Spanish, Portuguese and French.
+/// Folded names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian, except those that begin
+/// another name of their month.
 const MONTHS: [&str; 12] = [
-    "january enero janeiro janvier",
-    "february febrero fevereiro fevrier",
-    "march marzo marco mars",
-    "april abril avril",
-    "may mayo maio mai",
-    "june junio junho juin",
-    "july julio julho juillet",
-    "august agosto aout",
-    "september septiembre setiembre setembro septembre",
-    "october octubre outubro octobre",
-    "november noviembre novembro novembre",
-    "december diciembre dezembro decembre",
+    "january enero janeiro janvier janner gennaio ocak январь января",
+    "february febrero fevereiro fevrier febbraio subat февраль февраля",
+    "march marzo marco mars maerz mart марта",
+    "april abril avril aprile nisan апрель апреля",
+    "may mayo maio mai maggio mayis маи мая",
+    "june junio junho juin juni giugno haziran июнь июня",
+    "july julio julho juillet luglio temmuz июль июля",
+    "august agosto aout agustos августа",
+    "september septiembre setiembre setembro septembre settembre eylul сентябрь сентября",
+    "october octubre outubro octobre oktober ottobre ekim октябрь октября",
+    "november noviembre novembro novembre kasim ноябрь ноября",
+    "december diciembre dezembro decembre dezember dicembre aralik декабрь декабря",
 ];
 /// Words and ordinal endings between the parts of a date.
-const FILLERS: [&str; 15] =
-    ["de", "del", "of", "st", "nd", "rd", "th", "er", "o", "년", "월", "일", "年", "月", "日"];
+const FILLERS: [&str; 17] = [
+    "de", "del", "of", "st", "nd", "rd", "th", "er", "o", "년", "월", "일", "年", "月", "日", "г",
+    "года",
+];
 
 pub(super) fn invalid() -> Misread {
     Misread::new(
@@ -80,7 +83,13 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
             (_, day_first, month_first) => day_first.or(month_first),
         }
     };
-    found.ok_or_else(invalid)
+    found.ok_or_else(|| match !is_digits(second) && month(second).is_none() {
+        // A pattern reads only English names.
+        true => {
+            Misread { hint: "write the month as a number, as in YYYY-MM-DD".into(), ..invalid() }
+        }
+        false => invalid(),
+    })
 }
 
 /// Splits a date into folded runs of digits and of letters.
@@ -96,7 +105,7 @@ fn words(text: &str) -> Option<Vec<String>> {
             if word.chars().any(|it| it.is_ascii_punctuation()) {
                 return None;
             }
-            words.push(fold(word));
+            words.push(fold(word).replace('ı', "i"));
             part = rest;
         }
     }

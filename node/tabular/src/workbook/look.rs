@@ -9,9 +9,9 @@ use super::{
     damaged,
     display::{DisplayFormat, MAX_CODE_BYTES},
 };
-use crate::{Cell, Error, MAX_COLUMNS, grid::Area};
+use crate::{Cell, Error, MAX_COLUMNS, MAX_ROW_BYTES, grid::Area};
 
-/// Most bytes of merged ranges, hidden ranges and changes of style down a column.
+/// Most bytes of merged ranges, hidden ranges, comments and changes of style down a column.
 const MAX_LOOK_BYTES: usize = 96 << 20;
 /// Most different display formats. Excel allows about 250.
 const MAX_FORMATS: usize = 4096;
@@ -84,6 +84,8 @@ pub(super) struct Look {
     /// First and last index of each hidden range.
     hidden_rows: Vec<(u32, u32)>,
     hidden_columns: Vec<(u32, u32)>,
+    /// The entries of [`Head::comments`](crate::Head::comments).
+    pub(super) comments: Vec<(u64, String)>,
     bytes: usize,
 }
 
@@ -117,6 +119,21 @@ impl Look {
 
     pub(super) fn hide_columns(&mut self, columns: RangeInclusive<u32>) -> Result<(), Error> {
         push(&mut self.hidden_columns, columns.into_inner(), &mut self.bytes)
+    }
+
+    /// Starts a comment on a cell of this row.
+    pub(super) fn open_comment(&mut self, row: u32) -> Result<(), Error> {
+        push(&mut self.comments, (u64::from(row) + 1, String::new()), &mut self.bytes)
+    }
+
+    /// Appends text to the last comment.
+    pub(super) fn comment(&mut self, text: &str) -> Result<(), Error> {
+        let Some((line, comment)) = self.comments.last_mut() else { return Ok(()) };
+        if comment.len() + text.len() > MAX_ROW_BYTES {
+            return Err(Error::long_row(*line, MAX_ROW_BYTES));
+        }
+        comment.push_str(text);
+        spend(text.len(), &mut self.bytes)
     }
 
     /// Prepares the lists for the queries below.
@@ -170,12 +187,15 @@ fn last_from<T: Copy>(list: &[(u32, T)], index: u32) -> Option<T> {
 }
 
 fn push<T>(list: &mut Vec<T>, entry: T, bytes: &mut usize) -> Result<(), Error> {
-    *bytes += size_of::<T>();
+    spend(size_of::<T>(), bytes).map(|()| list.push(entry))
+}
+
+fn spend(more: usize, bytes: &mut usize) -> Result<(), Error> {
+    *bytes += more;
     if *bytes > MAX_LOOK_BYTES {
         return Err(Error::too_large(
-            "the sheet has too many merged cells, hidden rows and changes of format",
+            "the sheet has too many merged cells, hidden rows, comments and changes of format",
         ));
     }
-    list.push(entry);
     Ok(())
 }

@@ -74,8 +74,14 @@ pub(crate) fn read<S, E: From<Error>>(
     }
     let is_hidden = |at: &usize| book.look.as_ref().is_some_and(|it| it.hides_column(*at as u32));
     let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
-    let mut state =
-        start(Head { sheet: Some(sheet.clone()), hidden_columns, ..headings.head(format) })?;
+    let comments =
+        book.look.as_mut().map(|it| std::mem::take(&mut it.comments)).unwrap_or_default();
+    let mut state = start(Head {
+        sheet: Some(sheet.clone()),
+        hidden_columns,
+        comments,
+        ..headings.head(format)
+    })?;
     let mut body = Body::new(headings, true, options.as_stored);
     book.lines(&sheet, |line| body.add(line, |it| row(&mut state, it)).map(|()| true))?;
     body.notes().try_for_each(|it| row(&mut state, it))?;

@@ -42,8 +42,28 @@ pub(super) fn look(input: impl Read + Seek, sheet: &str) -> Result<Look, Error> 
         }
         Ok(())
     })?;
+    comments(zip, &path, &mut look)?;
     let mut sheet = Sheet { look, styles, struck_texts, ..Sheet::default() };
     walk(zip, &path, |node| sheet.see(node))?.then_some(sheet.look).ok_or_else(missing)
+}
+
+/// Reads the comments of a sheet. Excel saves a copy of each threaded comment among them.
+fn comments(
+    zip: &mut ZipArchive<impl Read + Seek>,
+    sheet: &str,
+    look: &mut Look,
+) -> Result<(), Error> {
+    let (directory, name) = sheet.split_at(sheet.rfind('/').map_or(0, |it| it + 1));
+    let path = target(zip, directory, name, |it| it.text("Type").ends_with("/comments"))?;
+    let Some(path) = path else { return Ok(()) };
+    walk(zip, &path, |node| match node {
+        Node::Open("comment", tag) => {
+            look.open_comment(Area::parse(&tag.text("ref")).map_or(0, |it| it.top))
+        }
+        Node::Text(text) => look.comment(text),
+        _ => Ok(()),
+    })
+    .map(drop)
 }
 
 /// Returns the path to which the first matching relationship of a part leads.
@@ -62,8 +82,18 @@ fn target(
         }
         Ok(())
     })?;
-    Ok(found
-        .map(|it| it.strip_prefix('/').map_or_else(|| format!("{directory}{it}"), str::to_owned)))
+    Ok(found.map(|target| {
+        let mut path = Vec::new();
+        for step in directory.split_terminator('/').chain(target.split('/')) {
+            match step {
+                "" => path.clear(),
+                "." => {}
+                ".." => _ = path.pop(),
+                _ => path.push(step),
+            }
+        }
+        path.join("/")
+    }))
 }
 
 fn results(settings: Tag<'_>) -> Results {

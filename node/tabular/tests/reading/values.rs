@@ -51,6 +51,7 @@ fn dates_with_one_reading_are_accepted() {
     let spelling = dates(DayOrder::YearFirst, None, None);
     let spellings = "2026-03-14|2026/3/14|20260314|2026-03-14 00:00:00|2026-03-14T23:59:59.999-03:00|14.03.2026|\
         3/14/2026 12:00:00 AM|14-Mar-2026|March 14th, 2026|14 de marzo de 2026|14 de Março de 2026|14 mars 2026|\
+        14 Mart 2026|14. März 2026|14 марта 2026 г.|\
         14MAR2026|2026년 3월 14일";
     for written in spellings.split('|') {
         assert_eq!(spelling.date(&text(written)).as_deref(), Ok("2026-03-14"), "{written}");

@@ -32,7 +32,19 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
     })?;
     // A drawing or a comment in a cell has text of its own, and can contain a table.
     let (mut depth, mut is_chosen) = (0_u32, false);
+    let mut in_comment = false;
     walk(zip, "content.xml", |node| {
+        match node {
+            Node::Open("annotation", _) if depth == 1 && is_chosen => {
+                in_comment = true;
+                sheet.look.open_comment(sheet.rows.start)?;
+            }
+            Node::Close("annotation") => in_comment = false,
+            Node::Text(text) if in_comment => sheet.look.comment(text)?,
+            Node::Close("s" | "tab") if in_comment => sheet.look.comment(" ")?,
+            Node::Close(name) if in_comment && name != "span" => sheet.look.comment("\n")?,
+            _ => {}
+        }
         match node {
             Node::Open("table" | "annotation", tag) => {
                 is_chosen = if depth == 0 { tag.text("name") == name } else { is_chosen };

@@ -1,0 +1,78 @@
+//! The explorer's labels of the required columns and of the roles, folded.
+
+use precinto_tabular::{Head, fold};
+
+const COLUMNS: [(&str, &str); 8] = [
+    ("scheme", "kindofidentifier registre"),
+    (
+        "number",
+        "nodeautorizacion nodaautorizacao ndautorisation ndeautorizacion ndaautorizacao nodautorisation",
+    ),
+    ("types", "aeotype tipodeoea typedoea"),
+    (
+        "roles",
+        "rolesinthesupplychain rolesenlacadenalogistica funcoesnacadeialogistica rolesdanslachainelogistique \
+         funcoes",
+    ),
+    ("valid_from", "validfromutc vigentedesdeutc validaapartirdeutc valideduutc validedu"),
+    ("valid_until", "validuntilutc vigentehastautc validaateutc validejusquauutc validejusquau"),
+    (
+        "consent",
+        "consenttobenefitsabroad consentimientoabeneficiosenelexterior consentimentoparabeneficiosnoexterior \
+         consentementauxavantagesaletranger consiente consente",
+    ),
+    (
+        "publish",
+        "publishtheidentifierpermanently publicarelidentificadordeformapermanente \
+         publicaroidentificadorpermanentemente publierlidentifiantdefinitivement publicidentifier \
+         identificadorpublico identifiantpublic publication publicacion publicacao",
+    ),
+];
+
+/// Headings that name a date only below one of [`VALIDITY`].
+const ENDS: [(&str, &str); 2] = [
+    ("valid_from", "from desde de du inicio debut"),
+    ("valid_until", "to until hasta ate au fin fim"),
+];
+const VALIDITY: [&str; 5] = ["validity", "vigencia", "validez", "validade", "validite"];
+
+const ROLES: [(&str, &str); 15] = [
+    ("manufacturer", "fabricante fabricant"),
+    ("importer", "importador importateur"),
+    ("exporter", "exportador exportateur"),
+    ("broker", "customsbroker despachantedeaduana despachanteaduaneiro representantendouane"),
+    ("forwarder", "freightforwarder agentedecarga transitaire"),
+    ("consolidator", "consolidador groupeur"),
+    ("carrier", "transportista transportador transporteur"),
+    ("rail-operator", "operadorferroviario operateurferroviaire"),
+    ("parcel-operator", "operadordepaqueteria operadorderemessas operateurdecolis"),
+    ("warehouse-keeper", "depositario entreposeur"),
+    ("port-operator", "operadorportuario operateurportuaire"),
+    ("airport-operator", "operadoraeroportuario operateuraeroportuaire"),
+    ("terminal-operator", "operadordeterminal operateurdeterminal"),
+    ("bonded-premises", "recintofiscalizado recintoalfandegado enceintesousdouane"),
+    ("industrial-park", "parqueindustrial parcindustriel"),
+];
+
+fn find(list: &[(&'static str, &str)], text: &str) -> Option<&'static str> {
+    let folded = fold(text);
+    list.iter().find(|it| it.1.split(' ').any(|label| label == folded)).map(|it| it.0)
+}
+
+/// Returns the field with this label.
+pub(super) fn column(heading: &str) -> Option<&'static str> {
+    find(&COLUMNS, heading)
+}
+
+/// Returns the field of a heading such as `Validité/Du`, in one row or two.
+pub(super) fn date(head: &Head, heading: &str) -> Option<&'static str> {
+    let (group, own) = heading.split_once('/').unwrap_or(("", heading));
+    let field = find(&ENDS, own)?;
+    let above = head.headings.iter().zip(&head.groups).find(|it| it.0 == heading);
+    VALIDITY.contains(&&*fold(above.map_or(group, |it| it.1))).then_some(field)
+}
+
+/// Returns the name of the role with this label.
+pub(super) fn role(label: &str) -> Option<&'static str> {
+    ROLES.iter().map(|it| it.0).find(|it| *it == label).or_else(|| find(&ROLES, label))
+}
