@@ -214,6 +214,12 @@ export const messages = {
     "Os valores repetidos contam uma vez.",
     "Les valeurs répétées comptent une fois.",
   ],
+  "notice.equal-lines": [
+    "Some rows repeat a declaration line without a number, and count as a further line. You can change this in the reading options.",
+    "Algunas filas repiten una línea de la declaración sin número y cuentan como otra línea. Puede cambiarlo en las opciones de lectura.",
+    "Algumas linhas repetem um item da declaração sem número e contam como outro item. Você pode mudar isso nas opções de leitura.",
+    "Certaines lignes répètent un article de la déclaration sans numéro et comptent comme un article de plus. Vous pouvez changer cela dans les options de lecture.",
+  ],
   "notice.hidden-columns": [
     "Some values come from hidden columns.",
     "Algunos valores provienen de columnas ocultas.",
