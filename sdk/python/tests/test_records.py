@@ -172,10 +172,10 @@ def test_a_national_table_is_read_through_a_mapping(
     status, shown, problems = run()
     assert (status, shown, problems.count("[bad-columns]")) == (1, "", 1)
     options = ["--mapping", str(mapping), "--ignore-column", "Nota"]
-    status, _, problems = run(*options)
-    assert (status, problems.startswith('row 2, Peso: "24.000"')) == (1, True)
-    options += ["--decimal", "comma"]
-    status, shown, _ = run(*options, "--dry-run")
+    status, _, problems = run(*options, "--decimal", "point")
+    assert (status, 'row 3, Peso: "1.250,50"' in problems) == (1, True)
+    status, shown, notices = run(*options, "--dry-run")
+    assert "is read with a decimal comma" in notices
     assert (status, '"controlled": "2026-03-14T09:30:00-03:00"' in shown) == (0, True)
     assert shown.endswith("2 rows, 0 invalid; nothing was filed\n")
     assert run(*options)[:2] == (0, f"{table}: 1 filed, 0 unchanged, 0 refused\n")
