@@ -62,7 +62,7 @@ pub enum AeoCommand {
     /// Import authorizations from a file
     #[command(after_long_help = import::HELP)]
     Import {
-        /// Import file: CSV, TSV, XLSX, ODS, JSON or JSON Lines; - for standard input
+        /// Import file: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines; - for standard input
         file: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]

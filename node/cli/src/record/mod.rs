@@ -65,7 +65,7 @@ pub enum RecordCommand {
     /// Store and notarize documents as records. A document with a known reference becomes a new version. Filing the
     /// same document again changes nothing (idempotent), so you can repeat an interrupted run
     File(File),
-    /// File the rows of a table (CSV, XLSX, ODS or JSON) as records
+    /// File the rows of a table (CSV, XLSX, XLS, ODS or JSON) as records
     #[command(after_help = import::HELP)]
     Import(Box<import::Import>),
     /// Find records
