@@ -6,6 +6,7 @@ use crate::{
     dice::Dice,
     irregularity::{Field, Irregularity, Severity},
     sample::{Options, Sample},
+    shape::Targeting,
 };
 
 /// What an officer enters.
@@ -74,6 +75,9 @@ const LOOKS: [(Look, u64); 5] = [
 /// Of so many declarations, the one that looks worst is selected.
 const CANDIDATES: u64 = 3;
 
+/// Declarations that a tip covers, at most.
+const TIPPED: usize = 10;
+
 impl<'w> Control<'w> {
     /// The control with this number.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Control<'w> {
@@ -83,7 +87,7 @@ impl<'w> Control<'w> {
         let look = match dice.weigh(&LOOKS, |(_, weight)| *weight).0 {
             // Nothing was suspected that could be dismissed.
             Look::Nothing if !reason.suspects() => Look::Documents,
-            look => look,
+            look => sample.look(&declaration, look),
         };
         let ended = match look {
             Look::Audit => sample.calendar.weeks_after(declaration.accepted, &mut dice),
@@ -177,10 +181,14 @@ fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, dice: &mut Dice) 
     };
     let last = first(number + 1) - 1;
     let mut draw = || Declaration::draw(sample, dice.between(first(number), last));
-    let candidates = if reason.suspects() { CANDIDATES } else { 1 };
+    let targeting = if reason.suspects() { sample.targeting(number) } else { Targeting::Blind };
+    let candidates = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
     let worse = |worst: Declaration<'w>, next: Declaration<'w>| {
         if next.consignment.suspicion > worst.consignment.suspicion { next } else { worst }
     };
     let taken = draw();
-    (1..candidates).map(|_| draw()).fold(taken, worse)
+    let worst = (1..candidates).map(|_| draw()).fold(taken, worse);
+    let tipped = (first(number)..=last).take(if targeting == Targeting::Tip { TIPPED } else { 0 });
+    let mut tipped = tipped.map(|number| Declaration::draw(sample, number));
+    tipped.find(|it| it.consignment.irregularity.is_some()).unwrap_or(worst)
 }

@@ -41,6 +41,20 @@
 //! | six importers | about 2 % together | 15 % |
 //! | one declarant | about 6 % | 5 % |
 //!
+//! # Shapes
+//! Plain samples are complete and alike, and real data is not. [`Sample::with_shapes`] adds the differences below. Their
+//! magnitudes are plausible assumptions, not measurements, and must never be adjusted to suit a model. No shape changes which
+//! declarations are irregular.
+//!
+//! | shape | what changes |
+//! |---|---|
+//! | `unequal-hit-rates` | Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten declarations are irregular. With ten declarations for each control, the hit rates are about 2 % and 7 %; the other members keep theirs. Random controls stay random |
+//! | `national-currencies` | Amounts are in the member's currency, at the fixed rates of [`Sample::exchange_rates`]. Every finding on value, origin, HS code or mass states the amount `recovered`: a fifth of the line's value, or a twentieth if the finding is minor. Plain samples state an amount only in corrections that confirm a major finding |
+//! | `documentary-checks` | For a third of the goods, which the seed selects for all members, a check of documents replaces 80 % of the inspections and scans. Such a check finds no hidden goods |
+//! | `absent-fields` | Importer, exporter, declarant, departure, place, origin, net mass, the amounts, and the last two digits of the HS code are each absent from 5 % of the declarations and from their results, independently of each other and of the truth |
+//! | `late-entry` | Every result is entered at the start (UTC) of the day after the last |
+//! | `details-with-findings` | Uruguay's results without a finding have no lines. Other members are not affected |
+//!
 //! # Invariants
 //! * The same options draw the same bytes, on every machine, within a release: no clock, no floats, and nothing
 //!   that a library may do differently one day.
@@ -62,6 +76,7 @@ mod irregularity;
 mod offender;
 mod pattern;
 mod sample;
+mod shape;
 mod trade_document;
 mod world;
 mod write;
@@ -75,8 +90,9 @@ pub use company::Company;
 pub use offender::RepeatOffender;
 pub use pattern::Planted;
 pub use sample::{Options, Sample};
+pub use shape::Shape;
 pub use trade_document::TradeDocument;
-pub use write::{Manifest, write, write_demo};
+pub use write::{Manifest, write, write_demo, write_sample};
 pub use xray::Scan;
 
 /// Why no sample is drawn.

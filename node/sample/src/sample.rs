@@ -12,6 +12,7 @@ use crate::{
     document,
     offender::{self, RepeatOffender},
     pattern::{Planted, planted},
+    shape::Shape,
     trade_document::{self, TradeDocument},
     world::{World, countries::Country},
     xray::{self, Scan},
@@ -46,6 +47,8 @@ pub struct Sample {
     pub(crate) world: World,
     pub(crate) country: &'static Country,
     pub(crate) calendar: Calendar,
+    /// In the order of [`Shape::ALL`], each once.
+    pub(crate) shapes: Vec<Shape>,
 }
 
 impl Sample {
@@ -65,7 +68,19 @@ impl Sample {
             return Err(SampleError::TooFewDeclarations);
         }
         let calendar = Calendar { from, until, hours: country.hours };
-        Ok(Sample { world: World::new(options.seed), country, calendar, options })
+        Ok(Sample {
+            world: World::new(options.seed),
+            country,
+            calendar,
+            options,
+            shapes: Vec::new(),
+        })
+    }
+
+    /// Returns the sample with exactly these shapes of real data. The same declarations stay irregular.
+    #[must_use]
+    pub fn with_shapes(self, shapes: &[Shape]) -> Sample {
+        Sample { shapes: Shape::ALL.into_iter().filter(|it| shapes.contains(it)).collect(), ..self }
     }
 
     /// Authorizations of the member's AEOs, as lists in JSON Lines have them.

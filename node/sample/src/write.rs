@@ -21,6 +21,9 @@ pub struct Manifest {
     pub from: String,
     /// The day after the last one.
     pub until: String,
+    /// Names of the sample's shapes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub shapes: Vec<&'static str>,
     /// AEOs in `operators.jsonl`, as `precinto aeo import` takes them.
     pub operators: u64,
     /// Documents in `declarations.jsonl`.
@@ -45,8 +48,15 @@ pub struct Manifest {
 /// # Errors
 /// As [`Sample::new`]; if the folder is not empty, or cannot be written to.
 pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
-    let sample = Sample::new(options)?;
-    write_with(&sample, sample.scans(), folder)
+    write_sample(&Sample::new(options)?, folder)
+}
+
+/// Writes a prepared sample as [`write()`] does, and its [`Sample::exchange_rates`], if any, as `exchange-rates.csv`.
+///
+/// # Errors
+/// If the folder is not empty, or cannot be written to.
+pub fn write_sample(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
+    write_with(sample, sample.scans(), folder)
 }
 
 /// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`], and their control results in `confirmations.jsonl`.
@@ -84,12 +94,16 @@ fn fill(sample: &Sample, scans: impl Iterator<Item = Scan>, folder: &Path) -> io
         }
         Ok(scan.record)
     });
+    if let Some(rates) = sample.exchange_rates() {
+        fs::write(folder.join("exchange-rates.csv"), rates)?;
+    }
     let options = &sample.options;
     let manifest = Manifest {
         seed: options.seed,
         member: options.member.clone(),
         from: options.from.to_string(),
         until: options.until.to_string(),
+        shapes: sample.shapes.iter().map(|it| it.name()).collect(),
         operators: lines(folder, "operators", sample.authorizations().map(Ok))?,
         declarations: lines(folder, "declarations", sample.declarations().map(Ok))?,
         irregular: lines(folder, "truth", sample.truth().map(Ok))?,

@@ -1,5 +1,8 @@
 //! Samples are good records, always the same, and have in them what is said of them.
 
+#[path = "sample/shapes.rs"]
+mod shapes;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

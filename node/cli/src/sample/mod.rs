@@ -4,6 +4,7 @@ mod agreements;
 mod documents;
 mod load;
 pub mod logins;
+mod model;
 mod operators;
 mod records;
 mod tables;
@@ -13,15 +14,18 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use clap::Args;
+use clap::{Args, builder::PossibleValuesParser};
 use precinto_protocol::aeo::Date;
-use precinto_sample::{Options, SampleError, write};
+use precinto_sample::{Options, Sample, SampleError, Shape, write_sample};
 
 pub use self::load::load;
 use super::{exit::Failure, import, input::day, output};
 
 /// The list of a sample that `precinto aeo import` takes.
 const OPERATORS: &str = "operators.jsonl";
+
+/// The value of `--shape` that selects every shape.
+const ALL_SHAPES: &str = "all";
 
 /// Make up operators, declarations, control results and X-ray images of an administration. The same options give the
 /// same files; nothing in them is of a real operator, container or person
@@ -50,6 +54,14 @@ pub struct SampleArgs {
     /// Day after the last day; default: today
     #[arg(long, value_parser = day)]
     until: Option<Date>,
+    /// Add a shape of real data; repeatable. Specify the same shapes for all members: unequal-hit-rates differs by
+    /// member, and details-with-findings affects only Uruguay
+    #[arg(long = "shape", value_name = "NAME", value_parser = shape_names())]
+    shapes: Vec<String>,
+}
+
+fn shape_names() -> PossibleValuesParser {
+    PossibleValuesParser::new(Shape::ALL.map(Shape::name).into_iter().chain([ALL_SHAPES]))
 }
 
 fn today() -> Date {
@@ -70,7 +82,11 @@ impl SampleArgs {
             control_results: self.control_results,
             images: self.images,
         };
-        let manifest = write(options, &self.folder).map_err(refused)?;
+        let is_chosen =
+            |shape: &Shape| self.shapes.iter().any(|it| it == shape.name() || it == ALL_SHAPES);
+        let shapes: Vec<Shape> = Shape::ALL.into_iter().filter(is_chosen).collect();
+        let sample = Sample::new(options).map_err(refused)?.with_shapes(&shapes);
+        let manifest = write_sample(&sample, &self.folder).map_err(refused)?;
         if json {
             output::json(&manifest);
             return Ok(());
@@ -104,6 +120,7 @@ fn refused(error: SampleError) -> Failure {
 #[cfg(test)]
 mod tests {
     use precinto_import::{Mapping, aeo::List};
+    use precinto_sample::write;
 
     use super::*;
 

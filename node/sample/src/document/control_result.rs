@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{
-    HS_EDITION, Identifier, Money, Participant, Quantity, Route, hundredths, identifiers,
-    participants, route, text,
+    HS_EDITION, Identifier, Money, Participant, Quantity, Route, Stated, identifiers, participants,
+    place, route, text,
 };
 use crate::{
     control::{Control, Look, Reason},
@@ -14,6 +14,7 @@ use crate::{
     dice::Dice,
     irregularity::{Field, Irregularity, Severity},
     sample::Sample,
+    shape::Shape,
     world::countries::AIR,
 };
 
@@ -23,7 +24,8 @@ struct ControlResult {
     kind: &'static str,
     controlled: String,
     entered: String,
-    place: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    place: Option<&'static str>,
     direction: &'static str,
     identifiers: Vec<Identifier>,
     operators: Vec<Participant>,
@@ -34,7 +36,8 @@ struct ControlResult {
     controls: &'static [&'static str],
     seals: &'static str,
     result: &'static str,
-    lines: Vec<Line>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lines: Option<Vec<Line>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     irregularities: Option<[Finding; 1]>,
     measures: &'static [&'static str],
@@ -67,9 +70,12 @@ struct Line {
     line: u32,
     hs: &'static str,
     description: &'static str,
-    origin: &'static str,
-    net_mass: String,
-    value: Money,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    net_mass: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<Money>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     checked: BTreeMap<&'static str, Verdict>,
 }
@@ -122,18 +128,17 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
     let Control { declaration, look, found, settled, .. } = control;
     let (consignment, mut dice) = (&declaration.consignment, control.details.clone());
     let office = consignment.office;
-    let revenue = found.filter(|it| *settled && it.severity == Severity::Major);
     text(&ControlResult {
         reference: sample.reference("CR", control.number),
         kind: look.kind(),
         controlled: sample.calendar.text(control.ended),
-        entered: sample.calendar.text(control.entered),
-        place: office.0,
+        entered: sample.calendar.text(sample.entered(control.entered)),
+        place: place(sample, declaration),
         direction: consignment.direction,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
         transport_mode: office.1,
-        route: route(declaration),
+        route: route(sample, declaration),
         hs_edition: HS_EDITION,
         selection: selection(control),
         controls: look.controls(),
@@ -141,15 +146,26 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         result: control.result(),
         // Drawn before what a correction may leave out: it is the same officer.
         author: author(sample, control, &mut dice),
-        lines: (1..)
-            .zip(&declaration.items)
-            .map(|(number, item)| line(control, number, item, &mut dice))
-            .collect(),
+        lines: (found.is_some() || sample.details_clean_results()).then(|| {
+            let items = (1..).zip(&declaration.items);
+            items.map(|(number, item)| line(sample, control, number, item, &mut dice)).collect()
+        }),
         irregularities: found
             .map(|it| [finding(it, declaration.irregular_line(), *settled, &mut dice)]),
         measures: control.measures(),
-        recovered: revenue.map(|_| Money::dollars(declaration.main_item().cents / 5)),
+        recovered: recovered(sample, control),
     })
+}
+
+fn recovered(sample: &Sample, control: &Control<'_>) -> Option<Money> {
+    let found = control.found?;
+    let is_major = found.severity == Severity::Major;
+    let is_revenue =
+        matches!(found.field(), Some(Field::Value | Field::Origin | Field::Hs | Field::NetMass));
+    let is_stated =
+        (control.settled && is_major) || (is_revenue && sample.has(Shape::NationalCurrencies));
+    let cents = control.declaration.main_item().cents / if is_major { 5 } else { 20 };
+    is_stated.then(|| Money::of(sample, cents))
 }
 
 fn selection(control: &Control<'_>) -> Selection {
@@ -175,29 +191,22 @@ fn selection(control: &Control<'_>) -> Selection {
     }
 }
 
-fn line(control: &Control<'_>, number: u32, item: &Item, dice: &mut Dice) -> Line {
+fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, dice: &mut Dice) -> Line {
     let declaration = &control.declaration;
     let found = control.found.filter(|_| declaration.irregular_line() == Some(number));
     let wrong = found.and_then(Irregularity::field);
     let right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
     let mut checked: BTreeMap<_, _> = control.look.fields().iter().map(right).collect();
     if let Some(field) = wrong {
-        let found = Some(truth(declaration, field, dice));
+        let found = Some(truth(sample, declaration, field, dice));
         checked.insert(field.name(), Verdict { verdict: "wrong", found });
     }
-    Line {
-        line: number,
-        hs: item.goods.hs,
-        description: item.goods.text,
-        origin: declaration.consignment.from.code,
-        net_mass: item.kilograms.to_string(),
-        value: Money::dollars(item.cents),
-        checked,
-    }
+    let Stated { hs, origin, net_mass, value } = Stated::of(sample, declaration, item);
+    Line { line: number, hs, description: item.goods.text, origin, net_mass, value, checked }
 }
 
 /// What a wrong field should have been.
-fn truth(declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String {
+fn truth(sample: &Sample, declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String {
     let Item { goods, kilograms, cents: declared } = declaration.main_item();
     let from = declaration.consignment.from;
     match field {
@@ -208,7 +217,8 @@ fn truth(declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {
             let cents = kilograms * goods.cents * dice.between(90, 110) / 100;
-            format!("{} USD", hundredths(cents.max(declared * 5 / 4)))
+            let Money { amount, currency } = Money::of(sample, cents.max(declared * 5 / 4));
+            format!("{amount} {currency}")
         }
     }
 }

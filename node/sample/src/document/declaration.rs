@@ -3,7 +3,8 @@
 use serde::Serialize;
 
 use super::{
-    HS_EDITION, Identifier, Money, Participant, Route, identifiers, participants, route, text,
+    HS_EDITION, Identifier, Money, Participant, Route, Stated, identifiers, participants, place,
+    route, text,
 };
 use crate::{
     consignment::Consignment,
@@ -18,7 +19,8 @@ const VALUE_ADDED_TAX: u64 = 20;
 struct Form {
     reference: String,
     accepted: String,
-    place: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    place: Option<&'static str>,
     direction: &'static str,
     procedure: &'static str,
     payment: &'static str,
@@ -35,14 +37,19 @@ struct Line {
     line: u32,
     hs: &'static str,
     description: &'static str,
-    origin: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<&'static str>,
     gross_mass: String,
-    net_mass: String,
-    price: Money,
-    value: Money,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    net_mass: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    price: Option<Money>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<Money>,
     preference: &'static str,
     duty_rate: String,
-    taxes: Money,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    taxes: Option<Money>,
 }
 
 /// The text of a declaration, under `schemas/declaration`.
@@ -57,18 +64,18 @@ pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> Str
     text(&Form {
         reference: reference(sample, declaration),
         accepted: sample.calendar.text(declaration.accepted),
-        place: consignment.office.0,
+        place: place(sample, declaration),
         direction: consignment.direction,
         procedure,
         payment,
         identifiers: identifiers(sample, declaration),
         operators: participants(sample, declaration),
         transport_mode: consignment.office.1,
-        route: route(declaration),
+        route: route(sample, declaration),
         hs_edition: HS_EDITION,
         lines: (1..)
             .zip(&declaration.items)
-            .map(|(number, item)| line(consignment, number, item))
+            .map(|(number, item)| line(sample, declaration, number, item))
             .collect(),
     })
 }
@@ -77,7 +84,8 @@ fn reference(sample: &Sample, declaration: &Declaration<'_>) -> String {
     sample.reference("DE", declaration.number)
 }
 
-fn line(consignment: &Consignment<'_>, number: u32, item: &Item) -> Line {
+fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item) -> Line {
+    let consignment = &declaration.consignment;
     let Consignment { from, to, .. } = consignment;
     let Item { goods, kilograms, cents } = item;
     let (preference, percent) = match from.has_free_trade_with(to) {
@@ -89,19 +97,21 @@ fn line(consignment: &Consignment<'_>, number: u32, item: &Item) -> Line {
         "import" => duty + (cents + duty) * VALUE_ADDED_TAX / 100,
         _ => 0,
     };
+    let Stated { hs, origin, net_mass, value } = Stated::of(sample, declaration, item);
+    let money = |cents| value.is_some().then(|| Money::of(sample, cents));
     Line {
         line: number,
-        hs: goods.hs,
+        hs,
         description: goods.text,
-        origin: from.code,
+        origin,
         gross_mass: (kilograms * 11 / 10).to_string(),
-        net_mass: kilograms.to_string(),
+        net_mass,
         // What is left of the value is freight and insurance.
-        price: Money::dollars(cents * 93 / 100),
-        value: Money::dollars(*cents),
+        price: money(cents * 93 / 100),
         preference,
         duty_rate: percent.to_string(),
-        taxes: Money::dollars(taxes),
+        taxes: money(taxes),
+        value,
     }
 }
 

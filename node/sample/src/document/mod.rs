@@ -19,8 +19,9 @@ pub(crate) use self::{
     reference_data::{Picture, reference_data},
 };
 use crate::{
-    declaration::Declaration,
+    declaration::{Declaration, Item},
     sample::Sample,
+    shape::{Currency, Optional},
     world::{
         Operator,
         countries::{AIR, Country},
@@ -47,7 +48,8 @@ struct Participant {
 
 #[derive(Serialize)]
 struct Route {
-    departure: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    departure: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     via: Option<[&'static str; 1]>,
     destination: &'static str,
@@ -60,8 +62,10 @@ struct Money {
 }
 
 impl Money {
-    fn dollars(cents: u64) -> Money {
-        Money { amount: hundredths(cents), currency: "USD" }
+    /// Converts cents of a US dollar to the currency of the sample.
+    fn of(sample: &Sample, cents: u64) -> Money {
+        let Currency(currency, rate) = sample.currency();
+        Money { amount: hundredths(cents * rate / 100), currency }
     }
 }
 
@@ -79,11 +83,12 @@ fn identifiers(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Identifier
 fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participant> {
     let consignment = &declaration.consignment;
     let participants = [
-        ("exporter", consignment.from, consignment.exporter),
-        ("importer", consignment.to, consignment.importer),
-        ("declarant", sample.country, consignment.declarant),
+        (Optional::Exporter, ("exporter", consignment.from, consignment.exporter)),
+        (Optional::Importer, ("importer", consignment.to, consignment.importer)),
+        (Optional::Declarant, ("declarant", sample.country, consignment.declarant)),
     ];
-    participants.into_iter().flat_map(participant).collect()
+    let stated = participants.into_iter().filter(|(field, _)| sample.states(declaration, *field));
+    stated.flat_map(|(_, it)| participant(it)).collect()
 }
 
 /// An AEO is named twice: in the register of its country, and with the number of its authorization.
@@ -97,10 +102,36 @@ fn participant(
         .map(move |(scheme, value)| Participant { role, identifier: Identifier { scheme, value } })
 }
 
-fn route(declaration: &Declaration<'_>) -> Route {
+fn route(sample: &Sample, declaration: &Declaration<'_>) -> Route {
     let consignment = &declaration.consignment;
     let via = consignment.via.map(|it| [it]);
-    Route { departure: consignment.from.code, via, destination: consignment.to.code }
+    let departure =
+        sample.states(declaration, Optional::Departure).then_some(consignment.from.code);
+    Route { departure, via, destination: consignment.to.code }
+}
+
+fn place(sample: &Sample, declaration: &Declaration<'_>) -> Option<&'static str> {
+    sample.states(declaration, Optional::Place).then_some(declaration.consignment.office.0)
+}
+
+/// The fields that a declared line and the line of its control result share.
+struct Stated {
+    hs: &'static str,
+    origin: Option<&'static str>,
+    net_mass: Option<String>,
+    value: Option<Money>,
+}
+
+impl Stated {
+    fn of(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> Stated {
+        let states = |field| sample.states(declaration, field);
+        Stated {
+            hs: if states(Optional::Subheading) { item.goods.hs } else { &item.goods.hs[..4] },
+            origin: states(Optional::Origin).then_some(declaration.consignment.from.code),
+            net_mass: states(Optional::NetMass).then(|| item.kilograms.to_string()),
+            value: states(Optional::Value).then(|| Money::of(sample, item.cents)),
+        }
+    }
 }
 
 /// A quantity in kilograms.

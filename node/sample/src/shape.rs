@@ -1,0 +1,162 @@
+//! Shapes of real administrations' data that plain samples lack. The crate's overview states their magnitudes.
+//!
+//! Every shape draws from dice of its own, so no shape changes a consignment or its truth.
+
+use crate::{
+    control::Look, declaration::Declaration, document::hundredths, sample::Sample,
+    world::goods::GOODS,
+};
+
+/// A way in which real declarations and control results differ from plain samples; see [`Sample::with_shapes`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Shape {
+    /// Members select differently, so their hit rates differ severalfold for the same goods.
+    UnequalHitRates,
+    /// Each member states amounts in its own currency.
+    NationalCurrencies,
+    /// A third of the goods get mostly checks of documents.
+    DocumentaryChecks,
+    /// Some declarations and their results lack optional fields.
+    AbsentFields,
+    /// All results are entered after the last day, as by an import.
+    LateEntry,
+    /// The administration of Uruguay omits the lines of results without a finding.
+    DetailsWithFindings,
+}
+
+impl Shape {
+    /// All shapes.
+    pub const ALL: [Shape; 6] = [
+        Shape::UnequalHitRates,
+        Shape::NationalCurrencies,
+        Shape::DocumentaryChecks,
+        Shape::AbsentFields,
+        Shape::LateEntry,
+        Shape::DetailsWithFindings,
+    ];
+
+    /// Returns the name in `precinto sample --shape` and in the manifest.
+    pub fn name(self) -> &'static str {
+        match self {
+            Shape::UnequalHitRates => "unequal-hit-rates",
+            Shape::NationalCurrencies => "national-currencies",
+            Shape::DocumentaryChecks => "documentary-checks",
+            Shape::AbsentFields => "absent-fields",
+            Shape::LateEntry => "late-entry",
+            Shape::DetailsWithFindings => "details-with-findings",
+        }
+    }
+}
+
+/// Targeted controls per thousand for which an informed member has a tip.
+const TIPS: u64 = 333;
+
+/// Inspections and scans per thousand that a check of documents replaces, for the affected goods.
+const DOCUMENTARY: u64 = 800;
+
+/// Declarations per thousand that lack one given field.
+const ABSENT: u64 = 50;
+
+/// A currency: its ISO 4217 code, and the hundredths of its unit that one US dollar buys.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Currency(pub(crate) &'static str, pub(crate) u64);
+
+const DOLLAR: Currency = Currency("USD", 100);
+
+/// The currencies of all members. Ecuador uses the dollar; every other code begins with its country's code.
+const CURRENCIES: [Currency; 12] = [
+    Currency("ARS", 120_000),
+    Currency("BOB", 690),
+    Currency("BRL", 560),
+    Currency("CLP", 95_000),
+    Currency("COP", 410_000),
+    Currency("CRC", 50_500),
+    Currency("GTQ", 770),
+    Currency("MXN", 1_930),
+    Currency("PEN", 360),
+    Currency("PYG", 760_000),
+    DOLLAR,
+    Currency("UYU", 4_100),
+];
+
+/// How a member selects the declaration for a targeted control.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Targeting {
+    /// No better than chance.
+    Blind,
+    /// By the suspicion of the risk system.
+    Suspicion,
+    /// By a tip on an irregular consignment, which no declared field reveals.
+    Tip,
+}
+
+/// An optional field of a declaration and of its control result.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Optional {
+    Importer,
+    Exporter,
+    Declarant,
+    Departure,
+    Place,
+    /// The fifth and sixth digits of the HS code.
+    Subheading,
+    Origin,
+    NetMass,
+    Value,
+}
+
+impl Sample {
+    pub(crate) fn has(&self, shape: Shape) -> bool {
+        self.shapes.contains(&shape)
+    }
+
+    /// Returns the table of exchange rates as CSV, if the sample has [`Shape::NationalCurrencies`]. The table is the
+    /// same for all members.
+    pub fn exchange_rates(&self) -> Option<String> {
+        let row = |Currency(code, rate)| format!("{code},{}\n", hundredths(rate));
+        let table = || format!("currency,per USD\n{}", CURRENCIES.map(row).concat());
+        self.has(Shape::NationalCurrencies).then(table)
+    }
+
+    /// Returns the currency of the member's amounts.
+    pub(crate) fn currency(&self) -> Currency {
+        let national = CURRENCIES.into_iter().find(|it| it.0.starts_with(self.country.code));
+        national.filter(|_| self.has(Shape::NationalCurrencies)).unwrap_or(DOLLAR)
+    }
+
+    /// Returns how the targeted control with this number is selected.
+    pub(crate) fn targeting(&self, control: u64) -> Targeting {
+        match self.country.code {
+            _ if !self.has(Shape::UnequalHitRates) => Targeting::Suspicion,
+            "BO" | "CL" | "GT" | "PY" | "UY" => Targeting::Blind,
+            "BR" | "CO" | "MX" if self.dice("tip", control).chance(TIPS) => Targeting::Tip,
+            _ => Targeting::Suspicion,
+        }
+    }
+
+    /// Returns the check that a declaration gets, where a plain sample has `plain`.
+    pub(crate) fn look(&self, declaration: &Declaration<'_>, plain: Look) -> Look {
+        let mut affected = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
+        let is_replaced = self.has(Shape::DocumentaryChecks)
+            && matches!(plain, Look::Goods | Look::Images)
+            && affected.any(|it| it == declaration.consignment.goods)
+            && self.dice("documentary", declaration.number).chance(DOCUMENTARY);
+        if is_replaced { Look::Documents } else { plain }
+    }
+
+    /// Tells whether a declaration states an optional field, on all its lines and in its control result.
+    pub(crate) fn states(&self, declaration: &Declaration<'_>, field: Optional) -> bool {
+        let dice = || self.dice("absent", (declaration.number << 4) | field as u64);
+        !(self.has(Shape::AbsentFields) && dice().chance(ABSENT))
+    }
+
+    /// Returns when a result is entered, where a plain sample has `plain`; both are Unix times in seconds.
+    pub(crate) fn entered(&self, plain: u64) -> u64 {
+        if self.has(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
+    }
+
+    /// Tells whether the member's results without a finding have lines.
+    pub(crate) fn details_clean_results(&self) -> bool {
+        !(self.has(Shape::DetailsWithFindings) && self.country.code == "UY")
+    }
+}
