@@ -48,7 +48,7 @@
 //!
 //! | shape | what changes |
 //! |---|---|
-//! | `unequal-hit-rates` | Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten declarations are irregular. With ten declarations for each control, the hit rates are about 2 % and 7 %; the other members keep theirs. Random controls stay random |
+//! | `unequal-hit-rates` | Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten declarations are irregular. With ten declarations for each control, the hit rates are about 2 % and 8 %; the other members keep their 4 %. Random controls stay random |
 //! | `national-currencies` | Amounts are in the member's currency, at the fixed rates of [`Sample::exchange_rates`]. Every finding on value, origin, HS code or mass states the amount `recovered`: a fifth of the line's value, or a twentieth if the finding is minor. Plain samples state an amount only in corrections that confirm a major finding |
 //! | `documentary-checks` | For a third of the goods, which the seed selects for all members, a check of documents replaces 80 % of the inspections and scans. Such a check finds no hidden goods |
 //! | `absent-fields` | Importer, exporter, declarant, departure, place, origin, net mass, the amounts, and the last two digits of the HS code are each absent from 5 % of the declarations and from their results, independently of each other and of the truth |
