@@ -76,12 +76,21 @@ def train_models(client: Client, collective: Config, table: FeatureTable) -> lis
     size = min(table.csv.stat().st_size // partitions + 1, MAX_PARTITION_BYTES)
     # Each worker reads its own byte ranges of the file; no row passes through this process.
     rows = dd.read_csv(table.csv, blocksize=size, **table.csv_options).persist()
+    if table.weights_csv is None:
+        rows["weight"] = 1.0
+    else:
+        # The two files have the same rows, but their byte ranges end at different rows.
+        weights = dd.read_csv(table.weights_csv, blocksize=size, dtype="float32")["weight"]
+        lengths = tuple(rows.map_partitions(len).compute())
+        rows["weight"] = weights.to_dask_array(lengths=True).rechunk((lengths,))
+    rows = rows.persist()
     wait(rows)
 
     def train(part: dd.DataFrame, name: str) -> Path:
-        matrix = dxgb.DaskQuantileDMatrix(client, part[list(table.features)], part["label"])
+        features = part[list(table.features)]
+        matrix = dxgb.DaskQuantileDMatrix(client, features, part["label"], weight=part["weight"])
         # More findings in a group must never lower the score.
-        monotone = tuple(int(it.startswith("rate_")) for it in table.features)
+        monotone = tuple(int(it.startswith(("rate_", "recent_"))) for it in table.features)
         parameters = {**PARAMETERS, "monotone_constraints": monotone}
         trained = dxgb.train(client, parameters, matrix, num_boost_round=TREES, coll_cfg=collective)
         file = table.csv.with_name(name)

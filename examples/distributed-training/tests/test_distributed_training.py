@@ -142,11 +142,21 @@ def test_the_card_has_the_lineage(card: Any, table: FeatureTable) -> None:
     assert card["evaluation"]["cases"] > 0
 
 
+def test_each_row_is_trained_with_its_own_weight(table: FeatureTable, import_arguments: list[str]) -> None:
+    rows, booster = table.frame(), xgboost.Booster(model_file=import_arguments[2])
+    # The cover of a leaf of the first tree is proportional to the weights of its rows.
+    leaves = booster[:1].predict(xgboost.DMatrix(rows[list(table.features)]), pred_leaf=True)
+    weights = table.weights().groupby(leaves.ravel().astype(int)).sum()
+    cover = booster[:1].trees_to_dataframe().set_index("Node")["Cover"][weights.index]
+    assert len(weights) > 1
+    np.testing.assert_allclose(cover / cover.sum(), weights / weights.sum(), rtol=1e-3)
+
+
 def test_a_higher_rate_never_lowers_a_score(table: FeatureTable, import_arguments: list[str]) -> None:
     booster = xgboost.Booster(model_file=import_arguments[2])
     features = table.frame()[list(table.features)]
     before = booster.predict(xgboost.DMatrix(features))
-    for rate in features.filter(regex="^rate_"):
+    for rate in features.filter(regex="^(rate|recent)_"):
         raised = features.copy()
         raised[rate] *= 1.5
         assert (booster.predict(xgboost.DMatrix(raised)) >= before).all(), rate

@@ -122,14 +122,51 @@ def test_scores_as_a_data_frame(network: Network, declarations: Declarations) ->
     assert frame["faults"][1].startswith("/direction: ")
 
 
+def test_threats_money_and_health(network: Network, tmp_path: Path) -> None:
+    # Peru pools with nobody. Most clean results are left out, so that few records give a revenue head.
+    sample, at = tmp_path / "sample", "pe-sunat"
+    command(network, "sample", sample, "--member", at, "--images", "0", "--control-results", "4000")
+    results = enumerate((sample / "control-results.jsonl").read_text().splitlines(keepends=True))
+    kept = [it for number, it in results if number % 16 == 0 or '"irregularities"' in it]
+    (tmp_path / "kept.jsonl").write_text("".join(kept))
+    command(network, "record", "file", "control-result", tmp_path / "kept.jsonl", account="officer", at=at)
+    command(network, "model", "train", "--trees", "20", at=at)
+    with (sample / "declarations.jsonl").open() as file:
+        declared = next(it for it in map(json.loads, file) if it["direction"] == "import")
+    declared["lines"] = declared["lines"][:1]
+    bare = {**declared, "lines": [{"line": 1, "hs": "85"}]}
+
+    with network.client(3, "analyst") as client:
+        score = client.analytics.score(declared, model="risk/1")
+        frame = client.analytics.frame([declared, bare], model="risk/1")
+        health = client.analytics.models.health("risk/1")
+    revenue, taxes = score.threats[0], declared["lines"][0]["taxes"]
+    assert (revenue.threat, revenue.line, len(revenue.reasons)) == ("revenue", 1, 3)
+    assert score.at_stake is not None
+    assert (score.at_stake.basis, score.at_stake.currency) == ("taxes", taxes["currency"])
+    assert float(score.at_stake.amount) == pytest.approx(revenue.score * float(taxes["amount"]), rel=0.01)
+    assert (score.absent, score.later_results, score.warnings) == ((), True, ())
+    assert list(frame.loc[0, ["score_revenue", "at_stake"]]) == [
+        revenue.score,
+        float(score.at_stake.amount),
+    ]
+    assert pd.isna(frame["at_stake"][1])
+    assert "hs" in frame["absent"][1].split()
+    assert (health.uncovered, health.new_members, health.warnings) == (0, (), ())
+    assert 0.9 * len(kept) < health.records <= len(kept)
+
+
 def test_the_feature_table_as_data_frame_and_parquet(table: FeatureTable, tmp_path: Path) -> None:
     frame = table.frame()
     assert list(frame.columns) == ["member", "record", "line", "day", "holdout", "label", *table.features]
     assert [str(it) for it in frame.dtypes] == [
         *("string", "string", "Int64", "datetime64[ms]", "bool", "int8"),
-        *["float32"] * 20,
+        *["float32"] * len(table.features),
     ]
     assert len(frame) == table.rows
+    assert table.weights().index.equals(frame.index)
+    assert table.weights().min() > 0
+    assert table.weights().nunique() > 1
     findings = frame.groupby("member")["label"].sum().to_dict()
     assert findings == {it["member"]: it["findings"] for it in table.data["sources"]}
     assert table.test_from is not None
@@ -140,8 +177,19 @@ def test_the_feature_table_as_data_frame_and_parquet(table: FeatureTable, tmp_pa
     pd.testing.assert_frame_equal(pd.read_parquet(tmp_path / "features.parquet"), frame)
 
 
+def test_a_table_without_weights_weighs_all_rows_alike(table: FeatureTable, tmp_path: Path) -> None:
+    stated = json.loads(table.csv.with_name("table.json").read_text())
+    del stated["weights_sha256"]
+    (tmp_path / "table.json").write_text(json.dumps(stated))
+    shutil.copy(table.csv, tmp_path)
+    assert list(FeatureTable.open(tmp_path).weights()) == [1] * table.rows
+
+
 def test_a_damaged_feature_table_is_refused(table: FeatureTable, tmp_path: Path) -> None:
     copy = shutil.copytree(table.csv.parent, tmp_path / "table")
+    (copy / "weights.csv").write_text("weight\n1\n")
+    with pytest.raises(FeatureTableError, match=r"weights\.csv does not match the SHA-256"):
+        FeatureTable.open(copy)
     (copy / "features.csv").write_bytes(table.csv.read_bytes().replace(b",0,0,", b",0,1,", 1))
     with pytest.raises(FeatureTableError, match=r"features\.csv does not match the SHA-256"):
         FeatureTable.open(copy)
@@ -164,4 +212,4 @@ def test_the_readme_section_runs(
         names: dict[str, Any] = {"analyst": analyst, "supervisor": supervisor, "declarations": declarations}
         exec("\n".join(re.findall(r"```py\n(.*?)```", section, re.DOTALL)), names)  # noqa: S102, our README
         supervisor.analytics.models.retire("risk/1")
-    assert (len(names["riskiest"]), names["features"].shape) == (20, (table.rows, 20))
+    assert (len(names["riskiest"]), names["features"].shape) == (20, (table.rows, len(table.features)))

@@ -67,6 +67,7 @@ RESPONSES = {
     records.Holder: "get /v1/records/{type}/{id}/holders holders",
     records.Version: "get /v1/records/{type}/{id}/versions versions",
     records.AccessReport: "get /v1/exchange/reading/{id}",
+    analytics.ModelHealth: "get /v1/records/model/{id}/health",
     library.ScanOutline: "get /v1/library/scans scans",
     library.ScanReview: "get /v1/library/scans/{id} review",
     library.LibraryReport: "get /v1/library/report",

@@ -7,17 +7,32 @@ registered models. `FeatureTable` reads the output of `precinto model table` and
 from precinto.analytics.models import Models
 from precinto.analytics.scoring import Analytics
 from precinto.analytics.table import FeatureTable, FeatureTableError
-from precinto.analytics.types import InvalidDeclaration, Model, ModelStatus, Reason, Score, ScoreOptions
+from precinto.analytics.types import (
+    AtStake,
+    InvalidDeclaration,
+    Model,
+    ModelHealth,
+    ModelStatus,
+    ModelWarning,
+    Reason,
+    Score,
+    ScoreOptions,
+    ThreatScore,
+)
 
 __all__ = [
     "Analytics",
+    "AtStake",
     "FeatureTable",
     "FeatureTableError",
     "InvalidDeclaration",
     "Model",
+    "ModelHealth",
     "ModelStatus",
+    "ModelWarning",
     "Models",
     "Reason",
     "Score",
     "ScoreOptions",
+    "ThreatScore",
 ]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from precinto.analytics.types import Model
+from precinto.analytics.loading import when_loaded
+from precinto.analytics.types import Model, ModelHealth
 from precinto.decode import read
 from precinto.errors import PrecintoError
 from precinto.records.client import WAIT, Records
@@ -36,6 +37,11 @@ class Models:
         """Returns a model's versions, the oldest first, each with `status`, `recorded`, `approved_by`."""
         newest = self.get(name)
         return (*(self.records.show(newest.id, version=it) for it in range(1, newest.version)), newest)
+
+    def health(self, name: str) -> ModelHealth:
+        """Reports whether a risk model's training data is still covered, and which members are new."""
+        path = ("v1", "records", "model", self.get(name).id, "health")
+        return read(ModelHealth, when_loaded(self._transport, lambda: self._transport.get(*path)))
 
     def activate(self, name: str, *, wait: float | None = WAIT) -> Transaction:
         """Makes a model the active one and retires the previous one.

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any, Unpack
 
+from precinto.analytics.loading import when_loaded
 from precinto.analytics.models import Models
 from precinto.analytics.types import InvalidDeclaration, Score, ScoreOptions
 from precinto.decode import read, unexpected
@@ -21,13 +23,32 @@ MAX_BODY_BYTES = 4 << 20
 
 _ENVELOPE = b'{"declarations":[%s]}'
 
+_THREATS = ("revenue", "restricted", "narcotics", "weapons", "serious")
+
+_COLUMNS = {
+    "reference": "string",
+    "score": "float64",
+    "line": "Int64",
+    "random": "boolean",
+    **dict.fromkeys(("model", "reasons", "faults"), "string"),
+    **{f"score_{it}": "float64" for it in _THREATS},
+    "at_stake": "float64",
+    **dict.fromkeys(
+        ("at_stake_currency", "at_stake_basis", "found_codes", "absent", "unchecked"), "string"
+    ),
+    "later_results": "boolean",
+    "warnings": "string",
+}
+"""Types of the columns of `Analytics.frame`."""
+
 Declaration = Mapping[str, Any]
 
 
 class Analytics:
     """Scores of declarations (schemas/declaration/1.json). The node stores no declaration.
 
-    The caller needs a role that may read control results, because reasons reveal findings.
+    The caller needs a role that may read control results, because reasons reveal findings. After a
+    node's start, scoring waits up to five minutes for its rates, unless the client has its own `Retries`.
     """
 
     def __init__(self, transport: Transport) -> None:
@@ -69,36 +90,53 @@ class Analytics:
         """Returns the results of `score_many` as a data frame, one row for each declaration.
 
         The columns are `reference`, `score`, `line`, `random`, `model`, `reasons` (the sentences) and
-        `faults`. The row of an invalid declaration has only `faults`.
+        `faults`; then `score_revenue`, `score_restricted`, `score_narcotics`, `score_weapons` and
+        `score_serious` (NaN without that head), `at_stake`, `at_stake_currency`, `at_stake_basis`,
+        `found_codes`, `absent`, `unchecked`, `later_results` and `warnings` (the codes). Spaces separate
+        the items of a list. The row of an invalid declaration has only `faults`.
         """
         import pandas as pd  # noqa: PLC0415, pandas is optional
 
-        types = {"reference": "string", "score": "float64", "line": "Int64", "random": "boolean"}
-        types |= dict.fromkeys(("model", "reasons", "faults"), "string")
         scores = self.score_many(declarations, batch_size=batch_size, **options)
-        return pd.DataFrame(map(_row, scores), columns=list(types)).astype(types)
+        return pd.DataFrame(map(_row, scores), columns=list(_COLUMNS)).astype(_COLUMNS)
 
     def _request(self, body: bytes, options: ScoreOptions) -> list[dict[str, Any]]:
-        answer = self._transport.request(
+        request = partial(
+            self._transport.request,
             "POST",
             ("v1", "analytics", "score"),
             query={name: str(value) for name, value in options.items() if value is not None},
             body=("application/json", body),
             repeatable=True,
         )
+        answer = when_loaded(self._transport, request)
         try:
-            return [
-                {**it, "model": answer["model"], "results": answer["results"]} for it in answer["scores"]
-            ]
+            shared = {"model": answer["model"], "results": answer["results"]}
+            return [{**it, **shared, "warnings": answer.get("warnings", ())} for it in answer["scores"]]
         except (KeyError, TypeError) as error:
             raise unexpected(f"the response has no scores: {error!r}") from error
 
 
-def _row(it: Score | InvalidDeclaration) -> tuple[object, ...]:
+def _row(it: Score | InvalidDeclaration) -> dict[str, object]:
     if isinstance(it, InvalidDeclaration):
-        return (*[None] * 6, "; ".join(f"{fault.pointer}: {fault.hint}" for fault in it.faults))
-    reasons = " ".join(reason.text for reason in it.reasons)
-    return it.reference, it.score, it.line, it.random, it.model, reasons, None
+        return {"faults": "; ".join(f"{fault.pointer}: {fault.hint}" for fault in it.faults)}
+    row: dict[str, object] = {
+        "reference": it.reference,
+        "score": it.score,
+        "line": it.line,
+        "random": it.random,
+        "model": it.model,
+        "reasons": " ".join(reason.text for reason in it.reasons),
+        **{f"score_{head.threat}": head.score for head in it.threats},
+        "found_codes": " ".join(dict.fromkeys(code for head in it.threats for code in head.found_codes)),
+        "absent": " ".join(it.absent),
+        "unchecked": " ".join(it.unchecked),
+        "later_results": it.later_results,
+        "warnings": " ".join(warning.code for warning in it.warnings),
+    }
+    if money := it.at_stake:
+        row.update(at_stake=money.amount, at_stake_currency=money.currency, at_stake_basis=money.basis)
+    return row
 
 
 def _encode(declaration: Declaration, number: int) -> bytes:

@@ -49,10 +49,14 @@ class FeatureTable:
     """Start of the test period, whose rows have `holdout` set; `None` without own results."""
     data: dict[str, Any]
     """Period and sources of the rows, as in a model card."""
+    weights_csv: Path | None = None
+    """Path of `weights.csv`, whose column `weight` follows the rows of `csv`; `None` in version 1."""
+    weights_sha256: str | None = None
+    """Digest of `weights.csv`."""
 
     @classmethod
     def open(cls, directory: str | Path) -> FeatureTable:
-        """Reads `table.json` and checks the digest of `features.csv`, without loading the rows.
+        """Reads `table.json` and checks the digests of the CSV files, without loading the rows.
 
         Raises:
             FeatureTableError: a file is missing, malformed or altered.
@@ -62,22 +66,26 @@ class FeatureTable:
         try:
             stated = json.loads(description.read_bytes())
             test_from_ms = stated.get("test_from_ms")
+            weights_sha256 = stated.get("weights_sha256")
             table = cls(
                 csv=csv,
+                weights_csv=None if weights_sha256 is None else Path(directory, "weights.csv"),
+                weights_sha256=weights_sha256,
                 features=tuple(stated["features"]),
                 test_from=None if test_from_ms is None else from_ms(test_from_ms),
                 **{it: stated[it] for it in ("feature_version", "rows", "sha256", "manifest_root", "data")},
             )
-            with csv.open("rb") as file:
-                digest = hashlib.file_digest(file, "sha256").hexdigest()
+            digests = ((csv, table.sha256), (table.weights_csv, weights_sha256))
+            altered = [path for path, digest in digests if path and _digest(path) != digest]
         except OSError as error:
             raise FeatureTableError(
                 f"failed to read {error.filename}: {error.strerror}; {_HINT}"
             ) from error
         except (AttributeError, KeyError, TypeError, ValueError) as error:
             raise FeatureTableError(f"{description} is malformed ({error!r}); {_HINT}") from error
-        if digest != table.sha256:
-            raise FeatureTableError(f"{csv} does not match the SHA-256 digest in table.json; {_HINT}")
+        if altered:
+            message = f"{altered[0]} does not match the SHA-256 digest in table.json; {_HINT}"
+            raise FeatureTableError(message)
         return table
 
     @property
@@ -94,6 +102,22 @@ class FeatureTable:
         frame: pd.DataFrame = pd.read_csv(self.csv, **self.csv_options)
         return frame.astype({"day": "datetime64[ms]"})
 
+    def weights(self) -> pd.Series[float]:
+        """Loads the training weight of each row of `frame`. In feature version 1, every weight is 1.
+
+        With these weights, each control result counts once, and the members' hit rates are evened out.
+        """
+        import pandas as pd  # noqa: PLC0415, pandas is optional
+
+        if self.weights_csv is None:
+            return pd.Series(1.0, index=range(self.rows), name="weight")
+        return pd.read_csv(self.weights_csv, dtype="float64")["weight"]
+
     def write_parquet(self, path: str | Path) -> None:
         """Writes all rows as a Parquet file with the types of `frame` (extra `precinto[parquet]`)."""
         self.frame().to_parquet(path, index=False)
+
+
+def _digest(path: Path) -> str:
+    with path.open("rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()

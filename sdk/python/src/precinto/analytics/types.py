@@ -31,7 +31,7 @@ class Reason:
     value: float | None
     """Value of the feature; `None` if the declaration lacks the fields for it."""
     controls: int
-    """Number of controls behind a rate; 0 for other features."""
+    """Number of controls behind a rate, weighted by age for `recent_*`; 0 for other features."""
     findings: int
     """Number of these controls with a finding."""
     members: int
@@ -40,6 +40,59 @@ class Reason:
     """The most frequent types of irregularities among these findings, at most three."""
     text: str
     """The reason as an English sentence."""
+    currency: str | None = None
+    """Currency of a feature that is an amount of money."""
+    absent: bool = False
+    """Whether the declaration lacks the feature's field, so that `value` is a stand-in."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ThreatScore:
+    """The score of a declaration for one threat."""
+
+    threat: str
+    """`revenue`, `restricted` (prohibited and restricted goods), `narcotics`, `weapons` or `serious`."""
+    score: float
+    """Score of the riskiest line for this threat, from 0 to 1."""
+    line: int
+    """Number of that line."""
+    reasons: tuple[Reason, ...] = ()
+    """The strongest reasons. Their `findings` count only this threat."""
+    found_codes: tuple[str, ...] = ()
+    """HS codes that earlier controls found under the declared code."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AtStake:
+    """The money at stake: the revenue score times the declared taxes, or else times the value."""
+
+    amount: str
+    """A decimal number, such as `1234.50`."""
+    currency: str
+    basis: str
+    """`taxes` or `value`."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ModelWarning:
+    """A change since a model's training that may make its scores unreliable."""
+
+    code: str
+    """Stable name of the cause, such as `uncovered-data` or `new-members`."""
+    message: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ModelHealth:
+    """A comparison of a risk model's training data with the results that the member may use now."""
+
+    records: int
+    """Number of control results that the model was trained on."""
+    uncovered: int
+    """Number of these results that were withdrawn, or that no agreement covers any more."""
+    new_members: tuple[str, ...] = ()
+    """Members whose results are in the rates, but not in the training data."""
+    warnings: tuple[ModelWarning, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,6 +113,18 @@ class Score:
     """Name of the model. Cite it as `selection.model` in the control result."""
     results: int
     """Number of control results behind the rates."""
+    threats: tuple[ThreatScore, ...] = ()
+    """One score for each threat that the model has a head for."""
+    at_stake: AtStake | None = None
+    """`None` without a revenue head, or without declared amounts."""
+    absent: tuple[str, ...] = ()
+    """Fields that the model relies on and the declaration lacks, such as `origin`."""
+    unchecked: tuple[str, ...] = ()
+    """Stated fields that the node could not compare, such as a `value` without an exchange rate."""
+    later_results: bool = False
+    """Whether the rates include controls of later days than the declaration, which flatters a test."""
+    warnings: tuple[ModelWarning, ...] = ()
+    """The model's warnings, as in `Models.health`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,0 +1,82 @@
+"""Scoring at nodes of other releases, and at a node that is still computing its rates."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+import httpx
+import pytest
+
+from precinto import Client, PrecintoError, Retries
+from precinto.analytics import Score
+
+ENTRY = {"reference": "D1", "score": 0.25, "line": 1, "random": False, "reasons": []}
+EARLIER = {"model": "risk/1", "results": 9, "refused": 0, "scores": [ENTRY]}
+"""A response of release f60a54c1."""
+LOADING = {"code": "rates-loading", "detail": "loading", "hint": "Wait.", "retryable": True}
+
+
+def node(answer: Any, loading: float = 0, retries: Retries | None = None) -> Client:
+    """Returns the client of a node that refuses the first `loading` requests."""
+
+    def respond(_: httpx.Request) -> httpx.Response:
+        nonlocal loading
+        loading -= 1
+        return httpx.Response(503, json=LOADING) if loading >= 0 else httpx.Response(200, json=answer)
+
+    return Client("http://node", "t", retries=retries, http=httpx.MockTransport(respond))
+
+
+@pytest.fixture
+def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """The pauses of the client, on a clock that only they advance."""
+    taken: list[float] = []
+    monkeypatch.setattr(time, "sleep", taken.append)
+    monkeypatch.setattr(time, "monotonic", lambda: sum(taken))
+    return taken
+
+
+def test_the_response_of_an_earlier_node_has_no_new_fields() -> None:
+    with node(EARLIER) as client:
+        score, frame = client.analytics.score({}), client.analytics.frame([{}])
+    assert score == Score(
+        reference="D1", score=0.25, line=1, random=False, reasons=(), model="risk/1", results=9
+    )
+    assert list(frame.columns[:7]) == ["reference", "score", "line", "random", "model", "reasons", "faults"]
+    assert frame[["score_revenue", "at_stake", "at_stake_currency"]].isna().all(axis=None)
+
+
+def test_lists_and_unknown_threats_fit_into_a_frame() -> None:
+    threats = [
+        {"threat": "revenue", "score": 0.5, "line": 2, "reasons": [], "found_codes": ["851713", "847130"]},
+        {"threat": "of-a-later-release", "score": 0.1, "line": 1, "reasons": []},
+    ]
+    entry = {**ENTRY, "threats": threats, "absent": ["origin", "hs"], "unchecked": ["value"]}
+    warnings = [{"code": code, "message": "Text."} for code in ("uncovered-data", "new-members")]
+    with node({**EARLIER, "warnings": warnings, "scores": [entry]}) as client:
+        row = client.analytics.frame([{}]).iloc[0, 7:]
+    assert row.dropna().to_dict() == {
+        "score_revenue": 0.5,
+        "found_codes": "851713 847130",
+        "absent": "origin hs",
+        "unchecked": "value",
+        "later_results": False,
+        "warnings": "uncovered-data new-members",
+    }
+
+
+def test_scoring_waits_for_the_rates(pauses: list[float]) -> None:
+    with node(EARLIER, loading=50) as client:
+        assert client.analytics.score({}).reference == "D1"
+    assert len(pauses) == 50
+
+
+@pytest.mark.parametrize(("retries", "seconds"), [(None, 300), (Retries(attempts=1), 0)])
+def test_the_wait_for_the_rates_ends(pauses: list[float], retries: Retries | None, seconds: int) -> None:
+    with (
+        node(EARLIER, float("inf"), retries) as client,
+        pytest.raises(PrecintoError, match="rates-loading"),
+    ):
+        client.analytics.score({})
+    assert sum(pauses) == pytest.approx(seconds, rel=0.02)
