@@ -1,4 +1,4 @@
-//! Interprets tables as authorizations, records and reference tables, for the CLI and the API alike.
+//! Interprets tables as authorizations, records, declarations and reference tables, for the CLI and the API alike.
 //!
 //! # Mental model
 //! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns to the fields of
@@ -18,6 +18,7 @@
 
 pub mod aeo;
 mod binding;
+mod currency;
 mod mapping;
 mod placeholder;
 mod problem;
@@ -31,3 +32,4 @@ pub use binding::{Binding, BoundField};
 pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::Error;
 pub use problem::{Notice, Place, RowError};
+pub use records::declarations;

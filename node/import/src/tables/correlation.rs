@@ -54,6 +54,12 @@ impl Correlation {
         })
     }
 
+    /// Returns each listed code with the codes that replace it: none if the code ended. A table of a whole edition also
+    /// lists the codes that did not change.
+    pub fn changes(&self) -> &BTreeMap<String, BTreeSet<String>> {
+        &self.became
+    }
+
     /// Returns the digits of a code, and the codes that replace it: an empty set if the code
     /// ended, and `None` if it did not change.
     ///

@@ -14,6 +14,7 @@ mod layout;
 mod list;
 mod loading;
 mod publishing;
+mod rates;
 
 use std::{
     collections::BTreeSet,
@@ -32,6 +33,7 @@ pub use loading::{Loaded, load};
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Cell, Error, Format, Head, Misread, Row, RowKind, fold};
 pub use publishing::{Choices, Publication, prepare};
+pub use rates::ExchangeRates;
 use serde::de::IgnoredAny;
 
 use crate::{Notice, Place, RowError};

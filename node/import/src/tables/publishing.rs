@@ -7,7 +7,7 @@ use precinto_tabular::{Error, Format, Head, Options, fold};
 
 use super::{
     Layout, List, Table, Usage, correlation, edition, find_column, layout::is_default_heading,
-    list, load,
+    list, load, rates,
 };
 use crate::Notice;
 
@@ -68,7 +68,7 @@ pub fn prepare(
                 table,
                 layout: None,
                 needs_layout: false,
-                notices: Vec::new(),
+                notices: Vec::from_iter(rates::notice(bytes, (kind, name), None)),
             });
         }
         // Earlier releases refuse this format.
@@ -104,12 +104,9 @@ pub fn prepare(
         };
         notices.extend(note.map(|it| Notice { code: "earlier-releases", detail: it.into() }));
     }
-    Ok(Publication {
-        needs_layout: same.is_none(),
-        layout: (!is_default).then_some(layout),
-        table,
-        notices,
-    })
+    let layout = (!is_default).then_some(layout);
+    notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
+    Ok(Publication { needs_layout: same.is_none(), layout, table, notices })
 }
 
 /// Describes what a node that ignores layouts does with a table, and refuses a table that such a node would misread.

@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod codes;
+mod rates;
 
 use precinto_import::{
     Error,

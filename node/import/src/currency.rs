@@ -1,0 +1,22 @@
+//! Currencies that a heading names, as in `Value (USD)` and `per EUR`.
+
+use precinto_tabular::fold;
+
+/// Codes of ISO 4217. They tell a currency in a heading from a word such as `FOB`; cells are not checked by them.
+const CODES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD \
+    CAD CDF CHF CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD \
+    HNL HTG HUF IDR ILS INR IQD IRR ISK JMD JOD JPY KES KGS KHR KMF KPW KRW KWD KYD KZT LAK LBP LKR LRD LSL LYD MAD MDL \
+    MGA MKD MMK MNT MOP MRU MUR MVR MWK MXN MYR MZN NAD NGN NIO NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD \
+    RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD \
+    UYU UZS VES VND VUV WST XAF XCD XCG XDR XOF XPF YER ZAR ZMW ZWG";
+
+/// Returns the currency that a word names, in any letter case.
+pub(crate) fn named(word: &str) -> Option<&'static str> {
+    CODES.split(' ').find(|code| code.eq_ignore_ascii_case(word))
+}
+
+/// Returns the folded words of a heading.
+pub(crate) fn words(heading: &str) -> Vec<String> {
+    let is_gap = |it: char| it.is_whitespace() || it.is_ascii_punctuation();
+    heading.split(is_gap).map(fold).filter(|it| !it.is_empty()).collect()
+}

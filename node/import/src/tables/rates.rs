@@ -1,0 +1,262 @@
+//! The table `exchange-rates`, with which risk models convert amounts. docs/RECORDS.md defines the format.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_protocol::tables::TableKind;
+use precinto_tabular::{Cell, DayOrder, Error, Evidence, Head, Row, Spelling, fold};
+use serde::{Deserialize, Serialize};
+
+use super::{Layout, find_column, is_remark, scan};
+use crate::{
+    Notice, currency,
+    placeholder::is_placeholder,
+    problem::{Examples, shortened},
+};
+
+/// Folded headings of the currency's code, by preference: beside `Code`, the column `Currency` has names.
+const CURRENCY_HEADINGS: &str = "iso4217 iso isocode codigoiso codeiso currencycode code codigo currency moneda divisa moeda devise monnaie";
+
+/// Folded headings of the number of units that a rate is quoted for.
+const UNIT_HEADINGS: &str = "units unit unidades unidad unidade unites unite";
+
+/// Words that may begin the heading of the rates, as in `Tipo de cambio en UYU`.
+const LEADING_WORDS: &str = "exchange rate rates value price currency units tipo tasa taxa de do cambio cotizacion cotacao valor \
+    unidades taux change cours valeur unites";
+
+/// Rows of the largest table. ISO 4217 has fewer than 200 currencies.
+const MAX_ROWS: usize = 10_000;
+
+/// Rates that the notice of a publication shows.
+const MAX_SHOWN: usize = 5;
+
+const HEADING_HINT: &str = "name the column `per USD` if it has the units of each currency for one USD, or `in USD` if it \
+    has the value of one unit; any currency can be the base";
+
+/// The exchange rates of one version of the table.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ExchangeRates {
+    /// ISO 4217 code of the base currency.
+    pub base: String,
+    /// Value of one unit of each currency in the base currency, which is included as 1. Every value is finite and positive.
+    pub in_base: BTreeMap<String, f64>,
+}
+
+impl ExchangeRates {
+    /// Name of the table that risk models use.
+    pub const NAME: &str = "exchange-rates";
+
+    /// Reads the file of a version that has this `source`.
+    ///
+    /// # Errors
+    /// If the file is unreadable, or with `no-rates` if its headings or any of its rates have no certain meaning.
+    pub fn read(bytes: &[u8], source: &str) -> Result<ExchangeRates, Error> {
+        read(bytes, Layout::split(source)?.1.as_ref()).map(|(rates, _)| rates)
+    }
+}
+
+/// Tells the publisher how risk models understand a table, or why they cannot use it.
+pub(super) fn notice(
+    bytes: &[u8],
+    (kind, name): (TableKind, &str),
+    layout: Option<&Layout>,
+) -> Option<Notice> {
+    let understood = match (kind == TableKind::ExchangeRates, name == ExchangeRates::NAME) {
+        (false, false) => return None,
+        (true, true) => read(bytes, layout).map_err(|it| format!("{it} ({})", it.hint)),
+        _ => Err("they read only the table whose name and kind are both exchange-rates".into()),
+    };
+    Some(match understood {
+        Ok((rates, unquoted)) => {
+            let ExchangeRates { base, in_base } = &rates;
+            let others = in_base.iter().filter(|(code, _)| *code != base).take(MAX_SHOWN);
+            let shown: Vec<String> =
+                others.map(|(code, it)| format!("1 {code} = {} {base}", rounded(*it))).collect();
+            let more = if in_base.len() > MAX_SHOWN + 1 { ", ..." } else { "" };
+            let unquoted = unquoted.notice("", "; without a rate").map(|it| it.detail);
+            let detail = format!(
+                "risk models convert {} currencies, including the base {base}: {}{more}{}",
+                in_base.len(),
+                shown.join(", "),
+                unquoted.unwrap_or_default()
+            );
+            Notice { code: "exchange-rates", detail }
+        }
+        Err(cause) => Notice {
+            code: "no-exchange-rates",
+            detail: format!("risk models cannot use this table: {cause}"),
+        },
+    })
+}
+
+/// Rounds to five significant digits.
+fn rounded(value: f64) -> f64 {
+    format!("{value:.4e}").parse().unwrap_or(value)
+}
+
+fn unusable(message: impl Into<String>, hint: impl Into<String>) -> Error {
+    Error::new("no-rates", message, hint)
+}
+
+/// The meaning of the column of rates.
+struct Quotation {
+    base: &'static str,
+    /// Whether a rate is the number of units for one unit of the base currency, and not the value of one unit.
+    is_per_base: bool,
+}
+
+impl Quotation {
+    /// Reads a heading. Any further word, as in `per 100 USD`, could change the meaning, so such a heading has none.
+    fn of(heading: &str) -> Option<Quotation> {
+        let words = currency::words(heading);
+        let is_leading = |word: &&str| LEADING_WORDS.split(' ').any(|it| it == *word);
+        let words: Vec<&str> = words.iter().map(String::as_str).skip_while(is_leading).collect();
+        let (base, is_per_base) = match words[..] {
+            ["per" | "por" | "par" | "pour", base]
+            | ["per" | "por" | "par" | "pour", "1", base] => (base, true),
+            ["in" | "en" | "em", base]
+            | [base, "per" | "por" | "par", "unit" | "unidad" | "unidade" | "unite"] => {
+                (base, false)
+            }
+            _ => return None,
+        };
+        Some(Quotation { base: currency::named(base)?, is_per_base })
+    }
+}
+
+struct Columns {
+    head: Head,
+    currency: usize,
+    rate: usize,
+    units: Option<usize>,
+    quotation: Quotation,
+}
+
+impl Columns {
+    /// Finds the columns. Those that the publisher chose take precedence.
+    fn new(head: Head, layout: Option<&Layout>) -> Result<Columns, Error> {
+        let headings = &head.headings;
+        let chosen = layout.map(|it| it.positions(&head, None)).transpose()?.unwrap_or_default();
+        let quoted = |at: usize| Some((at, Quotation::of(&headings[at])?));
+        let mut rates: Vec<_> = chosen.iter().copied().filter_map(quoted).collect();
+        if rates.is_empty() {
+            rates.extend((0..headings.len()).filter_map(quoted));
+        }
+        if let [(one, _), (other, _), ..] = rates[..] {
+            let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
+            return Err(unusable(message, "choose one with --column"));
+        }
+        let Some((rate, quotation)) = rates.pop() else {
+            let message = "no heading states the base currency and the direction of the rates";
+            return Err(unusable(message, HEADING_HINT).at(head.line));
+        };
+        let names: Vec<&str> = CURRENCY_HEADINGS.split(' ').collect();
+        let currency = chosen.into_iter().find(|at| *at != rate);
+        let currency =
+            currency.or_else(|| find_column(headings, &names).ok()).ok_or_else(|| {
+                unusable("no single column has the currencies", "name that column `currency`")
+            })?;
+        let is_units = |heading: &String| UNIT_HEADINGS.split(' ').any(|it| it == fold(heading));
+        Ok(Columns { units: headings.iter().position(is_units), head, currency, rate, quotation })
+    }
+
+    fn error(&self, row: &Row, at: usize, reason: &str, hint: &str) -> Error {
+        let (heading, text) = (&self.head.headings[at], shortened(row.cells[at].text()));
+        unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
+    }
+
+    /// Refuses an unread column that looks like numbers of units, without which some rates would be 100 times too high.
+    fn check_unread(&self, rows: &[Row]) -> Result<(), Error> {
+        let is_unread = |at: &usize| *at != self.rate && Some(*at) != self.units;
+        for at in (0..self.head.headings.len()).filter(is_unread) {
+            let texts = rows.iter().map(|it| it.cells[at].text()).filter(|it| !it.is_empty());
+            let texts: BTreeSet<&str> = texts.collect();
+            let is_power = |text: &&str| text.trim_end_matches(['0', '.', ',', ' ']) == "1";
+            if texts.iter().all(is_power) && texts.iter().any(|it| it.starts_with("10")) {
+                let message = format!("{:?} may be the number of units", self.head.headings[at]);
+                return Err(unusable(message, "name that column `units`, or remove it"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the value of one unit of the row's currency in the base currency.
+    fn value(&self, row: &Row, spelling: &Spelling) -> Result<f64, Error> {
+        let number = |at: usize| {
+            // The reader's own hint names an option that a published table does not have.
+            let hint = "write a number without separators of thousands, and not with exactly three decimals";
+            let text = spelling.decimal(&row.cells[at]);
+            let text = text.map_err(|it| self.error(row, at, &it.reason, hint))?;
+            let number = text.parse::<f64>().ok().filter(|it| (1e-15..=1e15).contains(it));
+            number.ok_or_else(|| {
+                self.error(row, at, "is not between 1e-15 and 1e15", "correct or clear the cell")
+            })
+        };
+        let rate = number(self.rate)?;
+        let units = self.units.filter(|at| !row.cells[*at].is_empty());
+        match (units.map(|at| number(at).map(|it| (at, it))).transpose()?, &self.quotation) {
+            (Some((at, units)), Quotation { is_per_base: true, base }) if units != 1.0 => {
+                let hint = format!("write the units of the currency for one {base}");
+                Err(self.error(row, at, "can count either of the two currencies", &hint))
+            }
+            (_, Quotation { is_per_base: true, .. }) => Ok(1.0 / rate),
+            (units, _) => Ok(rate / units.map_or(1.0, |it| it.1)),
+        }
+    }
+}
+
+/// Returns the rates, and the currencies that are listed without one.
+fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Examples), Error> {
+    let start = |head| Ok((Columns::new(head, layout)?, Vec::new()));
+    let (columns, mut rows) = scan(bytes, None, layout, start, |(_, rows), row| {
+        if rows.len() == MAX_ROWS {
+            let message = format!("the table has more than {MAX_ROWS} rows");
+            return Err(unusable(message, "publish one version for each day or period"));
+        }
+        rows.extend(Some(row).filter(|it| !is_remark(it)));
+        Ok(())
+    })?;
+    if let Some((line, problem)) = rows.iter().find_map(|it| Some((it.line, it.problem.clone()?))) {
+        return Err(unusable(problem, super::ROW_HINT).at(line));
+    }
+    let code_of = |row: &Row| {
+        let code = row.cells[columns.currency].text().to_ascii_uppercase();
+        (code.len() == 3 && code.bytes().all(|it| it.is_ascii_uppercase())).then_some(code)
+    };
+    let mut unquoted = Examples::default();
+    rows.retain(|row| {
+        let cell = &row.cells[columns.rate];
+        let has_none = cell.is_empty() || matches!(cell, Cell::Text(it) if is_placeholder(it));
+        if let Some(code) = code_of(row).filter(|_| has_none) {
+            unquoted.add(code);
+        }
+        !has_none
+    });
+    columns.check_unread(&rows)?;
+    let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
+    let mut evidence = Evidence::new(spelling);
+    for row in &rows {
+        row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
+        evidence.number(&row.cells[columns.rate], row.line);
+    }
+    let (spelling, base) = (evidence.decide().0, columns.quotation.base);
+    let mut in_base = BTreeMap::from([(base.to_owned(), 1.0)]);
+    for row in &rows {
+        let refuse = |reason, hint| columns.error(row, columns.currency, reason, hint);
+        let code = code_of(row)
+            .ok_or_else(|| refuse("is not a currency code", "write three letters, such as EUR"))?;
+        if !row.struck.is_empty() {
+            return Err(refuse("is struck through", "remove the row or the strikethrough"));
+        }
+        let (value, is_base) = (columns.value(row, &spelling)?, code == base);
+        if *in_base.entry(code).or_insert(value) != value {
+            return Err(match is_base {
+                true => refuse("is the base currency, but its rate is not 1", HEADING_HINT),
+                false => refuse("has another rate above", "list one rate for each currency"),
+            });
+        }
+    }
+    if in_base.len() == 1 {
+        return Err(unusable("the table has no rates", "add a row for each currency"));
+    }
+    Ok((ExchangeRates { base: base.into(), in_base }, unquoted))
+}
