@@ -17,7 +17,7 @@ use crate::{exit::Failure, output};
 const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
 
 /// Options that settle what a file leaves open. They override the mapping file.
-#[derive(Debug, Default, clap::Args)]
+#[derive(Debug, Default, PartialEq, clap::Args)]
 #[command(next_help_heading = "Reading the file")]
 pub struct Reading {
     /// Mapping file (TOML) with the field of each column, constants, code translations and the options below

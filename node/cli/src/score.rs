@@ -15,15 +15,12 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::{
-    exit::{Failure, Found},
+    declarations::{Declarations, TableOptions},
+    exit::Found,
     model::{data, read_model, table},
     output,
     progress::Progress,
-    record::{
-        batches,
-        documents::{self, Document},
-        is_fit,
-    },
+    record::{batches, documents::Document, is_fit},
     table_writer::{Destination, TableWriter, is_xlsx},
 };
 
@@ -33,7 +30,8 @@ const IN_FLIGHT: usize = 3;
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
 pub struct ScoreArgs {
-    /// File with one declaration (schemas/declaration/1.json), or with one declaration per line; - for standard input
+    /// JSON file with one declaration (schemas/declaration/1.json) or with one on each line, or a table (CSV, XLSX, XLS,
+    /// ODS) with a row for each line of a declaration; - for standard input
     file: PathBuf,
     /// Name of a registered model; default: the active model
     #[arg(long, value_name = "NAME")]
@@ -57,6 +55,8 @@ pub struct ScoreArgs {
     /// Write the features to this file: XLSX if the name ends in .xlsx, otherwise CSV
     #[arg(long, short, value_name = "FILE", requires = "features", conflicts_with_all = ["model", "model_file", "random_share", "top", "reasons"])]
     output: Option<PathBuf>,
+    #[command(flatten)]
+    table: TableOptions,
 }
 
 /// The outcome for one declaration.
@@ -76,23 +76,27 @@ struct Outcome {
 impl ScoreArgs {
     /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let documents =
-            documents::read(&self.file).map_err(|error| match error.is::<Failure>() {
-                true => {
-                    let hint =
-                        "convert each declaration to JSON, as in examples/korean-declarations";
-                    Failure::failed("is-a-table", error.to_string(), hint).into()
-                }
-                false => error,
-            })?;
+        let Declarations { documents, refused } = self.table.read(&self.file)?;
+        let bad_rows = refused.into_iter().map(|(place, faults)| Outcome {
+            input_line: place.line,
+            input_position: place.position,
+            model: None,
+            score: Score { faults, ..Score::default() },
+        });
         if self.features {
-            return print_features(client, &documents, self.output.as_deref()).await;
+            let invalid = bad_rows.len();
+            bad_rows.for_each(|it| print(&it));
+            return conclude(
+                invalid + print_features(client, &documents, self.output.as_deref()).await?,
+            );
         }
         let mut outcomes = match (&self.model_file, self.top) {
             (Some(file), _) => self.locally(client, file, &documents, json).await?,
             (None, None) => self.at_node(client, &documents, self.reasons, json).await?,
             (None, Some(top)) => self.top_at_node(client, documents, top, json).await?,
         };
+        outcomes.extend(bad_rows);
+        outcomes.sort_by_key(Outcome::place);
         let refused = outcomes.iter().filter(|it| it.score.score.is_none()).count();
         if let Some(top) = self.top {
             keep_top(&mut outcomes, top + refused);
@@ -238,11 +242,12 @@ fn conclude(refused: usize) -> anyhow::Result<()> {
     Err(Found.into())
 }
 
+/// Returns the number of invalid declarations.
 async fn print_features(
     client: &Client,
     documents: &[Document],
     file: Option<&Path>,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<usize> {
     let (member, counts) = (client.status().await?.member, data::counts(client, false).await?);
     let xlsx = file.is_some_and(is_xlsx);
     let (destination, out) = Destination::open(file, xlsx)?;
@@ -268,5 +273,5 @@ async fn print_features(
     }
     rows.finish()?;
     destination.publish()?;
-    conclude(invalid)
+    Ok(invalid)
 }

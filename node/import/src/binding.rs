@@ -236,6 +236,14 @@ impl BoundField {
         }
     }
 
+    /// Returns a rule that gives another field the same values.
+    pub(crate) fn rule(&self) -> Rule {
+        match self.columns() {
+            [at] if self.is_guessed() => Rule { column: Some(label(*at, "")), ..Rule::default() },
+            _ => Rule { when: None, ..self.steps.rule.clone() },
+        }
+    }
+
     /// Whether the field was matched by a heading, and not named in the mapping.
     pub(crate) fn is_guessed(&self) -> bool {
         let Rule { column, columns, value, .. } = &self.steps.rule;

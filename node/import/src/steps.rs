@@ -40,6 +40,8 @@ pub(crate) enum Class {
     Identifier,
     /// An HS code, or a national code that extends one.
     Commodity,
+    /// Such a code, of which the field keeps the first six digits.
+    CutCommodity,
     Number,
     /// A number from 0 to 100.
     Percentage,
@@ -67,9 +69,11 @@ impl Steps {
             let known = by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
             known.take_if(|known| known != to);
         }
-        let hides = rule.take.is_some() || (rule.prefix.is_some() && class == Class::Identifier);
-        let lengths =
-            (hides && rule.pad.is_none()).then(|| Lengths::new(class == Class::Commodity));
+        let hides = rule.take.is_some()
+            || class == Class::CutCommodity
+            || (rule.prefix.is_some() && class == Class::Identifier);
+        let is_commodity = matches!(class, Class::Commodity | Class::CutCommodity);
+        let lengths = (hides && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
         Steps { rule, class, by_key, lengths }
     }
 

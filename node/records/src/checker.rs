@@ -77,9 +77,8 @@ impl Compiled {
 /// # Errors
 /// Every validation error, by place, up to [`MAX_PROBLEMS`].
 pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
-    static DECLARATION: LazyLock<(Compiled, Tables)> = LazyLock::new(|| {
-        (Compiled::new(include_str!("../../../schemas/declaration/1.json")), Tables::default())
-    });
+    static DECLARATION: LazyLock<(Compiled, Tables)> =
+        LazyLock::new(|| (Compiled::new(crate::DECLARATION_SCHEMA), Tables::default()));
     let mut problems = Problems::default();
     let value = reading::read(text, &mut problems);
     if let Some(value) = &value {

@@ -61,6 +61,9 @@ pub use tables::{ALWAYS, Tables};
 pub use terms::{MAX_TERMS, Terms, equivalent as equivalent_identifier, plain as without_accent};
 pub use time::parse as parse_time;
 
+/// The schema of the documents that [`read_declaration`] accepts.
+pub const DECLARATION_SCHEMA: &str = include_str!("../../../schemas/declaration/1.json");
+
 /// The text of a record, in bytes: room for thousands of annotations. Files are not in records.
 pub const MAX_RECORD_BYTES: usize = 1024 * 1024;
 

@@ -105,6 +105,37 @@ async fn every_bad_record_is_marked_and_the_others_can_be_filed() {
 }
 
 #[tokio::test]
+async fn a_reader_converts_a_sheet_to_declarations() {
+    let api = api();
+    let file = "Reference,Date,HS code,Lane\nA,2026-03-14,100630,red\nA,2026-03-14,640399,red\nB,2026-03-14,80390,red\n";
+    let mut form = form(file);
+    form["defaults"] = json!({ "direction": "import", "hs_edition": "2022" });
+    let answer = preview(&api, "declarations", form.clone()).await.json();
+    assert_eq!((&answer["missing"], &answer["rows"]), (&json!(["transport_mode"]), &json!([])));
+    preview(&api, "control-result", form.clone()).await.problem(422, "invalid-field");
+
+    (form["defaults"]["transport_mode"], form["mapping"]) = (json!("1"), json!({ "zone": "UTC" }));
+    let send = |token| {
+        api.post_bytes(
+            token,
+            "/v1/imports/declarations",
+            "application/json",
+            form.to_string().into_bytes(),
+        )
+    };
+    send(ADMIN).await.problem(403, "role-required");
+    let answer = send(AUDITOR).await.json();
+    let (good, bad) = (&answer["rows"][0], &answer["rows"][1]);
+    assert_eq!((&good["lines"], &answer["unread"]), (&json!([2, 3]), &json!(["Lane"])), "{answer}");
+    assert_eq!(good["document"]["lines"][1], json!({ "line": 2, "hs": "640399" }));
+    assert_eq!(
+        (&bad["errors"][0]["line"], &bad["errors"][0]["field"]),
+        (&json!(4), &json!("HS code"))
+    );
+    assert!(bad["document"].is_null());
+}
+
+#[tokio::test]
 async fn rows_on_one_line_are_told_apart() {
     let object = |reference| {
         let row = result(reference, 1, "100630", "5");

@@ -30,7 +30,15 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
         }
         _ => reading::failure(file, error),
     })?;
-    ensure!(!documents.is_empty(), "{name} contains no documents");
+    placed(file, documents)
+}
+
+/// Gives the documents of `file`, each of which comes with its line, their places.
+///
+/// # Errors
+/// If there are no documents.
+pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Result<Vec<Document>> {
+    ensure!(!documents.is_empty(), "{} contains no documents", file.display());
     let shares_lines = documents.windows(2).any(|pair| pair[0].0 == pair[1].0);
     let document = |(at, (line, text))| Document {
         place: Place { line, position: shares_lines.then_some(at) },

@@ -11,7 +11,10 @@ use super::{
     units,
     value::Kind,
 };
-use crate::{Binding, Mapping, RowError, binding::bad_columns, problem::misread, steps::Class};
+use crate::{
+    Binding, Mapping, RowError, binding::bad_columns, mapping::label, problem::misread,
+    steps::Class,
+};
 
 /// Unknown columns that an error names.
 const MAX_NAMED: usize = 30;
@@ -24,6 +27,8 @@ pub(super) struct Layout {
     pub key: usize,
     /// In an export: the index of the column that marks it, and the names of all fields.
     export: Option<(usize, Vec<String>)>,
+    /// Whether the rows are declarations to score, and not records to file.
+    pub has_declarations: bool,
 }
 
 impl AsMut<Binding> for Layout {
@@ -57,7 +62,38 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     missing
 }
 
+/// Returns the class of a field, in a table whose records the field `key` identifies.
+pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
+    shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
+}
+
+/// Returns the field without which a field means nothing: the amount of a currency, or the identifier of a scheme.
+pub(super) fn qualified(name: &str) -> Option<String> {
+    match name.rsplit_once('/')? {
+        (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
+        (parent, "scheme" | "role") => Some(format!("{parent}/value")),
+        _ => None,
+    }
+}
+
+fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
+    let found = binding.fields.iter().filter_map(|it| shape.find(&it.name));
+    found.map(|(path, kind)| (path, kind.clone())).collect()
+}
+
 impl Layout {
+    /// Returns the layout of a table of declarations, in which a column without a heading is only reported.
+    pub(super) fn of_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
+        binding.unread.iter_mut().for_each(|(at, heading)| *heading = label(*at, heading));
+        Layout {
+            fields: paths(shape, &binding),
+            binding,
+            key,
+            export: None,
+            has_declarations: true,
+        }
+    }
+
     pub(super) fn new(
         record_type: RecordType,
         shape: &Shape,
@@ -65,16 +101,13 @@ impl Layout {
         head: &Head,
     ) -> Result<Layout, Error> {
         let key = key_of(record_type);
-        let class = |name: &str| {
-            shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
-        };
+        let class = |name: &str| class(shape, key, name);
         let mut binding =
             mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)), class)?;
         let marker = head.headings.iter().position(|it| it == MARKER);
         binding.unread.retain(|(at, _)| Some(*at) != marker);
         binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
-        let found = binding.fields.iter().filter_map(|it| shape.find(&it.name));
-        let fields: Vec<_> = found.map(|(path, kind)| (path, kind.clone())).collect();
+        let fields = paths(shape, &binding);
         // Without a mapping, an unknown column is probably a misspelt field, whose data must not get lost.
         let unknown =
             binding.unread.iter().filter(|it| mapping.fields.is_empty() && !it.1.is_empty());
@@ -94,7 +127,8 @@ impl Layout {
         }
         match binding.fields.iter().position(|it| it.name == key) {
             Some(key) if problems.is_empty() => {
-                Ok(Layout { binding, fields, key, export: marker.map(|at| (at, names)) })
+                let export = marker.map(|at| (at, names));
+                Ok(Layout { binding, fields, key, export, has_declarations: false })
             }
             _ if exported::is_for_analysis(head) => {
                 let problem =
@@ -137,6 +171,11 @@ impl Layout {
             };
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
             let bound = &self.binding.fields[field];
+            if self.has_declarations
+                && qualified(&bound.name).is_some_and(|it| text_of(&it).is_none())
+            {
+                continue;
+            }
             let unit = match bound.columns() {
                 [at] if is_amount => units::check(&bound.name, &row.cells[*at], text_of),
                 _ => Ok(()),

@@ -1,5 +1,6 @@
 //! Tables whose rows are records: one column for each field, named by its place in the document.
 
+pub mod declarations;
 mod exported;
 mod layout;
 mod merging;
@@ -24,15 +25,16 @@ use precinto_tabular::{Cell, Error, Head, Row, RowKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::{
-    exported::{Export, ExportedRow},
-    rivals::rivals,
-};
 use self::{
+    declarations::strays::Strays,
     layout::Layout,
     merging::{Group, Repeats},
     shape::Shape,
     tree::Tree,
+};
+pub use self::{
+    exported::{Export, ExportedRow},
+    rivals::rivals,
 };
 use crate::{
     Mapping, Notice, Place, RowError,
@@ -139,13 +141,20 @@ pub fn read<E: From<Error>>(
     input: impl Read + Seek,
     record_type: RecordType,
     mapping: &Mapping,
-    mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+    see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
 ) -> Result<Summary, E> {
     let shape = Shape::of(record_type);
     let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
-    let mut table = Table { input, mapping, field: &field };
-    let (head, layout, notices) =
-        table.survey(|head| Layout::new(record_type, &shape, mapping, head))?;
+    let table = Table { input, mapping, field: &field };
+    read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), see)
+}
+
+fn read_rows<E: From<Error>>(
+    mut table: Table<'_, impl Read + Seek>,
+    bind: impl FnOnce(&Head) -> Result<Layout, Error>,
+    mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+) -> Result<Summary, E> {
+    let (head, layout, notices) = table.survey(bind)?;
     let mut reader = Reader::new(layout, head.clone(), notices);
     table.rows(&head, |row| reader.add(&row).map_or(Ok(()), &mut see))?;
     let Some(last) = reader.group.take() else {
@@ -161,7 +170,9 @@ pub fn read<E: From<Error>>(
     reader.summary.notices.extend(reader.repeated.further.notice("equal-lines", further));
     let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
-    reader.summary.notices.extend(reader.formatted.notice("shown-references", formatted));
+    if !reader.layout.has_declarations {
+        reader.summary.notices.extend(reader.formatted.notice("shown-references", formatted));
+    }
     Ok(reader.summary)
 }
 
@@ -174,6 +185,7 @@ struct Reader {
     repeated: Repeats,
     /// References whose display format adds to the stored number.
     formatted: Examples,
+    strays: Option<Strays>,
     summary: Summary,
 }
 
@@ -190,6 +202,7 @@ impl Reader {
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
         Reader {
+            strays: layout.has_declarations.then(|| Strays::new(&layout)),
             layout,
             columns,
             group: None,
@@ -213,8 +226,14 @@ impl Reader {
             }
         }
         let reference = self.layout.reference(row);
+        let doubts = self.strays.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
+        let [of_previous, of_this] = doubts.unwrap_or_default();
+        if let Some(group) = &mut self.group {
+            group.errors.extend(of_previous);
+        }
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, place));
+        group.errors.extend(of_this);
         group.add(place, self.layout.tree(row));
         self.group = Some(group);
         finished.map(|it| self.finish(it))
@@ -232,7 +251,7 @@ impl Reader {
         let first = *self.first_lines.entry(digest).or_insert(place);
         if first != place {
             self.summary.spoiled.insert(first);
-            let reason = format!("is also on line {first}, so neither row is filed");
+            let reason = format!("is also on line {first}, so neither row is used");
             let hint =
                 "sort the table by this column: only adjacent rows are merged into one record";
             let column = &self.columns[self.layout.key];

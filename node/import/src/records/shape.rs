@@ -45,7 +45,8 @@ impl Shape {
         Shape::read(&root, &root)
     }
 
-    fn read(root: &Value, place: &Value) -> Shape {
+    /// Returns the shape of a `place` in the schema `root`.
+    pub(super) fn read(root: &Value, place: &Value) -> Shape {
         let definition =
             place["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
         let base = root["$defs"].get(definition).unwrap_or(place);
@@ -117,6 +118,18 @@ impl Shape {
                     path.push(Step::Name(property.name.clone()));
                     shape = &property.shape;
                 }
+            }
+        }
+    }
+
+    /// Returns the type of a field, whose name has no numbers of entries.
+    pub(super) fn kind_mut(&mut self, name: &str) -> Option<&mut Kind> {
+        let (first, rest) = name.split_once('/').unwrap_or((name, ""));
+        match self {
+            Shape::Value(kind) => Some(kind),
+            Shape::List(entry) => entry.kind_mut(name),
+            Shape::Object(all) => {
+                all.iter_mut().find(|it| &*it.name == first)?.shape.kind_mut(rest)
             }
         }
     }

@@ -45,7 +45,7 @@ pub(super) fn check(
         currency.or_else(|| beside("unit")).or(field.ends_with("mass").then(|| "KGM".into()));
     match code.zip(filed) {
         Some((code, filed)) if !filed.eq_ignore_ascii_case(code) => Err(misread(
-            format!("is shown in {symbol}, but would be filed in {filed}"),
+            format!("is shown in {symbol}, but would be read in {filed}"),
             "convert the amount, or correct the cell's format",
         )),
         _ => Ok(()),

@@ -28,6 +28,8 @@ pub(super) enum Kind {
     Date,
     /// A chapter, heading or subheading of the Harmonized System.
     Hs,
+    /// Such a code, or the subheading with which a national code begins.
+    LeadingHs,
     /// A national code that extends a subheading.
     TariffLine,
     /// The year of an edition of the Harmonized System.
@@ -49,6 +51,7 @@ impl Kind {
             Kind::Integer => Class::Number,
             Kind::Time | Kind::Date => Class::Date,
             Kind::Hs | Kind::TariffLine => Class::Commodity,
+            Kind::LeadingHs => Class::CutCommodity,
             Kind::Number => Class::Key,
             Kind::Boolean | Kind::Choice(_) => Class::Choice,
             Kind::Edition | Kind::Capitals | Kind::Hex => Class::Code,
@@ -63,7 +66,8 @@ impl Kind {
             Kind::Decimal(_) => without_noise(spelling.decimal(cell)?),
             Kind::Time => spelling.time(cell)?,
             Kind::Date => spelling.date(cell)?,
-            Kind::Hs => subheading(cell)?,
+            Kind::Hs => subheading(commodity_code(cell)?)?,
+            Kind::LeadingHs => subheading(commodity_code(cell)?.chars().take(6).collect())?,
             Kind::TariffLine => commodity_code(cell)?,
             Kind::Edition => fold(text.trim_end_matches(".0")).trim_start_matches("hs").into(),
             Kind::Capitals => text.replace(char::is_whitespace, "").to_uppercase(),
@@ -136,8 +140,7 @@ fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     Ok(digits)
 }
 
-fn subheading(cell: &Cell) -> Result<String, Misread> {
-    let digits = commodity_code(cell)?;
+fn subheading(digits: String) -> Result<String, Misread> {
     match digits.len() {
         2 | 4 | 6 => Ok(digits),
         count @ ..6 => {

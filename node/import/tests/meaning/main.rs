@@ -1,6 +1,7 @@
 //! The meaning of cells that depends on their column, their file, or what the sheet shows.
 #![allow(clippy::unwrap_used)]
 
+mod declarations;
 mod exported;
 mod lists;
 mod results;

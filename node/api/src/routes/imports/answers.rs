@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The hint for a file that exceeds a limit of previews.
-pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import` or `precinto table publish`, which read larger files.";
+pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import`, `precinto aeo import`, `precinto table publish` or `precinto score`, which read larger files.";
 
 /// Bytes that the names of an error's fields take in the response, approximately.
 const ERROR_FRAME: usize = 64;
@@ -48,6 +48,9 @@ pub(crate) struct ImportPreviewAnswer {
     /// Present if the columns do not fit. There are no rows then: map the columns and try again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
+    /// For declarations, with `problem`: the required fields that have neither a column nor a default.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) missing: Vec<String>,
     /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad rows.
     #[serde(deserialize_with = "no_rows")]
     pub(super) rows: Vec<ImportRowAnswer>,
@@ -137,7 +140,7 @@ pub(crate) struct ImportRowAnswer {
     /// For authorizations and reference tables: the values as they were understood, by name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) understood: Option<BTreeMap<String, String>>,
-    /// The record to file. For authorizations: the `aeo` record, unless it already has the row's name.
+    /// The record to file, or the declaration to score. For authorizations: the `aeo` record, unless it already has the row's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) document: Option<Box<RawValue>>,
@@ -183,6 +186,7 @@ impl ImportPreviewAnswer {
             unknown: Vec::new(),
             notices: Vec::new(),
             problem: None,
+            missing: Vec::new(),
             rows: Vec::new(),
             total_rows: 0,
             digest: None,

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_decoder::{Child, Failure, Job, Limits, Output};
-use precinto_import::{Mapping, Place, RowError, aeo};
+use precinto_import::{Mapping, Place, RowError, aeo, declarations::Defaults};
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use super::{
     Kind,
     answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI, check_size},
-    authorizations,
+    authorizations, declarations,
     records::{self, Checker, Unchecked},
     table::{self, ImportTableForm},
 };
@@ -22,6 +23,7 @@ pub struct ImportJob {
     pub(super) mapping: Mapping,
     pub(super) accept_irregular_rfc: bool,
     pub(super) table: Option<ImportTableForm>,
+    pub(super) defaults: Defaults,
 }
 
 /// A message of the decoder process.
@@ -33,6 +35,8 @@ pub(super) enum Message {
     Codes(Place, BTreeMap<String, String>),
     Authorization(aeo::Row),
     Record(Unchecked),
+    /// A valid declaration, with the place of its first row and its lines.
+    Declaration(Place, Vec<u64>, Box<RawValue>),
     /// Places of the records whose reference appears again further down.
     Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
@@ -44,12 +48,13 @@ impl Job for ImportJob {
     const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let ImportJob { kind, mapping, accept_irregular_rfc, table } = self;
+        let ImportJob { kind, mapping, accept_irregular_rfc, table, defaults } = self;
         let answer = Kind::read(&kind).and_then(|kind| match kind {
             Kind::Authorizations => {
                 authorizations::read(file, &mapping, accept_irregular_rfc, output)
             }
             Kind::Records(record_type) => records::read(file, &mapping, record_type, output),
+            Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
             Kind::Table => table::read(file, &mapping, table, output),
         });
         output.message(&Message::End(answer));
@@ -81,6 +86,15 @@ pub(super) fn receive(
                     lines,
                     position,
                     understood,
+                    ..ImportRowAnswer::default()
+                })?;
+            }
+            Message::Declaration(Place { position, .. }, lines, document) => {
+                let document = Some(document);
+                rows.push(ImportRowAnswer {
+                    lines,
+                    position,
+                    document,
                     ..ImportRowAnswer::default()
                 })?;
             }

@@ -2,6 +2,7 @@
 
 mod answers;
 mod authorizations;
+mod declarations;
 mod decoding;
 mod names;
 mod records;
@@ -16,7 +17,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use base64ct::{Base64, Encoding};
-use precinto_import::{Error, Mapping};
+use precinto_import::{Error, Mapping, declarations::Defaults};
 use precinto_protocol::identity::Role;
 use precinto_records::{FILED, RecordType};
 use serde::{Deserialize, Deserializer, de};
@@ -26,7 +27,7 @@ use utoipa::ToSchema;
 
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
-use super::records::authors;
+use super::records::{authors, check_reader};
 use crate::{
     auth::Caller,
     codes,
@@ -55,9 +56,16 @@ pub(crate) struct ImportForm {
     accept_irregular_rfc: bool,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
+    /// For `declarations`: the value of each field that no column supplies, such as `direction`, `transport_mode`,
+    /// `hs_edition` or `exporter/scheme`. `currency` applies to every amount, and `operator_scheme` to every operator.
+    #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
+    #[serde(default, deserialize_with = "bounded_mapping")]
+    defaults: Option<Defaults>,
 }
 
-fn bounded_mapping<'de, D: Deserializer<'de>>(mapping: D) -> Result<Option<Mapping>, D::Error> {
+fn bounded_mapping<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
+    mapping: D,
+) -> Result<T, D::Error> {
     let text = Box::<RawValue>::deserialize(mapping)?;
     if text.get().len() > MAX_MAPPING_BYTES {
         return Err(de::Error::custom(format!(
@@ -72,6 +80,7 @@ fn bounded_mapping<'de, D: Deserializer<'de>>(mapping: D) -> Result<Option<Mappi
 enum Kind {
     Authorizations,
     Records(RecordType),
+    Declarations,
     Table,
 }
 
@@ -79,11 +88,13 @@ impl Kind {
     fn read(text: &str) -> Result<Kind, ApiError> {
         match (text, FILED.into_iter().find(|it| it.name() == text)) {
             ("authorizations", _) => Ok(Kind::Authorizations),
+            ("declarations", _) => Ok(Kind::Declarations),
             ("table", _) => Ok(Kind::Table),
             (_, Some(record_type)) => Ok(Kind::Records(record_type)),
             _ => {
                 let known = FILED.map(RecordType::name).join(", ");
-                let rule = format!("{text:?} is not one of authorizations, table, {known}");
+                let rule =
+                    format!("{text:?} is not one of authorizations, declarations, table, {known}");
                 Err(ApiError::parameter("kind", rule))
             }
         }
@@ -94,6 +105,7 @@ impl Kind {
         let roles: &[Role] = match self {
             Kind::Authorizations => &[Role::Officer],
             Kind::Records(record_type) => authors(record_type),
+            Kind::Declarations => return check_reader(caller, RecordType::ControlResult),
             // Supervisors publish the tables that are common to all members.
             Kind::Table => &[Role::Officer, Role::Supervisor],
         };
@@ -143,9 +155,11 @@ impl From<Error> for ApiError {
 /// file each `document`; control results are filed with `complete=true`. The caller needs the role that
 /// the import needs. An unreadable file is refused with `bad-file`, and a file with more than 200,000
 /// rows or 128 MiB of results, or that needs too much memory or time, with `too-many-items`.
+///
+/// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role as that route.
 #[utoipa::path(
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
-    params(("kind" = String, Path, description = "`authorizations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
+    params(("kind" = String, Path, description = "`authorizations`, `declarations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
     request_body = ImportForm,
     responses(
         (status = 200, description = "The columns and rows as the node understood them", body = ImportPreviewAnswer),
@@ -167,15 +181,18 @@ pub(crate) async fn preview(
         timeout(PREVIEW_UPLOAD_TIMEOUT, ApiJson::<ImportForm>::from_request(request, &state));
     let ApiJson(form) =
         upload.await.map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))??;
-    let ImportForm { file, mapping, accept_irregular_rfc, table } = form;
-    let mapping = mapping.unwrap_or_default();
+    let ImportForm { file, mapping, accept_irregular_rfc, table, defaults } = form;
+    let (mapping, defaults) = (mapping.unwrap_or_default(), defaults.unwrap_or_default());
+    if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
+        return Err(ApiError::field("defaults", "applies only to declarations"));
+    }
     let file = slot.run(move || decode(&file)).await?;
     let asked = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
         Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
         _ => None,
     };
-    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, table };
+    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, table, defaults };
     let (mut answer, mut rows, listed) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
     authorizations::compare_all(&state, listed, &mut rows).await?;

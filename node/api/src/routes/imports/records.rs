@@ -76,16 +76,12 @@ pub(super) fn read(
         });
         Ok::<(), Error>(())
     };
-    let summary = match records::read(Cursor::new(file), record_type, mapping, see) {
+    let mut summary = match records::read(Cursor::new(file), record_type, mapping, see) {
         Ok(summary) => summary,
         Err(error) => return survey.refused(error, mapping, known, field),
     };
-    output.message(&Message::Spoiled(summary.spoiled));
-    let mut answer = survey.answer(&summary.head);
-    answer.set_fields(known, summary.columns);
-    (answer.unread, answer.total_rows) = (summary.unread, summary.rows);
-    answer.notices = summary.notices.into_iter().map(Into::into).collect();
-    Ok(answer)
+    output.message(&Message::Spoiled(take(&mut summary.spoiled)));
+    Ok(survey.summarized(summary, known))
 }
 
 /// Validates records as filing would, from the blocking thread that receives them.

@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use precinto_import::{Error, Mapping};
+use precinto_import::{Error, Mapping, records::Summary};
 use precinto_tabular::{Head, Row};
 
 use super::answers::{ImportPreviewAnswer, too_much};
@@ -16,7 +16,7 @@ const SAMPLE_LENGTH: usize = 60;
 
 /// The outline of a file, which is available even if the columns do not fit.
 pub(super) struct Survey {
-    head: Head,
+    pub(super) head: Head,
     samples: Vec<Vec<String>>,
     rows: u64,
 }
@@ -63,6 +63,19 @@ impl Survey {
                 column.samples = samples;
             }
         }
+        answer
+    }
+
+    /// Returns the preview, without rows, of a table of records or declarations that has the `known` fields.
+    pub(super) fn summarized(
+        self,
+        summary: Summary,
+        known: Vec<(String, bool)>,
+    ) -> ImportPreviewAnswer {
+        let mut answer = self.answer(&summary.head);
+        answer.set_fields(known, summary.columns);
+        (answer.unread, answer.total_rows) = (summary.unread, summary.rows);
+        answer.notices = summary.notices.into_iter().map(Into::into).collect();
         answer
     }
 

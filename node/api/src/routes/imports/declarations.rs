@@ -1,0 +1,42 @@
+//! Conversion of a table to declarations, which the client then scores.
+
+use std::io::Cursor;
+
+use precinto_decoder::Output;
+use precinto_import::{
+    Mapping,
+    declarations::{self, Declaration, Defaults, Plan, field},
+};
+use serde_json::value::RawValue;
+
+use super::{answers::ImportPreviewAnswer, decoding::Message, survey::Survey};
+use crate::error::ApiError;
+
+/// Sends the declarations of a table, and returns the preview without rows.
+pub(super) fn read(
+    file: &[u8],
+    mapping: &Mapping,
+    defaults: &Defaults,
+    output: &mut Output,
+) -> Result<ImportPreviewAnswer, ApiError> {
+    let survey = Survey::read(file, mapping, field)?;
+    let (all, summary) = match declarations::read(Cursor::new(file), mapping, defaults) {
+        Ok(read) => read,
+        Err(error) => {
+            let plan = Plan::new(&survey.head, mapping, defaults)?;
+            let mut answer = survey.refused(error, &plan.mapping, declarations::fields(), field)?;
+            answer.missing = plan.missing;
+            return Ok(answer);
+        }
+    };
+    for declaration in all {
+        output.message(&match declaration {
+            Ok(Declaration { place, lines, text }) => {
+                let document = RawValue::from_string(text).expect("a declaration is JSON");
+                Message::Declaration(place, lines, document)
+            }
+            Err(refused) => Message::Refused(refused.place, refused.lines, refused.errors),
+        });
+    }
+    Ok(survey.summarized(summary, declarations::fields()))
+}

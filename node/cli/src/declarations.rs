@@ -1,0 +1,143 @@
+//! The input of commands that take declarations: JSON documents, or a table.
+
+use std::{io::Cursor, path::Path};
+
+use precinto_client::types::Fault;
+use precinto_import::{
+    Place, RowError,
+    declarations::{self, Defaults},
+};
+use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
+
+use crate::{
+    exit::Failure,
+    input, output,
+    reading::{self, Reading},
+    record::documents::{self, Document},
+};
+
+/// Options for a table of declarations.
+#[derive(Debug, Default, PartialEq, clap::Args)]
+#[command(next_help_heading = "Fields that a table has no column for")]
+pub(crate) struct TableOptions {
+    /// Direction of the goods
+    #[arg(long, value_parser = ["import", "export", "transit"])]
+    direction: Option<String>,
+    /// Mode of transport at the border: a code or a name, such as 1, sea, road or air
+    #[arg(long, value_name = "MODE")]
+    transport_mode: Option<String>,
+    /// Edition of the Harmonized System, such as 2022
+    #[arg(long, value_name = "YEAR")]
+    hs_edition: Option<String>,
+    /// Currency of the amounts, such as USD
+    #[arg(long, value_name = "CODE")]
+    currency: Option<String>,
+    /// Scheme of the operators' identifiers, as in your control results: uy-rut for all roles, or exporter=br-cnpj for
+    /// one; may be repeated
+    #[arg(long, value_name = "[ROLE=]SCHEME")]
+    operator_scheme: Vec<String>,
+    #[command(flatten)]
+    reading: Reading,
+}
+
+/// The declarations of a file, in its order.
+pub(crate) struct Declarations {
+    /// The documents. Those of a table are valid; those of a JSON file are not checked yet.
+    pub(crate) documents: Vec<Document>,
+    /// The first row and the errors of each invalid declaration of a table.
+    pub(crate) refused: Vec<(Place, Vec<Fault>)>,
+}
+
+impl TableOptions {
+    /// Reads a file as JSON documents, unless it is a table or any option is specified. Reports the reading of a table on
+    /// standard error.
+    ///
+    /// # Errors
+    /// If the file cannot be read, its columns do not fit, or it has no declarations.
+    pub(crate) fn read(&self, file: &Path) -> anyhow::Result<Declarations> {
+        let (mapping, defaults) = (self.reading.mapping()?, self.defaults()?);
+        let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
+        if *self == TableOptions::default() {
+            match json_documents(&bytes) {
+                Err(error) if error.code == "is-a-table" => {}
+                found => {
+                    let found = found.map_err(|it| reading::failure(file, it))?;
+                    let documents = documents::placed(file, found)?;
+                    return Ok(Declarations { documents, refused: Vec::new() });
+                }
+            }
+        }
+        let (all, summary) =
+            declarations::read(Cursor::new(&bytes), &mapping, &defaults).map_err(|error| {
+                // A table in a format that is not read, such as Parquet.
+                match json_documents(&bytes) {
+                    Err(other)
+                        if error.code == "unsupported-file" && other.code == "is-a-table" =>
+                    {
+                        let message = format!("{}: {error}", file.display());
+                        Failure::failed(other.code, message, "save the table as CSV or XLSX").into()
+                    }
+                    _ => reading::failure(file, error),
+                }
+            })?;
+        let name = file.display().to_string();
+        output::notice(format_args!("{name}: read as {}", reading::describe(&summary.head)));
+        let renamed = summary.columns.iter().filter(|(field, heading)| field != heading);
+        let renamed: Vec<_> =
+            renamed.map(|(field, heading)| format!("{heading:?} as {field}")).collect();
+        if !renamed.is_empty() {
+            output::notice(format_args!("{name}: columns: {}", renamed.join(", ")));
+        }
+        reading::print_notices(&name, &summary.notices);
+        if !summary.unread.is_empty() {
+            output::notice(format_args!("{name}: not read: {}", summary.unread.join(", ")));
+        }
+        let mut read = Declarations { documents: Vec::new(), refused: Vec::new() };
+        for declaration in all {
+            match declaration {
+                Ok(it) => read.documents.push(Document { place: it.place, text: it.text }),
+                Err(it) => {
+                    let faults = it.errors.into_iter().map(|error| fault(it.place, error));
+                    read.refused.push((it.place, faults.collect()));
+                }
+            }
+        }
+        Ok(read)
+    }
+
+    fn defaults(&self) -> Result<Defaults, Failure> {
+        let plain = [
+            ("direction", &self.direction),
+            ("transport_mode", &self.transport_mode),
+            ("hs_edition", &self.hs_edition),
+            ("currency", &self.currency),
+        ];
+        let plain = plain.into_iter().filter_map(|(key, it)| Some((key.into(), it.clone()?)));
+        let mut defaults: Defaults = plain.collect();
+        for text in &self.operator_scheme {
+            let (key, scheme) = match text.split_once('=') {
+                Some((role, scheme)) => (format!("{role}/scheme"), scheme),
+                None => ("operator_scheme".into(), text.as_str()),
+            };
+            if defaults.insert(key, scheme.into()).is_some() {
+                let message = format!("--operator-scheme {text} contradicts an earlier one");
+                return Err(Failure::usage(
+                    "bad-option",
+                    message,
+                    "name the role, as in exporter=br-cnpj",
+                ));
+            }
+        }
+        Ok(defaults)
+    }
+}
+
+/// Describes an error of the declaration that begins at `first`. In a table, the column takes the place of the pointer.
+fn fault(first: Place, error: RowError) -> Fault {
+    let row = (error.place() != first).then(|| format!("on line {}:", error.place()));
+    let RowError { field, value, reason, hint, .. } = error;
+    let value = (!value.is_empty()).then(|| format!("{value:?}"));
+    let words = [row, value, Some(reason), (!hint.is_empty()).then(|| format!("({hint})"))];
+    let hint = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    Fault { pointer: field, code: "bad-row".into(), hint }
+}

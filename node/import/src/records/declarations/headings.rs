@@ -1,0 +1,180 @@
+//! The fields of a table of declarations, and the headings and words that name them in English, Spanish, Portuguese and
+//! French. docs/IMPORT.md lists the main ones.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use precinto_records::DECLARATION_SCHEMA;
+use precinto_tabular::fold;
+use serde_json::{Value, json};
+
+use crate::{
+    currency,
+    records::{
+        shape::{Shape, name},
+        value::Kind,
+    },
+};
+
+/// The roles of operators, with their folded names.
+pub(super) const ROLES: [(&str, &str); 7] = [
+    ("importer", "importer importador importateur"),
+    ("exporter", "exporter exportador exportateur"),
+    ("declarant", "declarant declarante despachante broker"),
+    ("seller", "seller vendedor vendeur"),
+    ("buyer", "buyer comprador acheteur"),
+    ("carrier", "carrier transportista transportador transporteur"),
+    ("courier", "courier"),
+];
+
+/// Words before or after a role, for its two fields.
+const OPERATOR_WORDS: [(&str, &str); 2] = [
+    ("value", "id identifier code codigo number taxid tin eori cnpj cuit nif nit rfc ruc rut"),
+    ("scheme", "scheme esquema"),
+];
+
+/// Folded headings of each field. A heading with `?` counts only if the table has no other heading for the field.
+const HEADINGS: [(&str, &str); 26] = [
+    (
+        "reference",
+        "referencia declarationid declarationno declarationnumber declarationreference numerodedeclaracion \
+        numerodadeclaracao numerodedeclaration dua declaration? declaracion? declaracao? ref? mrn? id?",
+    ),
+    (
+        "accepted",
+        "acceptancedate dateofacceptance declarationdate fechadeaceptacion fechaderegistro datadeaceitacao \
+        dataderegistro datedacceptation date? fecha? data?",
+    ),
+    ("office", "officeid officecode customsoffice aduana alfandega bureau bureaudedouane"),
+    ("direction", "flow sentido flujo fluxo sens"),
+    ("procedure", "customsprocedure regimen regime"),
+    (
+        "transport_mode",
+        "modeoftransport mododetransporte viadetransporte modedetransport transport? transporte?",
+    ),
+    ("hs_edition", "hsversion edicionsa edicaosh editionsh"),
+    (
+        "route/departure",
+        "departure countryofdeparture departurecountry countryofdispatch procedencia paisdeprocedencia \
+        provenance paysdeprovenance",
+    ),
+    (
+        "route/destination",
+        "destination countryofdestination destinationcountry destino paisdedestino paysdedestination",
+    ),
+    ("lines/0/line", "line lineno linenumber itemno itemnumber linea linha adicao ligne item?"),
+    (
+        "lines/0/hs",
+        "hs hs6 hscode hs6code subheading codigosa codigosh codesh subpartida commoditycode? tariffcode? hts? \
+        ncm? nandina? partidaarancelaria? posicionarancelaria? fraccionarancelaria?",
+    ),
+    ("lines/0/national_code", "nationalcode"),
+    ("lines/0/description", "description goodsdescription descripcion descricao"),
+    (
+        "lines/0/origin",
+        "origin countryoforigin origincountry origen paisdeorigen origem paisdeorigem origine paysdorigine",
+    ),
+    ("lines/0/origin_mark", "originmark"),
+    ("lines/0/net_mass", "netmass netweight pesoneto pesoliquido poidsnet massenette"),
+    ("lines/0/gross_mass", "grossmass grossweight pesobruto poidsbrut massebrute"),
+    (
+        "lines/0/value/amount",
+        "valueamount customsvalue valorenaduana valoraduanero valoraduaneiro valeurendouane \
+        value? valor? valeur? cif? cifvalue? valorcif? valeurcaf?",
+    ),
+    ("lines/0/value/currency", "valuecurrency currency? currencycode? moneda? moeda? devise?"),
+    ("lines/0/price/amount", "priceamount fob fobvalue valorfob valeurfob"),
+    ("lines/0/price/currency", "pricecurrency"),
+    (
+        "lines/0/taxes/amount",
+        "taxesamount taxes dutiesandtaxes tributos impuestos impostos droitsettaxes",
+    ),
+    ("lines/0/taxes/currency", "taxescurrency taxcurrency"),
+    ("lines/0/preference", "preference preferencia"),
+    ("lines/0/duty_rate", "dutyrate"),
+    ("place", "locode unlocode"),
+];
+
+/// Further folded spellings of codes: the field, the code, and its words.
+const CODE_WORDS: [(&str, &str, &str); 8] = [
+    ("direction", "import", "im importacion importacao importation"),
+    ("direction", "export", "ex exportacion exportacao exportation"),
+    ("direction", "transit", "transito"),
+    ("transport_mode", "1", "maritime maritimo maritima"),
+    ("transport_mode", "2", "ferroviario ferroviaria ferroviaire"),
+    ("transport_mode", "3", "carretero carretera rodoviario rodoviaria routier"),
+    ("transport_mode", "4", "aereo aerea aerien"),
+    ("transport_mode", "5", "postal"),
+];
+
+/// The declaration's schema, with an object for the operator of each role. Unlike the entries of a list, such an object
+/// must agree in all rows of a declaration.
+pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
+    let mut schema: Value = serde_json::from_str(DECLARATION_SCHEMA).expect("schemas are tested");
+    let operator = &schema["properties"]["operators"]["items"]["properties"];
+    let properties = json!({ "scheme": operator["scheme"], "value": operator["value"] });
+    for (role, _) in ROLES {
+        schema["properties"][role] =
+            json!({ "required": ["scheme", "value"], "properties": properties });
+    }
+    let mut shape = Shape::read(&schema, &schema);
+    *shape.kind_mut("lines/hs").expect("a line has an HS code") = Kind::LeadingHs;
+    for (field, code, words) in CODE_WORDS {
+        if let Some(Kind::Choice(codes)) = shape.kind_mut(field) {
+            codes.extend(words.split(' ').map(|word| (word.into(), code.into())));
+        }
+    }
+    shape
+});
+
+/// The field of each folded heading, and whether the heading takes precedence over others.
+static FIELDS: LazyLock<BTreeMap<String, (String, bool)>> = LazyLock::new(|| {
+    let mut fields = BTreeMap::new();
+    for (field, headings) in HEADINGS {
+        for heading in headings.split(' ') {
+            fields.insert(fold(heading), (field.to_owned(), !heading.ends_with('?')));
+        }
+    }
+    for (role, name) in ROLES.iter().flat_map(|it| it.1.split(' ').map(|name| (it.0, name))) {
+        // Beside `Importer ID`, the column `Importer` has names.
+        fields.insert(name.into(), (format!("{role}/value"), false));
+        for (part, words) in OPERATOR_WORDS {
+            for heading in words.split(' ').flat_map(|it| [[name, it], [it, name]]) {
+                fields.insert(heading.concat(), (format!("{role}/{part}"), true));
+            }
+        }
+    }
+    fields
+});
+
+/// Returns the field that a heading or a key of a mapping names.
+pub fn field(heading: &str) -> Option<String> {
+    find(heading).map(|(field, _)| field)
+}
+
+/// Returns the field that a heading names, and whether the heading takes precedence over others.
+pub(super) fn find(heading: &str) -> Option<(String, bool)> {
+    if let Some((path, _)) = SHAPE.find(heading) {
+        return Some((name(&path), true));
+    }
+    if let Some(found) = FIELDS.get(&fold(heading)) {
+        return Some(found.clone());
+    }
+    // The heading may end with a unit, as in `Net weight (kg)` and `Valor en USD`.
+    let words = currency::words(heading);
+    let (unit, words) = words.split_last()?;
+    let ending = match unit.as_str() {
+        "kg" | "kgs" | "kilos" => "_mass",
+        _ => currency_of(heading).map(|_| "/amount")?,
+    };
+    let words = match words {
+        [words @ .., last] if ["in", "en", "em"].contains(&last.as_str()) => words,
+        _ => words,
+    };
+    FIELDS.get(&words.concat()).filter(|(field, _)| field.ends_with(ending)).cloned()
+}
+
+/// Returns the currency with which a heading ends. The heading `Taxes in all` has none.
+pub(super) fn currency_of(heading: &str) -> Option<&'static str> {
+    let code = currency::named(currency::words(heading).last()?)?;
+    (code != "ALL" || heading.contains("(ALL)")).then_some(code)
+}

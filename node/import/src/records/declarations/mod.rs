@@ -1,0 +1,135 @@
+//! Tables whose rows are the lines of declarations (`schemas/declaration/1.json`), for scoring.
+//!
+//! The reader is that of records. A declaration is not stored, so its table may be an analyst's plain sheet: it has
+//! everyday headings, one column for each operator, whole tariff codes, and further columns that are only reported.
+
+mod headings;
+mod plan;
+pub(super) mod strays;
+
+use std::{
+    collections::BTreeMap,
+    io::{Read, Seek},
+};
+
+use precinto_records::read_declaration;
+use precinto_tabular::Error;
+
+use self::headings::{ROLES, SHAPE};
+pub use self::{headings::field, plan::Plan};
+use super::{Record, Refused, Summary, read_rows, shape::Step, tree::Tree};
+use crate::{Mapping, Place, RowError, survey::Table};
+
+/// The value of each field that is the same in all rows, by the field's name. A default applies only if neither a
+/// column nor the mapping supplies the field. `currency` stands for the currency of every amount, and
+/// `operator_scheme` for the scheme of every operator.
+pub type Defaults = BTreeMap<String, String>;
+
+/// A valid declaration.
+#[derive(Debug)]
+pub struct Declaration {
+    /// Place of the first row.
+    pub place: Place,
+    /// Lines of the rows.
+    pub lines: Vec<u64>,
+    /// The document, as JSON.
+    pub text: String,
+}
+
+/// Returns the fields of a table of declarations, each with whether the table or a default must supply it.
+pub fn fields() -> Vec<(String, bool)> {
+    let required = plan::missing(&[]);
+    let names = SHAPE.names().into_iter().filter(|it| !it.starts_with("operators/"));
+    names.map(|name| (name.clone(), required.contains(&name))).collect()
+}
+
+/// Returns the declarations of a table in the order of the file. Adjacent rows with one reference are one declaration,
+/// which is refused as a whole if any of its rows is invalid.
+///
+/// # Errors
+/// If the file cannot be read, its columns do not fit, it has no rows, or a default is invalid.
+pub fn read(
+    input: impl Read + Seek,
+    mapping: &Mapping,
+    defaults: &Defaults,
+) -> Result<(Vec<Result<Declaration, Refused>>, Summary), Error> {
+    let (mut all, mut plan) = (Vec::new(), None);
+    let mut summary = read_rows::<Error>(
+        Table { input, mapping, field: &field },
+        |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
+        |record| {
+            all.push(record.and_then(checked));
+            Ok(())
+        },
+    )?;
+    let plan = plan.expect("a table has headings");
+    for outcome in &mut all {
+        match outcome {
+            Ok(it) if summary.spoiled.contains(&it.place) => {
+                let reason = "the declaration's reference appears again further down";
+                let hint = "sort the table by reference: only adjacent rows are one declaration";
+                let errors = vec![RowError::of_row(it.place, reason, hint)];
+                *outcome = Err(Refused { place: it.place, lines: it.lines.clone(), errors });
+            }
+            Ok(_) => {}
+            Err(refused) => {
+                for error in &mut refused.errors {
+                    plan.check_default(error)?;
+                    name_column(error, &summary.columns);
+                }
+            }
+        }
+    }
+    summary.notices.extend(plan.notices);
+    Ok((all, summary))
+}
+
+/// Validates a declaration, and places its validation errors in the table.
+fn checked(mut record: Record) -> Result<Declaration, Refused> {
+    list_operators(&mut record.tree);
+    let (place, text) = (record.place, record.tree.value().to_string());
+    let Err(faults) = read_declaration(text.as_bytes()) else {
+        return Ok(Declaration { place, lines: record.lines, text });
+    };
+    let origins = record.origins();
+    let error = |fault: precinto_records::Problem| {
+        let (place, field) = origins.locate(&fault.pointer);
+        RowError { field, ..RowError::of_row(place, fault.hint, "") }
+    };
+    let mut errors: Vec<_> = faults.into_iter().map(error).collect();
+    errors.sort_by_key(RowError::place);
+    Err(Refused { place, lines: record.lines, errors })
+}
+
+/// Moves the operator of each role's columns into the list `operators`.
+fn list_operators(tree: &mut Tree) {
+    let Tree::Branch(fields) = tree else { return };
+    for (role, _) in ROLES {
+        let Some(mut operator) = fields.remove(&Step::Name(role.into())) else { continue };
+        let Some(origin) = operator.origin() else { continue };
+        operator.insert(&[Step::Name("role".into())], role.into(), origin);
+        let list = fields.entry(Step::Name("operators".into())).or_insert_with(Tree::new);
+        if let Tree::Branch(entries) = list {
+            let next = match entries.last_key_value() {
+                Some((Step::Entry(last), _)) => last + 1,
+                _ => 0,
+            };
+            entries.insert(Step::Entry(next), operator);
+        }
+    }
+}
+
+/// Names the column of an empty cell, for which a validation error has only the field, such as `lines/3/hs`.
+fn name_column(error: &mut RowError, columns: &[(String, String)]) {
+    if columns.iter().any(|(_, heading)| *heading == error.field) {
+        return;
+    }
+    let name = match error.field.splitn(3, '/').collect::<Vec<_>>()[..] {
+        ["lines"] => "lines/0/hs".into(),
+        ["lines", _, rest] => format!("lines/0/{rest}"),
+        _ => error.field.clone(),
+    };
+    if let Some((_, heading)) = columns.iter().find(|it| it.0 == name) {
+        error.field.clone_from(heading);
+    }
+}

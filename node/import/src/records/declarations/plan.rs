@@ -1,0 +1,203 @@
+//! Completes the user's mapping from the headings of a table and the defaults.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_tabular::{Error, Head};
+
+use super::{
+    Defaults,
+    headings::{ROLES, SHAPE, currency_of, field, find},
+};
+use crate::{
+    Binding, Mapping, Notice, RowError, Rule, Source,
+    binding::bad_columns,
+    mapping::label,
+    records::layout::{Layout, class, qualified},
+};
+
+const KEY: &str = "reference";
+
+/// The field of a table's general column of currencies.
+const CURRENCY: &str = "lines/0/value/currency";
+
+/// The defaults that stand for several fields.
+const ANY_CURRENCY: &str = "currency";
+const ANY_SCHEME: &str = "operator_scheme";
+
+/// The source of every field of one table.
+pub struct Plan {
+    /// The user's mapping, with the fields that headings and defaults add.
+    pub mapping: Mapping,
+    /// The required fields that have no source.
+    pub missing: Vec<String>,
+    pub(super) notices: Vec<Notice>,
+    /// The key of the default of each field that has one.
+    defaulted: BTreeMap<String, String>,
+}
+
+impl Plan {
+    /// Finds the sources of the fields, even if some are missing.
+    ///
+    /// # Errors
+    /// If an option is invalid, or a default names no field (`bad-option`).
+    pub fn new(head: &Head, mapping: &Mapping, defaults: &Defaults) -> Result<Plan, Error> {
+        let mut plan = Plan {
+            mapping: mapping.clone(),
+            missing: Vec::new(),
+            notices: Vec::new(),
+            defaulted: BTreeMap::new(),
+        };
+        plan.prefer_exact_headings(head)?;
+        let bound = plan.mapping.bind_partly(head, field)?;
+        let mut names: BTreeSet<String> = bound.fields.iter().map(|it| it.name.clone()).collect();
+        let mapped: BTreeSet<String> = mapping.fields.keys().filter_map(|it| field(it)).collect();
+        for amount in bound.fields.iter().filter(|it| it.columns().len() == 1) {
+            let name = currency_field(&amount.name).filter(|it| !mapped.contains(it));
+            if let Some((name, code)) = name.zip(currency_of(&amount.column)) {
+                plan.set(&name, constant(code));
+                names.insert(name);
+            }
+        }
+        let mut defaults = defaults.clone();
+        defaults.retain(|_, value| !value.trim().is_empty());
+        for (key, value) in
+            defaults.iter().filter(|it| ![ANY_CURRENCY, ANY_SCHEME].contains(&&**it.0))
+        {
+            let name = field(key).ok_or_else(|| {
+                let message = format!("the default {key:?} names no field of a declaration");
+                Error::new("bad-option", message, "docs/IMPORT.md lists the fields")
+            })?;
+            if names.insert(name.clone()) {
+                plan.set_default(name, key, value);
+            }
+        }
+        for name in plan.share_currency(&bound, &mut names) {
+            if let Some(value) = defaults.get(ANY_CURRENCY) {
+                names.insert(name.clone());
+                plan.set_default(name, ANY_CURRENCY, value);
+            }
+        }
+        for (role, _) in ROLES {
+            let name = format!("{role}/scheme");
+            if let Some(value) = defaults.get(ANY_SCHEME)
+                && names.contains(&format!("{role}/value"))
+                && names.insert(name.clone())
+            {
+                plan.set_default(name, ANY_SCHEME, value);
+            }
+        }
+        for key in defaults.keys().filter(|key| plan.defaulted.values().all(|it| it != *key)) {
+            let detail = format!("the default for {key} is not used: the table does not lack it");
+            plan.notices.push(Notice { code: "unused-default", detail });
+        }
+        let is_used = |name: &&String| qualified(name).is_none_or(|it| names.contains(&it));
+        plan.missing = missing(&names.iter().filter(is_used).collect::<Vec<_>>());
+        Ok(plan)
+    }
+
+    fn set(&mut self, name: &str, rule: Rule) {
+        self.mapping.fields.insert(name.into(), Source(rule));
+    }
+
+    fn set_default(&mut self, name: String, key: &str, value: &str) {
+        self.set(&name, constant(value.trim()));
+        self.defaulted.insert(name, key.into());
+    }
+
+    /// Maps `Customs value` in a table that also has `Value`, which is then reported as not read.
+    fn prefer_exact_headings(&mut self, head: &Head) -> Result<(), Error> {
+        let bound = self.mapping.bind_partly(head, field)?;
+        let (guessed, mapped): (Vec<_>, Vec<_>) =
+            bound.fields.iter().partition(|it| it.is_guessed());
+        let used: BTreeSet<usize> = mapped.iter().flat_map(|it| it.columns()).copied().collect();
+        let mut exact: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        for (at, heading) in head.headings.iter().enumerate() {
+            if let Some((name, true)) = find(heading)
+                && !used.contains(&at)
+                && !self.mapping.ignores(&head.headings, at)
+            {
+                exact.entry(name).or_default().push(at);
+            }
+        }
+        for name in guessed.into_iter().map(|it| &it.name) {
+            if let Some(&[at]) = exact.get(name).map(Vec::as_slice) {
+                self.set(name, Rule { column: Some(label(at, "")), ..Rule::default() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives the table's column of currencies to the amounts that have no currency. Without such a column, returns the
+    /// fields of their currencies.
+    fn share_currency(&mut self, bound: &Binding, names: &mut BTreeSet<String>) -> Vec<String> {
+        let amounts = bound.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
+        let lacking = amounts.filter(|(name, _)| !names.contains(name));
+        let (lacking, columns): (Vec<_>, Vec<_>) =
+            lacking.map(|(name, it)| (name, &it.column)).unzip();
+        let Some(shared) = bound.fields.iter().find(|it| it.name == CURRENCY) else {
+            return lacking;
+        };
+        if !lacking.is_empty() {
+            let detail = format!(
+                "the currency of {:?} also applies to {columns:?}; state another in the heading, as in \"Taxes (UYU)\"",
+                shared.column
+            );
+            self.notices.push(Notice { code: "shared-currency", detail });
+        }
+        // A column that the mapping names for one field is no longer matched by its heading.
+        if shared.is_guessed() {
+            self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(shared.rule()));
+        }
+        for name in lacking {
+            self.set(&name, shared.rule());
+            names.insert(name);
+        }
+        Vec::new()
+    }
+
+    /// Binds the columns.
+    pub(super) fn layout(&self, head: &Head) -> Result<Layout, Error> {
+        let binding = self.mapping.bind(head, field, |name| class(&SHAPE, KEY, name))?;
+        match binding.fields.iter().position(|it| it.name == KEY && !it.columns().is_empty()) {
+            Some(key) if self.missing.is_empty() => {
+                Ok(Layout::of_declarations(&SHAPE, binding, key))
+            }
+            _ => {
+                let missing =
+                    if self.missing.is_empty() { KEY.into() } else { self.missing.join(", ") };
+                let mut problems = vec![format!("no column for the required fields {missing}")];
+                let unread = binding.unread.iter().filter(|it| !it.1.is_empty());
+                problems.extend(unread.map(|it| format!("{:?} names no field", it.1)));
+                let hint = "rename the columns or describe them in a mapping file (--mapping); pass a value for all rows \
+                            with --direction, --transport-mode, --hs-edition, --currency or --operator-scheme";
+                Err(bad_columns(head, problems, hint))
+            }
+        }
+    }
+
+    /// Refuses the table if a row's error is that of a default, which every other row has too.
+    pub(super) fn check_default(&self, error: &RowError) -> Result<(), Error> {
+        let Some(key) = self.defaulted.get(&error.field) else { return Ok(()) };
+        let message = format!("the default for {key} is invalid: {}", error.reason);
+        Err(Error::new("bad-option", message, "correct the option"))
+    }
+}
+
+fn constant(value: &str) -> Rule {
+    Rule { value: Some(value.into()), ..Rule::default() }
+}
+
+/// Returns the field of the currency, if a field is an amount of money.
+fn currency_field(name: &str) -> Option<String> {
+    let currency = format!("{}currency", name.strip_suffix("amount")?);
+    SHAPE.find(&currency).is_some().then_some(currency)
+}
+
+/// Returns the required fields that these fields lack. The reader numbers the lines itself.
+pub(super) fn missing(names: &[&String]) -> Vec<String> {
+    let paths: Vec<_> = names.iter().filter_map(|it| SHAPE.find(it)).map(|it| it.0).collect();
+    let mut missing = Vec::new();
+    SHAPE.missing(&[], &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(), &mut missing);
+    missing.retain(|name| !name.ends_with("/line"));
+    missing
+}
