@@ -27,7 +27,7 @@ use crate::{
 pub struct ScanCover {
     /// SHA-256 of the file.
     pub sha256: String,
-    /// Format of the file. Only `png` and `tiff` have previews.
+    /// Format of the file. Only `png`, `tiff` and `jpeg` have previews.
     pub format: String,
     /// Width in pixels.
     pub width: u64,
@@ -38,7 +38,7 @@ pub struct ScanCover {
 impl ScanCover {
     /// Whether the format has previews.
     pub fn has_preview(&self) -> bool {
-        ["png", "tiff"].contains(&self.format.as_str())
+        ["png", "tiff", "jpeg"].contains(&self.format.as_str())
     }
 }
 

@@ -1,10 +1,9 @@
-//! Previews of PNG and TIFF images.
+//! Previews of PNG, TIFF and JPEG images.
 
 use std::{io::Cursor, ops::RangeInclusive};
 
 use image::{
-    DynamicImage, GrayImage, ImageBuffer, ImageDecoder, ImageError, ImageFormat, ImageReader,
-    Limits, Luma,
+    DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits,
     codecs::png::{CompressionType, FilterType, PngEncoder},
 };
 
@@ -27,6 +26,9 @@ const MAX_HEIGHT_RATIO: u32 = 4;
 /// Reduction of a side in one step: `thumbnail` adds a block of 16-bit pixels in 32 bits.
 const MAX_REDUCTION: u32 = 200;
 
+/// One sample in this many may exceed a bit depth, such as those of defective detector cells.
+const OUTLIER_RATIO: usize = 100;
+
 /// The requested form of a preview.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PreviewSize {
@@ -39,8 +41,8 @@ pub struct PreviewSize {
 /// The reason why a file has no preview.
 #[derive(Debug, thiserror::Error)]
 pub enum PreviewError {
-    /// The file is neither PNG nor TIFF.
-    #[error("only PNG and TIFF files have previews")]
+    /// The file is not PNG, TIFF or JPEG.
+    #[error("only PNG, TIFF and JPEG files have previews")]
     Format,
     /// The file or the image exceeds a limit.
     #[error(
@@ -53,12 +55,23 @@ pub enum PreviewError {
 }
 
 /// Returns a PNG of the stored pixels, ignoring any orientation tag, because annotations refer to the
-/// stored pixels. Unless `size.deep` is set, 16-bit grey is stretched to the range of 8 bits.
+/// stored pixels. Unless `size.deep` keeps 16-bit grey, the top of the record's `bit_depth` becomes white.
 ///
 /// # Errors
 /// If the file has another format, is damaged, or exceeds a limit.
-pub fn preview(file: &[u8], size: PreviewSize) -> Result<Vec<u8>, PreviewError> {
+pub fn preview(
+    file: &[u8],
+    size: PreviewSize,
+    bit_depth: Option<u8>,
+) -> Result<Vec<u8>, PreviewError> {
     let mut image = decode(file)?;
+    match &mut image {
+        DynamicImage::ImageLuma16(it) if !size.deep => fill_range(it, 1, bit_depth),
+        DynamicImage::ImageLumaA16(it) if !size.deep => fill_range(it, 2, bit_depth),
+        DynamicImage::ImageRgb16(it) => fill_range(it, 3, bit_depth),
+        DynamicImage::ImageRgba16(it) => fill_range(it, 4, bit_depth),
+        _ => {}
+    }
     let height = size.width.saturating_mul(MAX_HEIGHT_RATIO);
     while image.width() > size.width || image.height() > height {
         let [least_width, least_height] =
@@ -67,9 +80,10 @@ pub fn preview(file: &[u8], size: PreviewSize) -> Result<Vec<u8>, PreviewError> 
     }
     let image: DynamicImage = match image.color() {
         color if color.has_color() => image.into_rgb8().into(),
-        color if color.bytes_per_pixel() == color.channel_count() => image.into_luma8().into(),
-        _ if size.deep => image.into_luma16().into(),
-        _ => stretch(&image.into_luma16()).into(),
+        color if size.deep && color.bytes_per_pixel() > color.channel_count() => {
+            image.into_luma16().into()
+        }
+        _ => image.into_luma8().into(),
     };
     let mut png = Vec::new();
     image.write_with_encoder(PngEncoder::new_with_quality(
@@ -82,7 +96,8 @@ pub fn preview(file: &[u8], size: PreviewSize) -> Result<Vec<u8>, PreviewError> 
 
 fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     let format = image::guess_format(file).ok();
-    let format = format.filter(|it| [ImageFormat::Png, ImageFormat::Tiff].contains(it));
+    let format =
+        format.filter(|it| [ImageFormat::Png, ImageFormat::Tiff, ImageFormat::Jpeg].contains(it));
     let mut reader =
         ImageReader::with_format(Cursor::new(file), format.ok_or(PreviewError::Format)?);
     let mut limits = Limits::default();
@@ -99,11 +114,33 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     Ok(DynamicImage::from_decoder(decoder)?)
 }
 
-/// Maps the darkest value to 0 and the brightest to 255: detectors often use only 12 or 14 of 16 bits.
-fn stretch(image: &ImageBuffer<Luma<u16>, Vec<u16>>) -> GrayImage {
-    let bounds = image.iter().fold((u16::MAX, 0), |(low, high), it| (low.min(*it), high.max(*it)));
-    let (low, high) = if bounds.0 < bounds.1 { bounds } else { (0, u16::MAX) };
-    GrayImage::from_fn(image.width(), image.height(), |x, y| {
-        Luma([(u32::from(image[(x, y)].0[0] - low) * 255 / u32::from(high - low)) as u8])
-    })
+/// Scales the samples of a detector with fewer bits to 16 bits. Values beyond its range are clipped.
+fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
+    let (black, white) = range(samples, channels, bit_depth);
+    for it in samples {
+        let value = u32::from((*it).clamp(black, white) - black);
+        *it = (value * u32::from(u16::MAX) / u32::from(white - black)) as u16;
+    }
+}
+
+/// Returns the values of black and white. The recorded depth decides, unless the samples contradict it.
+fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
+    // Saturated samples and those of an alpha channel say nothing about the depth.
+    let colours = if channels < 3 { 1 } else { 3 };
+    let fits = |&(black, white): &(u16, u16)| {
+        let values = samples.chunks_exact(channels).flat_map(|it| &it[..colours]);
+        let outside =
+            values.filter(|it| !(black..=white).contains(it) && ![0, u16::MAX].contains(it));
+        outside.count() * OUTLIER_RATIO <= samples.len() / channels * colours
+    };
+    let low = |bits: u8| (0, u16::MAX >> (16 - bits));
+    // The decoder inverts a TIFF file in which zero is white within 16 bits.
+    let high = |bits: u8| (u16::MAX - low(bits).1, u16::MAX);
+    let candidates = match bit_depth {
+        Some(bits @ 1..16) => vec![low(bits), high(bits), low(12), low(14)],
+        // Many records state the 16 bits of the file. The preview of a 12-bit detector would be black.
+        Some(16) => vec![low(12)],
+        _ => vec![low(12), low(14)],
+    };
+    candidates.into_iter().find(fits).unwrap_or((0, u16::MAX))
 }

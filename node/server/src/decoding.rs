@@ -41,6 +41,7 @@ pub fn serve() -> ! {
 struct Render {
     width: u32,
     deep: bool,
+    bit_depth: Option<u8>,
 }
 
 impl Job for Render {
@@ -48,15 +49,19 @@ impl Job for Render {
     const LIMITS: Limits = Limits { memory_mib: 1536, seconds: 30, message_mib: 256 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let png = preview(file, PreviewSize { width: self.width, deep: self.deep });
+        let png = preview(file, PreviewSize { width: self.width, deep: self.deep }, self.bit_depth);
         output.message(&png.as_ref().err().map(ToString::to_string));
         output.bytes(&png.unwrap_or_default());
     }
 }
 
 /// Returns the PNG preview of an image.
-pub(crate) async fn render(file: Vec<u8>, size: PreviewSize) -> Result<Vec<u8>, NodeError> {
-    let job = Render { width: size.width, deep: size.deep };
+pub(crate) async fn render(
+    file: Vec<u8>,
+    size: PreviewSize,
+    bit_depth: Option<u8>,
+) -> Result<Vec<u8>, NodeError> {
+    let job = Render { width: size.width, deep: size.deep, bit_depth };
     let read = |child: &mut Child| Ok((child.message::<Option<String>>()?, child.bytes()?));
     match IMAGES.run(job, file, read).await {
         Ok((None, png)) => Ok(png),

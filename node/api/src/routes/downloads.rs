@@ -39,7 +39,8 @@ pub(crate) struct DownloadParams {
     member: Option<String>,
     /// Return a PNG preview of at most this width: 16 to 8192 pixels.
     width: Option<u32>,
-    /// With `width`: 16 keeps the values of a 16-bit grey image; 8, the default, stretches them to 8 bits.
+    /// With `width`: 16 keeps the values of a 16-bit grey image; 8, the default, scales them to 8 bits by the
+    /// record's `bit_depth`.
     depth: Option<u8>,
 }
 
@@ -60,7 +61,7 @@ impl DownloadParams {
     }
 }
 
-/// Downloads a whole file that a record lists, or a preview of a PNG or TIFF image.
+/// Downloads a whole file that a record lists, or a preview of a PNG, TIFF or JPEG image.
 ///
 /// The node fetches a partner's file from its owner if necessary, and verifies the digest. If that
 /// fails during a download, the response ends before `Content-Length`. The owner sees a preview as a

@@ -246,10 +246,14 @@ impl Exchange {
         self.lost_files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A chunk that is here, or what its owner must be asked for.
-    fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
+    /// Returns the readable part of a record's newest or proposed version that lists a file.
+    pub(in crate::node) fn entry_with(
+        &self,
+        record: &RecordRef,
+        file: Hash,
+    ) -> Result<Entry, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let version = agreed.ledger.version(&record)?;
+        let version = agreed.ledger.version(record)?;
         let is_withdrawn = version.as_ref().is_some_and(|it| it.withdrawn.is_some());
         let version = version.filter(|_| !is_withdrawn);
         // The approver of an own record must see the files before the record is on the ledger.
@@ -274,13 +278,18 @@ impl Exchange {
                 break;
             }
         }
-        let entry = entry.ok_or_else(|| {
+        entry.ok_or_else(|| {
             let message = format!(
                 "this node has no record {} with a file {file} that it may show",
                 record.id
             );
             NodeError::new(codes::UNKNOWN_FILE, message)
-        })?;
+        })
+    }
+
+    /// A chunk that is here, or what its owner must be asked for.
+    fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
+        let entry = self.entry_with(&record, file)?;
         let RecordRef { record_type, id, .. } = record;
         let record = Wanted { record_type, id, commitment: entry.commitment };
         let wanted = WantedChunk { record, file: Some(file), index };

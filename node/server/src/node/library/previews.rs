@@ -11,6 +11,7 @@ use precinto_exchange::CHUNK_BYTES;
 use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
 use precinto_records::RecordType::ReferenceData;
+use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use super::Library;
@@ -164,7 +165,20 @@ impl Library {
         for index in 0..chunks {
             content.extend(self.exchange.chunk(record.clone(), file, index).await?);
         }
-        crate::decoding::render(content, size).await
+        crate::decoding::render(content, size, self.bit_depth(record, file).await?).await
+    }
+
+    /// Returns the depth that a record states for a file; `None` if an agreement withholds the field.
+    async fn bit_depth(&self, record: &RecordRef, file: Hash) -> Result<Option<u8>, NodeError> {
+        let (exchange, record) = (self.exchange.clone(), record.clone());
+        owner::blocking(move || {
+            let entry = exchange.entry_with(&record, file)?;
+            let document: Value = serde_json::from_str(&entry.text).unwrap_or_default();
+            let mut images = document["images"].as_array().into_iter().flatten();
+            let image = images.find(|it| it["sha256"] == file.to_hex());
+            Ok(image.and_then(|it| it["bit_depth"].as_u64()?.try_into().ok()))
+        })
+        .await
     }
 
     /// Completes the file in the vault, so that a slow partner does not hold up other renders. Returns the
