@@ -410,13 +410,14 @@ READABLE = {
     "compressed TIFF": (encode(DEEP, "TIFF", compression="tiff_lzw"), GREY),
     "big-endian TIFF": (encode(DEEP.astype(">u2"), "TIFF"), GREY),
     "zero is white": (encode(65535 - DEEP, "TIFF", tiffinfo={262: 0}), GREY),
+    "JPEG": (encode(np.full_like(GREY, 90), "JPEG"), np.full_like(GREY, 90)),
     "colour PNG": (encode(COLOUR), COLOUR),
     "colour TIFF": (encode(COLOUR, "TIFF"), COLOUR),
     "16-bit colour": (deep_colour_png(COLOUR.astype(np.uint16) * 257), COLOUR),
 }
 UNREADABLE = {
     "floating-point": encode(GREY.astype(np.float32), "TIFF"),
-    "not a PNG or TIFF": encode(GREY, "JPEG"),
+    "not a PNG or TIFF": encode(GREY, "BMP"),
     "at most 14 bits": deep_colour_png(COLOUR.astype(np.uint16) * 16),
     "64 megapixels": deep_colour_png([], (10_000, 10_000)),
 }
@@ -429,6 +430,48 @@ def test_each_kind_of_file_gives_the_same_values(tmp_path, kind):
     image = read_image(tmp_path / "image", 10_000)
     np.testing.assert_allclose(image.pixels, np.atleast_3d(expected).transpose(2, 0, 1) / 255, atol=1e-3)
     assert (image.histogram * 64 * 64).tolist() == Image.fromarray(expected).convert("L").histogram()
+
+
+@pytest.mark.parametrize(
+    ("value", "depths", "white"),
+    [
+        (3000, (12,), 4095),
+        (3000, (), 4095),
+        (900, (12,), 4095),
+        (3000, (14, 16), 16383),
+        (48000, (12,), 65535),
+    ],
+)
+def test_white_is_the_top_of_the_bit_depth_despite_a_saturated_pixel(tmp_path, value, depths, white):
+    pixels = np.full((64, 64), value, np.uint16)
+    pixels[0, 0] = 65535
+    (tmp_path / "image").write_bytes(encode(pixels))
+    image = read_image(tmp_path / "image", 10_000, *depths)
+    np.testing.assert_allclose(image.pixels[0, 0, :2], [1, value / white], atol=1e-6)
+
+
+def test_a_saturated_pixel_hides_no_pistol(shapes, tmp_path):
+    def deep(rng, label):
+        pixels = draw(rng, label).astype(np.uint16) * 16
+        pixels[0, 0] = 65535 if rng.random() < 0.2 else 3000
+        return encode(pixels)
+
+    root = write_set(tmp_path / "set", [(OWN, "train", "real", it, 20) for it in (PISTOL, None)], deep)
+    manifest = root / "manifest.jsonl"
+    manifest.write_text(manifest.read_text().replace('"labels"', '"bit_depth": 12, "labels"'))
+    card, _ = train(root, tmp_path / "model")
+    assert "doubtful-bit-depth" not in warnings_of(card)
+    pixels = draw(np.random.default_rng(2), PISTOL).astype(np.uint16) * 16
+    pixels[60, 150] = 65535
+    image, dark = tmp_path / "saturated.png", tmp_path / "dark.png"
+    image.write_bytes(encode(pixels))
+    dark.write_bytes(encode(pixels // 4))
+    # The second model has no bit depths, like those of the earlier release.
+    for model in (tmp_path / "model", shapes[0] / "my model"):
+        result = json.loads(run("predict", model, image, "--json")[1])
+        assert (result["bit_depth"], result["scores"][PISTOL] > 0.5) == (12, True)
+    assert "read as 12 bits like the training images" in run("predict", tmp_path / "model", dark)[2]
+    assert "has values of 12 bits" in refusal("predict", tmp_path / "model", image, "--bit-depth", "10")
 
 
 @pytest.mark.parametrize("cause", UNREADABLE)

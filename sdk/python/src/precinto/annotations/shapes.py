@@ -72,6 +72,11 @@ class Polygon:
 Shape = Box | Polygon
 
 
+def whole_image(width: int, height: int) -> Box:
+    """Returns the box of a label that says what an image shows, and not where."""
+    return Box(Decimal(0), Decimal(0), Decimal(width), Decimal(height))
+
+
 def plain(number: Decimal) -> str:
     """The shortest text of a decimal, without an exponent."""
     return f"{number.normalize():f}"

@@ -40,7 +40,7 @@ def read_taxonomy(text: str) -> Taxonomy:
     for number, row in enumerate(rows, 1):
         spellings = [it.strip() for it in row if it.strip()]
         for it in spellings:
-            known = labels.setdefault(_form(it), spellings[0])
+            known = labels.setdefault(label_form(it), spellings[0])
             if known != spellings[0]:
                 problems.append(f"line {number}: {it} is already a spelling of {known}")
     if problems or not labels:
@@ -53,7 +53,7 @@ def labels_of(taxonomy: Taxonomy) -> list[str]:
     return list(dict.fromkeys(taxonomy.values()))
 
 
-def _form(spelling: str) -> str:
+def label_form(spelling: str) -> str:
     """Without what never tells labels apart: capitals, and whether words are joined by blank, _ or -."""
     return " ".join(folded(spelling).replace("_", " ").replace("-", " ").split())
 
@@ -62,11 +62,11 @@ def with_labels_of(taxonomy: Taxonomy, annotations: AnnotationSet) -> Annotation
     """The same with agreed labels; `AnnotationError` names each label that the taxonomy does not have."""
     problems = []
     for label, times in sorted(Counter(it.label for it in annotations.annotations).items()):
-        if _form(label) not in taxonomy:
-            near = get_close_matches(_form(label), taxonomy, n=1)
+        if label_form(label) not in taxonomy:
+            near = get_close_matches(label_form(label), taxonomy, n=1)
             hint = f"; did you mean {taxonomy[near[0]]}?" if near else ""
             problems.append(f"label {label} ({times} times) is not in the taxonomy{hint}")
     if problems:
         raise AnnotationError(problems)
-    agreed = (replace(it, label=taxonomy[_form(it.label)]) for it in annotations.annotations)
+    agreed = (replace(it, label=taxonomy[label_form(it.label)]) for it in annotations.annotations)
     return replace(annotations, annotations=tuple(agreed))

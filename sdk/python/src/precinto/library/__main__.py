@@ -1,7 +1,7 @@
-"""Builds a training set from the X-ray images of a member and its partners.
+"""Files a directory of X-ray images, and builds a training set from the library.
 
-The exit status is 0 if the set was written, 1 if it is incomplete, empty or failed, 2 for a usage error,
-and 130 after an interruption.
+The exit status is 0 on success, 1 if the result is incomplete, empty or failed, 2 for a usage error, and
+130 after an interruption.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ from pathlib import Path
 
 from precinto import Client, PrecintoError
 from precinto.library.building import build
+from precinto.library.intake import command as intake
+from precinto.library.intake.options import DESCRIPTION, add_options
 from precinto.library.plan import BuildError
 from precinto.records.arrival import ARRIVAL_WAIT
 from precinto.records.options import add_node, seconds
@@ -26,6 +28,8 @@ def main(arguments: list[str]) -> int:
     asked = _parser().parse_args(arguments)
     try:
         with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
+            if asked.command == "file":
+                return intake.run(client, asked)
             summary = build(client, asked)
     except (PrecintoError, BuildError) as error:
         print(error, file=sys.stderr)
@@ -46,9 +50,10 @@ def main(arguments: list[str]) -> int:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        prog="python -m precinto.library", description="Build training sets from the X-ray library."
+        prog="python -m precinto.library", description="File X-ray images, and build training sets."
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
+    add_options(commands.add_parser("file", help="file a directory of images", description=DESCRIPTION))
     command = commands.add_parser(
         "build",
         help="write or update a training set",
@@ -73,6 +78,11 @@ def _parser() -> argparse.ArgumentParser:
         help="expected share of the scans in the validation split (default: 0.2)",
     )
     add("--boxes", action="store_true", help="write the box around each polygon instead of the polygon")
+    add(
+        "--convert",
+        action="store_true",
+        help="write 8-bit PNG copies of the images that have more bits, or an ambiguous orientation tag",
+    )
     add("--unreviewed", action="store_true", help="include scans that only one person annotated")
     add(
         "--unannotated",

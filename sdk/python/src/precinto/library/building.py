@@ -13,6 +13,7 @@ from typing import Any
 from precinto import Client
 from precinto.annotations.shapes import plain
 from precinto.library import directory
+from precinto.library.consignments import split_by_consignment
 from precinto.library.fetching import Fetched, Fetcher
 from precinto.library.labels import LabelTable, find_labels
 from precinto.library.placing import place
@@ -51,6 +52,7 @@ def build(client: Client, asked: Namespace) -> Summary:
         wait_for_arrival(lambda: _missing(client), default_wait if asked.wait is None else asked.wait)
         listed = datetime.now(UTC)
         entries = _list(client, selection, summary)
+        split_by_consignment(entries, asked.validation)
         directory.remove_labels(root)
         _update_images(client, asked, entries, summary)
         write_left_out(root, entries)
@@ -98,7 +100,7 @@ def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], s
             wanted[view.sha256].append((entry, view))
     present, summary.removed = directory.keep_images(asked.directory, wanted)
     files = Fetcher(client.library, asked.directory, present).fetch_all(wanted)
-    place(asked.directory, entries, files)
+    place(asked.directory, entries, files, convert=getattr(asked, "convert", False))
     used = {view.sha256 for entry in entries for view in entry.views}
     directory.keep_images(asked.directory, used)
     summary.removed += len(present.keys() - used)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from itertools import count
+from pathlib import Path
 from typing import Any, Unpack
 
 from precinto.aeo_forms import to_form
@@ -78,6 +79,27 @@ class Library:
             yield chunk
             if len(chunk) < CHUNK_BYTES:
                 return
+
+    def attach(self, path: Path, sha256: str) -> None:
+        """Uploads the chunks of a file that the node lacks. The node verifies the digest."""
+        address = ("v1", "files", sha256)
+        try:
+            state = self._transport.get(*address)
+        except PrecintoError as error:
+            if error.code != "unknown-file":
+                raise
+            state = {"chunks": 0, "complete": False}
+        query = {"bytes": path.stat().st_size}
+        with path.open("rb") as file:
+            while not state["complete"]:
+                file.seek(state["chunks"] * CHUNK_BYTES)
+                body = ("application/octet-stream", file.read(CHUNK_BYTES))
+                chunk = (*address, str(state["chunks"]))
+                state = self._transport.request("PUT", chunk, query=query, body=body, repeatable=True)
+
+    def pseudonym(self) -> str:
+        """Returns the pseudonym under which the account appears in records."""
+        return read(str, self._transport.get("v1", "session").get("pseudonym"))
 
     def annotate(
         self,

@@ -8,16 +8,18 @@ from collections.abc import Container, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from precinto.library.plan import SPLITS, BuildError
+from precinto.library.plan import COPY, SPLITS, BuildError
 
 MARKER = ".precinto-training-set"
 """The first file of a build. Only a directory with this file is ever changed."""
 MANIFEST = "manifest.jsonl"
 LEFT_OUT = "left-out.jsonl"
+ORIGINALS = "originals"
+"""The directory of the files that converted copies stand for."""
 
-_IMAGE = re.compile(r"([0-9a-f]{64})\.(png|tiff)")
-_DERIVED = re.compile(r"[0-9a-f]{64}\.(txt|npy)|\.precinto-[0-9a-f]{16}\.\w+")
-"""Label files, the image caches of Ultralytics, and the temporary files of a build that was killed."""
+_IMAGE = re.compile(r"([0-9a-f]{64})\.(png|tiff|jpeg)")
+_DERIVED = re.compile(rf"[0-9a-f]{{64}}(\.(txt|npy)|{COPY}\.(png|txt|npy))|\.precinto-[0-9a-f]{{16}}\.\w+")
+"""Label files, converted copies, Ultralytics' image caches, and the temporary files of a killed build."""
 
 
 def check_target(root: Path) -> None:
@@ -68,6 +70,7 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
     removed = 0
     for folder in _image_folders(root):
         folder.mkdir(parents=True, exist_ok=True)
+    for folder in (*_image_folders(root), root / ORIGINALS):
         for path in _files(folder):
             if not (image := _IMAGE.fullmatch(path.name)):
                 continue
@@ -82,7 +85,8 @@ def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], i
 def foreign_files(root: Path) -> list[Path]:
     """Returns the files among the images that no build wrote."""
     paths = (it for folder in _image_folders(root) for it in _files(folder))
-    return [it for it in paths if not _IMAGE.fullmatch(it.name) and not it.name.startswith(".")]
+    visible = (it for it in paths if not it.name.startswith("."))
+    return [it for it in visible if not _IMAGE.fullmatch(it.name.replace(f"{COPY}.png", ".png"))]
 
 
 def _image_folders(root: Path) -> list[Path]:

@@ -104,7 +104,7 @@ class Fetcher:
         if self._timeouts[entry.member] >= MAX_TIMEOUTS:
             raise LeftOutError(Reason.NOT_DELIVERED, f"{MAX_TIMEOUTS} requests to {entry.member} timed out")
         began = time.monotonic()
-        path = self._root / "images" / entry.split / view.name
+        path = self._root / "images" / entry.split / view.original
         try:
             with staged(path) as temporary:
                 self._copy(entry, view, temporary)

@@ -2,24 +2,39 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from precinto.annotations.files import measure_image
+from precinto.library.directory import ORIGINALS
 from precinto.library.fetching import Fetched
-from precinto.library.plan import Entry, LeftOutError, Reason, View
+from precinto.library.pixels import BYTE_BITS, ImageError, open_picture
+from precinto.library.plan import COPY, Entry, LeftOutError, Reason, View
 from precinto.records.progress import shown
 
-_SIGNATURES = {"png": (b"\x89PNG",), "tiff": (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+")}
-_UNAMBIGUOUS = {"png": (1,), "tiff": (1, 2, 3, 4)}
-"""Orientations that Pillow and OpenCV show alike. Only OpenCV applies the orientation of a PNG file, and
-Pillow scrambles an uncompressed TIFF file whose orientation swaps the sides."""
+_SIGNATURES = {
+    "png": (b"\x89PNG",),
+    "tiff": (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+"),
+    "jpeg": (b"\xff\xd8\xff",),
+}
+_UNAMBIGUOUS = {"png": (1,), "tiff": (1, 2, 3, 4), "jpeg": (1,)}
+"""Orientations that Pillow and OpenCV show alike. Only OpenCV applies the orientation of a PNG or JPEG
+file, and Pillow scrambles an uncompressed TIFF file whose orientation swaps the sides."""
 
 
-def place(root: Path, entries: Sequence[Entry], files: Mapping[str, Fetched | LeftOutError]) -> None:
+def place(
+    root: Path,
+    entries: Sequence[Entry],
+    files: Mapping[str, Fetched | LeftOutError],
+    *,
+    convert: bool = False,
+) -> None:
     """Reduces the views of each entry to those of the set, and moves the files to their splits.
 
     A file of several records goes to the record that was recorded first, so a later copy displaces nothing.
+    With `convert`, copies stand for the files that image loaders misread.
     """
     owners: dict[str, Entry] = {}
     ordered = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
@@ -38,28 +53,56 @@ def place(root: Path, entries: Sequence[Entry], files: Mapping[str, Fetched | Le
                 entry.leave_out(file, view.position)
             else:
                 try:
-                    _check_file(file.path, view)
+                    _check_file(file.path, view, convert=convert)
+                    _put(file.path, root, entry.split, view, convert=convert)
                 except LeftOutError as error:
                     entry.leave_out(error, view.position)
                     continue
-                file.path.replace(root / "images" / entry.split / view.name)
                 owners[view.sha256] = entry
                 entry.views.append(view)
 
 
-def _check_file(path: Path, view: View) -> None:
-    """Compares a file's header with the record, and stores the file's orientation in the view."""
+def _put(path: Path, root: Path, split: str, view: View, *, convert: bool) -> None:
+    """Moves a file to its split, or writes an 8-bit copy without an orientation tag there."""
+    folder = root / "images" / split
+    is_ambiguous = view.orientation not in _UNAMBIGUOUS[view.format]
+    if not (convert and (view.is_deep or is_ambiguous)):
+        path.replace(folder / view.original)
+        return
+    try:
+        picture = open_picture(path)
+        if picture.is_deep_grey:
+            image = picture.grey_bytes(picture.levels().depth(view.bit_depth or 0))
+        else:
+            image = picture.plain_bytes()
+    except ImageError as error:
+        raise LeftOutError(Reason.NOT_CONVERTED, f"the file {error}") from None
+    image.info.clear()
+    copy = folder / f"{view.sha256}{COPY}.png"
+    image.save(copy, compress_level=1)
+    view.copy = hashlib.sha256(copy.read_bytes()).hexdigest()
+    if is_ambiguous:
+        view.orientation = 1
+    (root / ORIGINALS).mkdir(exist_ok=True)
+    path.replace(root / ORIGINALS / view.original)
+
+
+def _check_file(path: Path, view: View, *, convert: bool) -> None:
+    """Compares a file's header with the record, and stores the file's orientation and depth in the view."""
     if (size := path.stat().st_size) != view.size:
         raise LeftOutError(Reason.FILE_MISMATCH, f"the file has {size} bytes, the record says {view.size}")
     with path.open("rb") as file:
         signature = file.read(4)
-    image = measure_image(path) if signature in _SIGNATURES[view.format] else None
+    image = measure_image(path) if signature.startswith(_SIGNATURES[view.format]) else None
     if image is None:
         raise LeftOutError(Reason.FILE_MISMATCH, f"the file is not a readable {view.format} image")
     if (image.width, image.height) != (view.width, view.height):
         sizes = f"{image.width} x {image.height} pixels, the record says {view.width} x {view.height}"
         raise LeftOutError(Reason.FILE_MISMATCH, f"the image has {sizes}")
-    if image.orientation not in _UNAMBIGUOUS[view.format]:
+    if image.orientation not in _UNAMBIGUOUS[view.format] and not (convert and view.format != "tiff"):
         detail = f"the file has orientation {image.orientation}, which image loaders treat differently"
         raise LeftOutError(Reason.AMBIGUOUS_ORIENTATION, detail)
     view.orientation = image.orientation
+    view.is_deep = (view.bit_depth or 0) > BYTE_BITS
+    with suppress(ImageError):
+        view.is_deep = open_picture(path, decode=False).bits > BYTE_BITS

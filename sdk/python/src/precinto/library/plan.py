@@ -9,6 +9,8 @@ from decimal import Decimal
 from enum import StrEnum
 
 SPLITS = ("train", "val")
+COPY = "-8bit"
+"""Follows the original's digest in the name of a converted copy."""
 
 
 class BuildError(Exception):
@@ -34,6 +36,7 @@ class Reason(StrEnum):
     FILE_MISMATCH = "file-mismatch"
     AMBIGUOUS_ORIENTATION = "ambiguous-orientation"
     DUPLICATE = "duplicate"
+    NOT_CONVERTED = "not-converted"
 
 
 class LeftOutError(Exception):
@@ -62,11 +65,29 @@ class View:
     offset: int
     """Position of the image's annotations in the spool file."""
     orientation: int = 1
+    is_unlocated: bool = False
+    """Whether a label has the whole image as its box."""
+    bit_depth: int | None = None
+    """As in the record; `None` if the owner withholds it."""
+    is_deep: bool = False
+    """Whether the original file has more than 8 bits in a sample."""
+    copy: str | None = None
+    """SHA-256 of the 8-bit copy that stands for the file in the set."""
+
+    @property
+    def original(self) -> str:
+        """Name of the original file."""
+        return f"{self.sha256}.{self.format}"
+
+    @property
+    def stem(self) -> str:
+        """Name of the image and of its label file in the set, without the suffix."""
+        return f"{self.sha256}{COPY}" if self.copy else self.sha256
 
     @property
     def name(self) -> str:
         """Name of the file in the set."""
-        return f"{self.sha256}.{self.format}"
+        return f"{self.stem}.png" if self.copy else self.original
 
 
 @dataclass(slots=True, kw_only=True)
@@ -84,6 +105,10 @@ class Entry:
     licence: str
     unreviewed: bool
     split: str
+    tags: tuple[str, ...] = ()
+    """Lookup tags of the consignment's identifiers."""
+    consignment: str | None = None
+    """Name of the group of records that share identifiers."""
     views: list[View] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 

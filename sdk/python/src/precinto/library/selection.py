@@ -11,6 +11,7 @@ from decimal import Decimal
 from typing import Any
 
 from precinto.annotations import AnnotationError, Polygon, from_json
+from precinto.annotations.shapes import whole_image
 from precinto.library.labels import LabelTable
 from precinto.library.plan import Entry, LeftOutError, Reason, View, split_of
 from precinto.library.spool import Spool
@@ -50,6 +51,7 @@ class Selection:
             licence=record.licence,
             unreviewed=scan.review.state is ReviewState.PROPOSED,
             split=split_of(record.member, record.id, self.validation),
+            tags=record.tags,
         )
         try:
             self._check_record(scan, document)
@@ -145,8 +147,10 @@ class Selection:
             size=image["bytes"],
             width=image["width"],
             height=image["height"],
+            bit_depth=image.get("bit_depth"),
             labels=labels,
             has_polygon=any(isinstance(it.shape, Polygon) for it in parsed),
+            is_unlocated=any(it.shape == whole_image(image["width"], image["height"]) for it in parsed),
             offset=self.spool.add(line),
         )
 
@@ -173,8 +177,9 @@ def _has_annotations_of(record: ReferenceData, document: dict[str, Any]) -> bool
 def _check_image(image: dict[str, Any]) -> None:
     if missing := [it for it in _IMAGE_FIELDS if image.get(it) is None]:
         raise LeftOutError(Reason.IMAGE_WITHHELD, f"the agreement withholds {', '.join(missing)}")
-    if image["format"] not in ("png", "tiff"):
-        raise LeftOutError(Reason.UNSUPPORTED_FORMAT, f"the format is {image['format']}, not png or tiff")
+    if image["format"] not in ("png", "tiff", "jpeg"):
+        detail = f"the format is {image['format']}, not png, tiff or jpeg"
+        raise LeftOutError(Reason.UNSUPPORTED_FORMAT, detail)
     # The digest becomes a file name, and a partner's node wrote the record.
     if not re.fullmatch("[0-9a-f]{64}", str(image["sha256"])):
         raise LeftOutError(Reason.FILE_MISMATCH, "the record has no valid SHA-256 digest")

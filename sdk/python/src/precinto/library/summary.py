@@ -26,14 +26,15 @@ _EXPLANATIONS = {
     Reason.UNSETTLED: "an object awaits adjudication",
     Reason.NOT_ANNOTATED: "no annotation; --unannotated includes those without irregularities",
     Reason.IMAGE_WITHHELD: "the agreement withholds the image",
-    Reason.UNSUPPORTED_FORMAT: "neither PNG nor TIFF",
+    Reason.UNSUPPORTED_FORMAT: "not PNG, TIFF or JPEG",
     Reason.UNKNOWN_LABEL: "a label is not in this version of the table; see --table-version",
     Reason.INVALID_ANNOTATION: "a shape cannot be converted",
     Reason.NOT_DELIVERED: "the owner did not deliver the file",
     Reason.FILE_LOST: "the owner has lost the file, or never attached it",
     Reason.FILE_MISMATCH: "the file differs from its record",
-    Reason.AMBIGUOUS_ORIENTATION: "an orientation tag that image loaders treat differently",
+    Reason.AMBIGUOUS_ORIENTATION: "an orientation tag that image loaders treat differently; see --convert",
     Reason.DUPLICATE: "the scan is in the set under an earlier record",
+    Reason.NOT_CONVERTED: "the file cannot be decoded for --convert",
 }
 _MAX_NAMED = 20
 
@@ -53,6 +54,7 @@ class Summary:
     classes: Counter[tuple[str, str]] = field(default_factory=Counter)
     """By label and split."""
     negatives: int = 0
+    converted: int = 0
     downloaded: int = 0
     removed: int = 0
     left_out: Counter[Reason] = field(default_factory=Counter)
@@ -81,12 +83,14 @@ class Summary:
                 self.members[entry.member] += 1
                 self.classes.update((label, entry.split) for label in view.labels)
                 self.negatives += not view.labels
+                self.converted += bool(view.copy)
             for it in entry.omissions:
                 self.left_out[it.reason] += it.images
         for split in SPLITS if self.images else ():
             if absent := [it for it in self.table.classes if not self.classes[it, split]]:
                 more = f" and {len(absent) - _MAX_NAMED} more" if len(absent) > _MAX_NAMED else ""
                 self.warnings.append(f"{split} has no image of {', '.join(absent[:_MAX_NAMED])}{more}")
+        self.warnings += _cautions(entries)
         if foreign:
             self.warnings.append(f"{len(foreign)} files are not part of the set, such as {foreign[0]}")
 
@@ -117,6 +121,7 @@ class Summary:
             "classes": {
                 label: {it: self.classes[label, it] for it in SPLITS} for label in self.table.classes
             },
+            "converted": self.converted,
             "downloaded": self.downloaded,
             "kept": self.images - self.downloaded,
             "removed": self.removed,
@@ -136,6 +141,8 @@ class Summary:
         classes, kept = len(self.table.classes), self.images - self.downloaded
         yield f"Classes: {classes} from {self.table}; images without objects: {self.negatives}"
         yield f"Files: {self.downloaded} downloaded, {kept} kept, {self.removed} removed"
+        if self.converted:
+            yield f"Converted to 8-bit PNG: {self.converted} images"
         if self.left_out:
             yield f"Left out: {self.left_out.total()} images (see {LEFT_OUT})"
             for reason, images in self.left_out.most_common():
@@ -145,3 +152,20 @@ class Summary:
         if self.not_arrived:
             yield f"Left out, because {still_to_come(self.not_arrived)}"
         yield ERASURE
+
+
+def _cautions(entries: Sequence[Entry]) -> Iterator[str]:
+    """Warns of images that would mislead a training or its evaluation."""
+    views = [view for it in entries for view in it.views]
+    if deep := sum(it.is_deep and not it.copy for it in views):
+        yield (
+            f"{deep} images have more than 8 bits, which most loaders, also YOLO's, read too dark or"
+            " clipped; --convert writes 8-bit copies. precinto.training needs none"
+        )
+    if unlocated := sum(it.is_unlocated for it in views):
+        yield f"{unlocated} images have a label on the whole image, which teaches a detector no position"
+    largest = max(
+        Counter(it.consignment for it in entries if it.consignment for _ in it.views).values(), default=0
+    )
+    if largest > 1 and 2 * largest > len(views):
+        yield f"{largest} of {len(views)} images are in one split, because they share consignments"

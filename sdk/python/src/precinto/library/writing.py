@@ -59,7 +59,7 @@ class LabelWriter:
             for view, found in self._annotated(split):
                 (image,) = found.images
                 lines = (yolo_line(it, image, self.classes, outline=outline) for it in found.annotations)
-                (folder / f"{view.sha256}.txt").write_text("".join(lines), encoding="ascii")
+                (folder / f"{view.stem}.txt").write_text("".join(lines), encoding="ascii")
         # Without `path`, Ultralytics looks beside this file, so the set can be moved.
         data = {
             **{it: f"images/{it}" for it in SPLITS},
@@ -119,11 +119,14 @@ def _manifest_line(entry: Entry) -> dict[str, Any]:
         "nature",
         "licence",
         "split",
+        "consignment",
     )
     images = [
         {
             "file": f"images/{entry.split}/{it.name}",
-            "sha256": it.sha256,
+            "sha256": it.copy or it.sha256,
+            **({"original": it.sha256} if it.copy else {}),
+            **({"bit_depth": it.bit_depth} if it.bit_depth else {}),
             "width": it.width,
             "height": it.height,
             "labels": it.labels,

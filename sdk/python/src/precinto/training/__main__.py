@@ -60,15 +60,29 @@ def _predict(asked: argparse.Namespace) -> int:
     status = 0
     for path in asked.images:
         try:
-            pixels = read_image(path, model.pixels).pixels
+            image = read_image(
+                path, model.pixels, *([asked.bit_depth] if asked.bit_depth else model.bit_depths)
+            )
+            if asked.bit_depth and image.depth not in (None, asked.bit_depth):
+                raise TrainingError(
+                    f"has values of {image.depth} bits, but --bit-depth is {asked.bit_depth}"
+                )
         except (TrainingError, OSError) as error:
             print(f"{path}: {getattr(error, 'strerror', None) or error}", file=sys.stderr)
             status = 1
             continue
-        scores = model.scores(backbone.features(pixels))
+        if image.is_dark and not asked.bit_depth:
+            depths = (
+                f"read as {image.depth} bits like the training images, but its values fit {image.estimate}"
+            )
+            print(f"warning: {path}: {depths}; specify --bit-depth", file=sys.stderr)
+        scores = model.scores(backbone.features(image.pixels))
         text = ", ".join(f"{label} {score:.3f}" for label, score in scores.items())
-        line = json.dumps({"image": str(path), "scores": scores}) if asked.json else f"{path}: {text}"
-        print(line, flush=True)
+        result: dict[str, object] = {"image": str(path), "scores": scores}
+        if image.depth:
+            result["bit_depth"] = image.depth
+            text += f" (read as {image.depth} bits)"
+        print(json.dumps(result) if asked.json else f"{path}: {text}", flush=True)
     return status
 
 
@@ -107,7 +121,14 @@ def _parser() -> argparse.ArgumentParser:
         " they are not calibrated probabilities.",
     ).add_argument
     add("model", type=Path, metavar="MODEL", help="the model's directory, or its file model.safetensors")
-    add("images", type=Path, nargs="+", metavar="IMAGE", help="PNG or TIFF file")
+    add("images", type=Path, nargs="+", metavar="IMAGE", help="PNG, TIFF or JPEG file")
+    add(
+        "--bit-depth",
+        type=int,
+        choices=range(8, 17),
+        metavar="BITS",
+        help="bits that the scanner uses in a 16-bit grey file (default: those of the training images)",
+    )
     add("--backbone", metavar="NAME|DIR", help="source of the backbone (default: the name in the model)")
     add("--json", action="store_true", help="print one JSON document for each image")
     return parser

@@ -30,6 +30,8 @@ class Scan:
     agreement: str | None
     nature: str
     is_validation: bool
+    consignment: str | None = None
+    """The same for all scans of one cargo."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,6 +42,8 @@ class Case:
     path: Path
     sha256: str
     labels: frozenset[str]
+    bit_depth: int = 0
+    """As in the record; 0 if the set does not state it."""
 
     def check_digest(self) -> None:
         """Raises an error if the file is missing or differs from the record's."""
@@ -108,6 +112,7 @@ def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Ca
         agreement=_field(line, "agreement", str) if "agreement" in line else None,
         nature=_choice(line, "nature", NATURES),
         is_validation=_choice(line, "split", ("train", "val")) == "val",
+        consignment=_field(line, "consignment", str) if "consignment" in line else None,
     )
     cases = []
     for image in _field(line, "images", list):
@@ -116,7 +121,9 @@ def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Ca
             raise ValueError(f"{file} is outside the set")
         if unknown := labels.difference(classes):
             raise ValueError(f"the label {min(unknown)} is not among the classes")
-        cases.append(Case(scan=scan, path=root / file, sha256=_field(image, "sha256", str), labels=labels))
+        sha256 = _field(image, "sha256", str)
+        depth = _field(image, "bit_depth", int) if "bit_depth" in image else 0
+        cases.append(Case(scan=scan, path=root / file, sha256=sha256, labels=labels, bit_depth=depth))
     # A repetition could put the same cargo into both splits.
     for name in (f"scan {scan.id} of {scan.member}", *(f"image {it.sha256}" for it in cases)):
         if name in seen:

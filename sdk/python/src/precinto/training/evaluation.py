@@ -64,9 +64,10 @@ def truth_of(cases: Sequence[Case], labels: Sequence[str]) -> Flags:
 
 
 def scans_of(cases: Sequence[Case]) -> Numbers:
-    """Returns the number of each image's scan, from 0."""
-    numbers = {scan: n for n, scan in enumerate(dict.fromkeys(it.scan for it in cases))}
-    return np.array([numbers[it.scan] for it in cases], dtype=np.int64)
+    """Returns the number of each image's scan, from 0. The scans of one consignment count as one."""
+    scans = [it.scan.consignment or it.scan for it in cases]
+    numbers = {scan: n for n, scan in enumerate(dict.fromkeys(scans))}
+    return np.array([numbers[it] for it in scans], dtype=np.int64)
 
 
 def compare(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 FILE = "model.safetensors"
 FORMAT = "precinto/image-classifier/1"
 """The only key of the metadata. Another method of decoding or pooling needs another number."""
+FORMAT_WITH_DEPTHS = "precinto/image-classifier/2"
+"""The key instead of `FORMAT` if the model has `bit_depths`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,11 +37,17 @@ class Model:
     """Name on the Hugging Face Hub; `None` if the backbone came from a directory."""
     backbone_sha256: str
     backbone_settings: dict[str, Any]
+    bit_depths: list[int] = field(default_factory=list)
+    """Recorded depths of the training images that have more than 8 bits."""
 
     def encode(self) -> bytes:
         """Returns the file's content."""
         names = ("labels", "pixels", "backbone", "backbone_sha256", "backbone_settings")
-        metadata = {FORMAT: json.dumps({it: getattr(self, it) for it in names})}
+        described = {it: getattr(self, it) for it in names}
+        if self.bit_depths:
+            metadata = {FORMAT_WITH_DEPTHS: json.dumps({**described, "bit_depths": self.bit_depths})}
+        else:
+            metadata = {FORMAT: json.dumps(described)}
         return bytes(safetensors.numpy.save({"weight": self.head.weight, "bias": self.head.bias}, metadata))
 
     @classmethod
@@ -50,13 +58,16 @@ class Model:
             raise TrainingError(f"{path}: no such file")
         try:
             with safetensors.safe_open(path, "numpy") as file:
-                described = json.loads(file.metadata()[FORMAT])
+                metadata = file.metadata()
+                described = json.loads(
+                    metadata[FORMAT_WITH_DEPTHS if FORMAT_WITH_DEPTHS in metadata else FORMAT]
+                )
                 model = cls(head=Head(file.get_tensor("weight"), file.get_tensor("bias")), **described)
             if model._is_valid():
                 return model
         except (safetensors.SafetensorError, KeyError, TypeError, ValueError):
             pass
-        raise TrainingError(f"{path}: is damaged, or is not a model of the format {FORMAT}")
+        raise TrainingError(f"{path}: is damaged, or is not a model of the format {FORMAT} or 2")
 
     def _is_valid(self) -> bool:
         weight, bias = self.head.weight, self.head.bias
@@ -67,6 +78,7 @@ class Model:
             and MIN_SIDE**2 <= self.pixels <= MAX_SHRUNK_PIXELS
             and isinstance(self.backbone, str | None)
             and isinstance(self.backbone_sha256, str)
+            and all(isinstance(it, int) for it in self.bit_depths)
         )
 
     def load_backbone(self, source: str | None) -> Backbone:

@@ -12,6 +12,7 @@ from typing import Any
 
 import numpy as np
 
+from precinto.library.pixels import BYTE_BITS, WORD_BITS
 from precinto.records.progress import shown
 from precinto.records.staging import staged
 from precinto.training import TrainingError, cautions
@@ -29,7 +30,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     """Trains on the set `root` with the backbone `source`, writes the model, and returns its card."""
     found = read_set(root)
     _check_empty(out)
-    histograms, unreadable = _check_images(found.cases, pixels)
+    histograms, unreadable, doubtful = _check_images(found.cases, pixels)
     training = [it for it in histograms if not it.scan.is_validation]
     validation = [it for it in histograms if it.scan.is_validation]
     labels = _labels(found, training)
@@ -40,9 +41,8 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     out.mkdir(parents=True, exist_ok=True)
     _say(f"Computing the features of {len(training)} training and {len(validation)} validation images")
     cases = [*training, *validation]
-    features = np.stack(
-        [backbone.features(read_image(it.path, pixels).pixels) for it in shown("images", cases, len(cases))]
-    )
+    decoded = (read_image(it.path, pixels, it.bit_depth) for it in shown("images", cases, len(cases)))
+    features = np.stack([backbone.features(it.pixels) for it in decoded])
     known, unseen = features[: len(training)], features[len(training) :]
 
     _say("Fitting the classifier and its baselines")
@@ -67,6 +67,9 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     ]
     if unreadable:
         warnings.append(("unreadable-images", f"Images left out: {cautions.listed(unreadable, '; ', 10)}."))
+    if doubtful:
+        message = f"The values of {len(doubtful)} images do not match the recorded bit depth"
+        warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(doubtful, '; ', 5)}."))
     if omitted:
         warnings.append(
             ("results-omitted", f"The card has no room for {omitted} results of single labels.")
@@ -93,6 +96,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
         backbone=backbone.name if backbone.is_from_hub else None,
         backbone_sha256=backbone.sha256,
         backbone_settings=backbone.settings,
+        bit_depths=sorted({it.bit_depth for it in training if BYTE_BITS < it.bit_depth <= WORD_BITS}),
     )
     _write(out, model, cases, card)
     return card
@@ -107,21 +111,26 @@ def _check_empty(out: Path) -> None:
         raise TrainingError(f"{out}: is not empty; specify a new or empty directory with --out")
 
 
-def _check_images(cases: Sequence[Case], pixels: int) -> tuple[dict[Case, Floats], list[str]]:
-    """Returns the histogram of each usable image, and why each other image cannot be decoded.
+def _check_images(cases: Sequence[Case], pixels: int) -> tuple[dict[Case, Floats], list[str], list[str]]:
+    """Returns the usable images' histograms, why the others cannot be decoded, and doubtful bit depths.
 
     An authentic file that cannot be decoded is left out, because only its owner can replace it.
     """
     _say(f"Checking {len(cases)} images")
-    histograms, unreadable = {}, []
+    histograms, unreadable, doubtful = {}, [], []
     for case in shown("images", cases, len(cases)):
         case.check_digest()
         try:
-            histograms[case] = read_image(case.path, pixels).histogram
+            image = read_image(case.path, pixels, case.bit_depth)
         except TrainingError as error:
             _say(f"warning: left out {case.path}: {error}")
             unreadable.append(f"{case.sha256} of {case.scan.member} {str(error)[:200]}")
-    return histograms, unreadable
+            continue
+        histograms[case] = image.histogram
+        if case.bit_depth and image.depth and (image.depth != case.bit_depth or image.is_dark):
+            depths = f"recorded {case.bit_depth}, values of {image.estimate}, read as {image.depth} bits"
+            doubtful.append(f"record {case.scan.id} of {case.scan.member} ({depths})")
+    return histograms, unreadable, doubtful
 
 
 def _labels(found: TrainingSet, training: Sequence[Case]) -> list[str]:

@@ -1,0 +1,34 @@
+"""Keeps the scans of one consignment in one split."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from decimal import Decimal
+
+from precinto.library.plan import Entry, split_of
+
+
+def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
+    """Gives one split to the records that share a consignment identifier, directly or through others.
+
+    The ledger's lookup tags stand for the identifiers: they are normalized, and cannot be withheld. The
+    split depends on the group's lowest tag, so further scans of a consignment do not move it.
+    """
+    parents: dict[str, str] = {}
+
+    def root(tag: str) -> str:
+        while (parent := parents.setdefault(tag, tag)) != tag:
+            parents[tag] = parents[parent]
+            tag = parent
+        return tag
+
+    tag_of_file: dict[str, str] = {}
+    identified = [it for it in entries if it.tags]
+    for entry in identified:
+        # Two records with the same file show the same cargo, whatever they call it.
+        copies = [tag_of_file.setdefault(it.sha256, entry.tags[0]) for it in entry.views]
+        lowest, *others = sorted({root(it) for it in (*entry.tags, *copies)})
+        parents.update(dict.fromkeys(others, lowest))
+    for entry in identified:
+        entry.consignment = root(entry.tags[0])
+        entry.split = split_of("consignment", entry.consignment, validation)

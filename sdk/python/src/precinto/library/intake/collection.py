@@ -1,0 +1,233 @@
+"""The image files below a directory, and what the command knows of each."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import warnings
+from collections import defaultdict, deque
+from collections.abc import Callable, Container, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass, field
+from enum import StrEnum
+from pathlib import Path
+from typing import Any
+
+from precinto.annotations import Annotation, Image
+from precinto.annotations.files import measure_image
+from precinto.annotations.names import folded
+from precinto.annotations.reading import LOG
+from precinto.library.pixels import BYTE_BITS, ImageError, Picture, open_picture
+from precinto.library.plan import BuildError
+from precinto.records.progress import shown
+
+MAX_IMAGES = 100_000
+"""The annotations of all images are held in memory."""
+WORKERS = 4
+
+_SUPPORTED = (".png", ".tif", ".tiff", ".jpg", ".jpeg", ".jpe", ".jfif")
+_OTHER_IMAGES = (".bmp", ".dcm", ".dcs", ".gif", ".img", ".jp2", ".pgm", ".ppm", ".raw", ".uff", ".webp")
+_COMPANIONS = (".cache", ".csv", ".db", ".ini", ".json", ".jsonl", ".md", ".names", ".txt", ".yaml", ".yml")
+
+
+class Result(StrEnum):
+    """The outcome for one file."""
+
+    NEW = "new"
+    FILED = "filed"
+    CORRECTED = "corrected"
+    PROPOSED = "proposed"
+    PRESENT = "present"
+    WITHDRAWN = "withdrawn"
+    COPY = "copy"
+    SKIPPED = "skipped"
+    DIFFERS = "differs"
+    INVALID = "invalid"
+    FAILED = "failed"
+
+
+@dataclass(slots=True, kw_only=True, eq=False)
+class Item:
+    """An image file on its way to a record."""
+
+    path: Path
+    name: str
+    """Path below the collection's directory, with forward slashes."""
+    result: Result = Result.NEW
+    details: list[str] = field(default_factory=list)
+    file: dict[str, Any] = field(default_factory=dict)
+    """The entry of the record's `images`."""
+    image: Image | None = None
+    annotations: list[Annotation] | None = None
+    """`None` if the source of labels does not cover the image."""
+    is_clean: bool = False
+    """Whether the user states that the image shows no irregularity."""
+    captured: str | None = None
+    reference: str | None = None
+    identifiers: dict[str, list[str]] = field(default_factory=dict)
+    """Identifiers of the consignment, by scheme."""
+    follows: int = 0
+    """The version that the document replaces; 0 for a new record."""
+    document: dict[str, Any] = field(default_factory=dict)
+
+    def end(self, result: Result, *details: str) -> None:
+        """Sets the outcome. An invalid file stays invalid."""
+        if self.result is not Result.INVALID:
+            self.result = result
+        self.details += details
+
+    def refuse(self, *problems: str) -> None:
+        """Marks the file as invalid."""
+        self.end(Result.INVALID, *problems)
+
+
+class Collection:
+    """The images below a directory, and the annotated images that are not there."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        self.items: list[Item] = []
+        self._by_file_name: dict[str, list[Item]] = defaultdict(list)
+        ignored = []
+        for path in walk(root):
+            suffix = path.suffix.lower()
+            if suffix in _SUPPORTED + _OTHER_IMAGES:
+                item = Item(path=path, name=path.relative_to(root).as_posix())
+                self.items.append(item)
+                self._by_file_name[folded(path.name)].append(item)
+                if suffix in _OTHER_IMAGES:
+                    item.refuse("is not PNG, TIFF or JPEG; convert it, or use `precinto record file`")
+            elif suffix not in _COMPANIONS:
+                ignored.append(path)
+            if len(self.items) > MAX_IMAGES:
+                raise BuildError(
+                    f"{root}: has more than {MAX_IMAGES:,} images; file each subdirectory alone"
+                )
+        if ignored:
+            LOG.warning(
+                "ignored %d files that are not named like images, such as %s", len(ignored), ignored[0]
+            )
+        if not self.items:
+            raise BuildError(f"{root}: has no PNG, TIFF or JPEG files")
+
+    def having(self, *results: Result) -> list[Item]:
+        """Returns the items with one of these outcomes."""
+        return [it for it in self.items if it.result in results]
+
+    def add_stray(self, name: str, problem: str) -> None:
+        """Records an annotation or a row that belongs to no single image."""
+        self.items.append(Item(path=self.root, name=name, result=Result.INVALID, details=[problem]))
+
+    def find(self, name: str, source: Path) -> Item | None:
+        """Returns the image that the file `source` calls `name`; records the problem if there is none.
+
+        A path may be longer or shorter at its start than the image's, but no directory may differ.
+        """
+        parts = [it for it in folded(name).split("/") if it not in ("", ".", "..")] or [""]
+        found = [it for it in self._by_file_name.get(parts[-1], ()) if _ends_alike(parts, it)]
+        beside = folded(os.path.abspath(source.parent / name.replace("\\", "/")))
+        preferences: tuple[Callable[[Item], bool], ...] = (
+            lambda it: folded(os.path.abspath(it.path)) == beside,
+            lambda it: folded(it.name) == "/".join(parts),
+            lambda it: it.name.endswith(name),
+            # The images of instances_val2017.json are in val2017.
+            lambda it: f"_{folded(source.stem)}".endswith(f"_{folded(it.path.parent.name)}"),
+        )
+        for prefers in preferences:
+            found = (len(found) > 1 and list(filter(prefers, found))) or found
+        if len(found) == 1:
+            return found[0]
+        if found:
+            problem = f"several images have this name, such as {found[0].name} and {found[1].name}"
+            for it in found:
+                it.refuse(f"{source} names {name}, which can be this image or another; add the directories")
+        else:
+            problem = f"no such image is below {self.root}"
+        self.add_stray(f"{source}: {name}", problem)
+        return None
+
+
+def _ends_alike(parts: list[str], item: Item) -> bool:
+    own = folded(os.path.abspath(item.path)).split("/")
+    # An image directly in the collection's directory must match that directory's name too.
+    length = min(len(parts), max(item.name.count("/") + 1, 2))
+    return own[-length:] == parts[-length:]
+
+
+def walk(root: Path) -> Iterator[Path]:
+    """Yields the files below a directory in a fixed order, without hidden files and macOS metadata."""
+
+    def fail(error: OSError) -> None:
+        raise error
+
+    seen = set()
+    for folder, folders, names in os.walk(root, onerror=fail, followlinks=True):
+        seen.add(Path(folder).resolve())
+        visible = (it for it in folders if not it.startswith(".") and it != "__MACOSX")
+        folders[:] = sorted(it for it in visible if Path(folder, it).resolve() not in seen)
+        yield from (Path(folder, it) for it in sorted(names) if not it.startswith("."))
+
+
+def for_each(what: str, items: Sequence[Item], work: Callable[[Item], None]) -> None:
+    """Works on several items at a time, and shows the progress."""
+    for _ in shown(what, in_parallel(items, work), len(items)):
+        pass
+
+
+def in_parallel(items: Sequence[Item], work: Callable[[Item], None]) -> Iterator[Item]:
+    """Yields each item, in order, once the work on it is done."""
+    queue: deque[tuple[Item, Future[None]]] = deque()
+    pool = ThreadPoolExecutor(WORKERS)
+    try:
+        for position, item in enumerate(items, 1):
+            queue.append((item, pool.submit(work, item)))
+            while len(queue) > (2 * WORKERS if position < len(items) else 0):
+                oldest, done = queue.popleft()
+                done.result()
+                yield oldest
+    finally:
+        pool.shutdown(cancel_futures=True)
+
+
+def read_images(collection: Collection, bit_depth: int | None, on_record: Container[str]) -> None:
+    """Measures each image. A file whose digest is not on record is also decoded, to detect damage."""
+
+    def read(item: Item) -> None:
+        try:
+            if not item.path.is_file():
+                raise ImageError("is not a regular file")
+            with item.path.open("rb") as file:
+                digest, size = hashlib.file_digest(file, "sha256").hexdigest(), file.tell()
+            is_new = digest not in on_record
+            picture = open_picture(item.path, decode=is_new)
+            if (image := measure_image(item.path)) is None:
+                raise ImageError("has no valid size")
+            item.image = image
+            item.file = {"sha256": digest, "bytes": size, "format": picture.format}
+            item.file |= {"width": image.width, "height": image.height}
+            item.file["bit_depth"] = _depth(item, picture, bit_depth, is_decoded=is_new)
+        except (ImageError, OSError) as error:
+            item.refuse(getattr(error, "strerror", None) or str(error))
+
+    # The readers change the warning filters, which all threads share.
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        for_each("images read", collection.having(Result.NEW), read)
+
+
+def _depth(item: Item, picture: Picture, stated: int | None, *, is_decoded: bool) -> int:
+    """A 16-bit file does not say how many of its bits the scanner uses."""
+    if picture.bits <= BYTE_BITS:
+        # The samples of a palette image are only positions in a table of 8-bit colours.
+        return BYTE_BITS if picture.image.mode == "P" else picture.bits
+    levels = picture.levels() if is_decoded and picture.is_deep_grey else None
+    hint = f"; its values fit {levels.estimate()} bits" if levels else ""
+    if stated is None:
+        raise ImageError(
+            f"has {picture.bits}-bit samples: state the scanner's depth with --bit-depth{hint}"
+        )
+    if stated > picture.bits or (levels and not levels.fits(stated)):
+        raise ImageError(f"contradicts --bit-depth {stated}{hint}")
+    if levels and levels.estimate() + 1 < stated:
+        LOG.warning("%s: is very dark with --bit-depth %d%s", item.name, stated, hint)
+    return stated

@@ -1,0 +1,64 @@
+"""Runs the command `file`, and prints its warnings and its result."""
+
+from __future__ import annotations
+
+import json
+import logging
+import sys
+from argparse import Namespace
+from collections import Counter
+from contextlib import ExitStack
+
+from precinto import Client
+from precinto.annotations import AnnotationError
+from precinto.annotations.reading import LOG
+from precinto.library.intake.filing import file_directory
+from precinto.records.progress import show_problems
+from precinto.records.staging import staged
+
+_MAX_ALIKE = 3
+"""Number of warnings of one kind that are printed."""
+
+
+class _Warnings(logging.Handler):
+    """Collects the first warnings of each kind, and counts the others."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.kinds: Counter[str] = Counter()
+        self.first: list[str] = []
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.kinds[record.msg] += 1
+        if self.kinds[record.msg] <= _MAX_ALIKE:
+            self.first.append(": ".join(filter(None, (getattr(record, "item", ""), record.getMessage()))))
+
+    def lines(self) -> list[str]:
+        more = self.kinds.total() - len(self.first)
+        return [*self.first, *([f"{more} more warnings of the same kinds"] if more else [])]
+
+
+def run(client: Client, asked: Namespace) -> int:
+    """Files a collection, and returns the exit status."""
+    warnings = _Warnings()
+    with ExitStack() as stack:
+        LOG.addHandler(warnings)
+        stack.callback(LOG.removeHandler, warnings)
+        try:
+            with ExitStack() as writing:
+                # A report that cannot be written must stop the command before it files anything.
+                report = writing.enter_context(staged(asked.report)) if asked.report else None
+                summary = file_directory(client, asked)
+                if report:
+                    summary.write_report(writing.enter_context(report.open("w", encoding="ascii")))
+        except AnnotationError as error:
+            show_problems(error.problems)
+            return 1
+    result = {**summary.to_json(), "warnings": warnings.lines()}
+    print(json.dumps(result) if asked.json else "\n".join(summary.lines()), flush=True)
+    for it in warnings.lines():
+        print(f"warning: {it}", file=sys.stderr)
+    show_problems(summary.problems())
+    if failure := summary.failure():
+        print(failure, file=sys.stderr)
+    return 1 if failure else 0

@@ -1,0 +1,149 @@
+"""Turns the items of a collection into reference-data documents."""
+
+from __future__ import annotations
+
+from argparse import Namespace
+from collections import Counter, defaultdict
+from dataclasses import replace
+from datetime import UTC, datetime
+from difflib import get_close_matches
+from typing import Any
+
+from precinto.annotations import Annotation, Review
+from precinto.annotations.records import annotation_json
+from precinto.annotations.taxonomy import label_form
+from precinto.library.intake.collection import Collection, Item, Result
+from precinto.library.labels import LabelTable
+from precinto.library.plan import BuildError
+
+Document = dict[str, Any]
+
+
+def annotation_ids(count: int) -> list[str]:
+    """Returns the ids of a scan's imported annotations. They reveal a later addition or removal."""
+    return [f"import:{it}/{count}" for it in range(1, count + 1)]
+
+
+def derived_reference(item: Item) -> str:
+    """Returns a reference that is the same for everybody, whatever the file is called."""
+    return f"scan-{item.file['sha256'][:24]}"
+
+
+def settle_empty(collection: Collection, asked: Namespace) -> None:
+    """Applies `--clean-label` and `--without-annotations`."""
+    clean = {label_form(it) for it in asked.clean_label}
+    has_source = asked.coco or asked.yolo or asked.label_directories
+    has_source = has_source or any(it.annotations is not None for it in collection.items)
+    for item in collection.having(Result.NEW):
+        is_clean = {label_form(it.label) in clean for it in item.annotations or ()}
+        if is_clean == {True}:
+            item.annotations, item.is_clean = [], True
+        elif True in is_clean:
+            item.refuse("has a label of --clean-label beside other labels")
+        elif item.annotations or asked.without_annotations == "unknown":
+            continue
+        elif asked.without_annotations == "skip":
+            item.end(Result.SKIPPED)
+        elif item.annotations is None and has_source:
+            item.refuse("is not covered by the labels; see --without-annotations unknown or skip")
+        elif asked.without_annotations == "clean":
+            item.is_clean = True
+        else:
+            item.refuse("has no annotations; state what that means with --without-annotations")
+
+
+def translate_labels(collection: Collection, table: LabelTable, asked: Namespace) -> list[str]:
+    """Replaces the labels by the table's codes. Returns a line for each label that has no code."""
+    named = [("--rename", it) for _, it in asked.rename] + [
+        ("--irregularity", it) for it, _ in asked.irregularity
+    ]
+    for option, code in named:
+        if code not in table.classes:
+            raise BuildError(f"{option}: {code} is not a label of {table}")
+    codes = {label_form(it): it for it in table.classes} | {label_form(old): it for old, it in asked.rename}
+    unknown: Counter[str] = Counter()
+    for item in collection.having(Result.NEW):
+        drawn = item.annotations or []
+        if missing := sorted({it.label for it in drawn if label_form(it.label) not in codes}):
+            unknown.update(missing)
+            item.refuse(f"{table} has no label {', '.join(missing)}")
+        else:
+            item.annotations = [replace(it, label=codes[label_form(it.label)]) for it in drawn]
+    lines = []
+    for label, images in unknown.most_common():
+        near = get_close_matches(label_form(label), codes, n=1, cutoff=0.5)
+        remedy = f"--rename '{label}={codes[near[0]] if near else 'CODE'}'"
+        lines.append(f"label {label} ({images} images) is not in {table}; use {remedy}, or --clean-label")
+    return lines
+
+
+def write_documents(
+    collection: Collection, table: LabelTable | None, asked: Namespace, person: str
+) -> None:
+    """Stores the document in each item, and finds the items that repeat a file or a reference."""
+    entered = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
+    for item in collection.having(Result.NEW):
+        item.reference = item.reference or derived_reference(item)
+        if not (captured := item.captured or asked.captured):
+            item.refuse("has no time of capture; use --captured, or the column captured of --list")
+            continue
+        item.document = {
+            "reference": item.reference,
+            "nature": asked.nature,
+            "captured": captured,
+            "entered": entered,
+            "images": [item.file],
+            "device": {"maker": asked.maker, "model": asked.model},
+            "goods": _goods(item, asked.irregularity),
+            "anonymization": {
+                "images": asked.personal_data_in_images,
+                "metadata": asked.personal_data_in_metadata,
+                "by": person,
+            },
+            "licence": {
+                "use": asked.licence,
+                **({"text": asked.licence_text} if asked.licence_text else {}),
+            },
+            "author": person,
+        }
+        if item.identifiers:
+            pairs = sorted((scheme, it) for scheme, values in item.identifiers.items() for it in values)
+            item.document["identifiers"] = [{"scheme": scheme, "value": it} for scheme, it in pairs]
+        if table and item.annotations:
+            item.document["taxonomy"] = {"table": table.name, "version": table.version.label}
+            item.document["annotations"] = _annotations(item.annotations, person, reviewed=asked.reviewed)
+    _find_repetitions(collection)
+
+
+def _goods(item: Item, irregularities: list[tuple[str, str]]) -> Document:
+    labels = {it.label for it in item.annotations or () if it.review is not Review.REJECTED}
+    shown = sorted({kind for label, kind in irregularities if label in labels})
+    return {"irregularities": shown} if shown or item.is_clean else {}
+
+
+def _annotations(drawn: list[Annotation], person: str, *, reviewed: bool) -> list[Document]:
+    entries = []
+    for own, it in zip(annotation_ids(len(drawn)), drawn, strict=True):
+        review = Review.ACCEPTED if reviewed and it.review is Review.PROPOSED else it.review
+        entries.append(annotation_json(replace(it, id=own, author=it.author or person, review=review)))
+    return entries
+
+
+def _find_repetitions(collection: Collection) -> None:
+    by_digest: dict[str, list[Item]] = defaultdict(list)
+    for item in collection.having(Result.NEW):
+        by_digest[item.file["sha256"]].append(item)
+    by_reference: dict[str | None, list[Item]] = defaultdict(list)
+    for first, *copies in by_digest.values():
+        if other := next((it for it in copies if it.document != first.document), None):
+            for it in (first, *copies):
+                it.refuse(
+                    f"{first.name} and {other.name} are the same file, with different labels or facts"
+                )
+            continue
+        by_reference[first.reference].append(first)
+        for it in copies:
+            it.end(Result.COPY, f"is the same file as {first.name}")
+    for reference, items in by_reference.items():
+        for it in items if len(items) > 1 else ():
+            it.refuse(f"{len(items)} images have the reference {reference}")

@@ -1,0 +1,132 @@
+"""Validates a collection at the node, uploads its files, and files its records."""
+
+from __future__ import annotations
+
+import time
+from argparse import Namespace
+from collections.abc import Iterator, Sequence
+from itertools import islice
+
+from precinto import BatchMode, Client, Outcome, PrecintoError
+from precinto.annotations.reading import LOG
+from precinto.library.intake import documents
+from precinto.library.intake.collection import Collection, Item, Result, for_each, in_parallel, read_images
+from precinto.library.intake.comparing import OnRecord, Stored, compare, has_file
+from precinto.library.intake.sources import read_annotations
+from precinto.library.intake.summary import Summary
+from precinto.library.labels import find_labels
+from precinto.records import Filing
+from precinto.records.progress import shown
+
+BATCH = 50
+"""Records that are filed together, after their files were uploaded."""
+_CONFLICT_SECONDS = 10
+"""Time to wait for the record of a concurrent run to become readable."""
+
+
+def file_directory(client: Client, asked: Namespace) -> Summary:
+    """Files a collection. Nothing changes before all of it is validated."""
+    collection = Collection(asked.directory)
+    member, person = client.status().member, client.library.pseudonym()
+    on_record = OnRecord(client, member)
+    # A correction of the bit depth is checked against the pixels.
+    read_images(collection, asked.bit_depth, () if asked.correct else on_record.by_digest)
+    read_annotations(collection, asked)
+    documents.settle_empty(collection, asked)
+    summary, table = Summary(collection, dry_run=asked.dry_run), None
+    if any(it.annotations for it in collection.having(Result.NEW)):
+        table = find_labels(client, member, asked.table, asked.table_version)
+        summary.unknown_labels = documents.translate_labels(collection, table, asked)
+    documents.write_documents(collection, table, asked, person)
+    for item in collection.having(Result.NEW):
+        on_record.compare(item, correct=asked.correct)
+    _check(client, collection.having(Result.NEW))
+    summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
+    if not summary.is_refused:
+        _warn(collection.having(Result.NEW))
+    if not summary.is_refused and not asked.dry_run:
+        # A record that was filed by hand can still lack its file.
+        present = collection.having(Result.PRESENT, Result.PROPOSED)
+        for_each("files checked", present, lambda it: _attach(client, it))
+        new = collection.having(Result.NEW)
+        for _ in shown("scans filed", _file_each(client, member, new), len(new)):
+            pass
+    return summary
+
+
+def _check(client: Client, items: Sequence[Item]) -> None:
+    checked = client.reference_data.file_each((it.document for it in items), mode=BatchMode.CHECK)
+    for item, filing in shown("records validated", zip(items, checked, strict=True), len(items)):
+        if filing.outcome is Outcome.REFUSED:
+            item.refuse(*_problems(filing))
+        elif filing.comparison and filing.comparison.verdict == "withdrawn":
+            item.end(Result.WITHDRAWN)
+
+
+def _problems(filing: Filing) -> Iterator[str]:
+    for it in filing.faults:
+        is_format = it.pointer == "/images/0/format"
+        hint = "; JPEG needs a node that files under the schema reference-data/2" if is_format else ""
+        yield f"{it.pointer} {it.hint}{hint} [{it.code}]"
+    if filing.error:
+        yield str(filing.error)
+
+
+def _warn(items: Sequence[Item]) -> None:
+    if count := sum(bool(it.annotations) and not it.document["goods"] for it in items):
+        LOG.warning("%d annotated scans state no threat; --irregularity assigns one to a label", count)
+    if count := sum("identifiers" not in it.document for it in items):
+        LOG.warning("%d scans name no consignment, so views of one cargo can fall into both splits", count)
+
+
+def _attach(client: Client, item: Item) -> None:
+    try:
+        client.library.attach(item.path, item.file["sha256"])
+    except PrecintoError as error:
+        if error.code not in ("wrong-digest", "wrong-chunk"):
+            raise
+        item.end(Result.FAILED, f"the file has changed since it was read: {error.detail}")
+    except OSError as error:
+        item.end(Result.FAILED, error.strerror or str(error))
+
+
+def _file_each(client: Client, member: str, items: Sequence[Item]) -> Iterator[Item]:
+    """Uploads first, so that no partner sees a record without its file."""
+    rest = iter(items)
+    while batch := list(islice(rest, BATCH)):
+        yield from in_parallel(batch, lambda it: _attach(client, it))
+        batch = [it for it in batch if it.result is Result.NEW]
+        filings = client.reference_data.file(
+            [it.document for it in batch], mode=BatchMode.SKIP_BAD, follows=[it.follows for it in batch]
+        )
+        deadline = time.monotonic() + _CONFLICT_SECONDS
+        for item, filing in zip(batch, filings, strict=True):
+            code = filing.error.code if filing.error else None
+            if code == "not-newest":
+                _compare_with_winner(client, member, item, deadline)
+            elif code == "pending-exists" or filing.outcome is Outcome.PROPOSED:
+                item.end(Result.PROPOSED)
+            elif filing.outcome is Outcome.REFUSED:
+                item.end(Result.FAILED, *_problems(filing))
+            elif filing.outcome is Outcome.UNCHANGED:
+                item.end(Result.PRESENT)
+            elif filing.transaction and filing.transaction.status != "committed":
+                item.end(Result.FAILED, "the network has not confirmed the record yet")
+            else:
+                item.end(Result.CORRECTED if item.follows else Result.FILED)
+
+
+def _compare_with_winner(client: Client, member: str, item: Item, deadline: float) -> None:
+    """Sets the outcome of an item whose record another person wrote since the listing."""
+    while True:
+        for it in client.reference_data.find(member=member, reference=str(item.reference)):
+            if it.document and it.version > item.follows:
+                if not has_file(it.document, item.file["sha256"]):
+                    return item.end(
+                        Result.FAILED, f"the record {item.reference} exists, with another image"
+                    )
+                result = Result.WITHDRAWN if it.withdrawn else Result.PRESENT
+                return compare(item, Stored(it.document, it.version, result), correct=False)
+        if time.monotonic() > deadline:
+            return item.end(Result.FAILED, f"another person is filing {item.reference}")
+        time.sleep(0.2)

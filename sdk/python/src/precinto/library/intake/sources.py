@@ -1,0 +1,180 @@
+"""Reads the annotations of a collection. Each image is converted alone, so a problem affects one image."""
+
+from __future__ import annotations
+
+import json
+import logging
+from argparse import Namespace
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from precinto.annotations import (
+    Annotation,
+    AnnotationError,
+    Classes,
+    Image,
+    find_classes,
+    from_coco,
+    from_yolo,
+    read_classes,
+)
+from precinto.annotations.classes import CLASS_FILES
+from precinto.annotations.names import folded
+from precinto.annotations.orientation import turned
+from precinto.annotations.reading import LOG, Value, read_file, read_json
+from precinto.annotations.shapes import whole_image
+from precinto.library.intake.collection import Collection, Item, Result, walk
+from precinto.library.intake.listing import read_list
+from precinto.library.plan import BuildError
+from precinto.records.progress import shown
+
+_NOT_LABELS = ("train", "val", "valid", "test", "trainval", "readme", "license", "licence", "notes")
+"""Text files of YOLO data sets that belong to no image, by the name before the first dot."""
+
+
+def read_annotations(collection: Collection, asked: Namespace) -> None:
+    """Stores the annotations, and the facts of `--list`, in the items."""
+    listed = read_list(asked.list, collection) if asked.list else None
+    if listed is not None and (asked.coco or asked.yolo or asked.label_directories):
+        raise BuildError(f"{asked.list}: has the column label, but another option supplies the labels")
+    for path in asked.coco or ():
+        _read_coco(path, collection, asked)
+    if asked.yolo:
+        _read_yolo(collection, asked)
+    if level := asked.label_directories:
+        folders = {it: it.name.split("/")[:-1] for it in collection.items}
+        listed = {item: [it[level - 1]] for item, it in folders.items() if len(it) >= level}
+    for item, labels in (listed or {}).items():
+        if item.image:
+            box = whole_image(item.image.width, item.image.height)
+            item.annotations = [Annotation("", 0, it, box, tool=asked.tool) for it in labels]
+    if scheme := asked.consignment_directories:
+        for item in collection.having(Result.NEW):
+            if "/" not in item.name:
+                item.refuse("is in no subdirectory, which --consignment-directories requires")
+            elif item.path.parent.name not in (known := item.identifiers.setdefault(scheme, [])):
+                known.append(item.path.parent.name)
+
+
+def _read_coco(path: Path, collection: Collection, asked: Namespace) -> None:
+    root = read_file(path, read_json)
+    images, categories, drawn = (root[it].items() for it in ("images", "categories", "annotations"))
+    by_image: dict[str | None, list[Any]] = defaultdict(list)
+    for it in drawn:
+        by_image[it["image_id"].key()].append(it.value)
+    ids = [it["id"].key() for it in images]
+    names = [it["file_name"].text() for it in images]
+    if len(set(ids)) < len(ids):
+        root["images"].refuse("several images have the same id")
+    if root.problems:
+        raise AnnotationError([f"{path}: {it}" for it in root.problems])
+    for unknown in sorted(map(str, by_image.keys() - set(ids))):
+        collection.add_stray(f"{path}: image_id {unknown}", "has annotations, and is not among the images")
+    kinds = [it.value for it in categories]
+    for source, key, name in shown("annotated images", zip(images, ids, names, strict=True), len(ids)):
+        item = collection.find(str(name), path)
+        if item is None or item.image is None:
+            continue
+        if item.annotations is not None:
+            item.refuse(f"is listed a second time in {path}")
+        with _converting(item, path):
+            # The converter numbers the annotations of this image from 0.
+            own = [{**it, "id": n} for n, it in enumerate(by_image[key])]
+            part = json.dumps(
+                {"images": [source.value], "categories": kinds, "annotations": own}, default=float
+            )
+            image = replace(item.image, name=str(name))
+            if own and not _size_shows_orientation(source, image):
+                image = _as_annotated(image, asked.orientation)
+            found = from_coco(part, images=[image], boxes=asked.boxes, tool=asked.tool, clip=asked.clip)
+            item.annotations = list(found.annotations)
+
+
+def _size_shows_orientation(source: Value, image: Image) -> bool:
+    is_sized = all(str(source[it].value or 0) not in ("0", "0.0") for it in ("width", "height"))
+    return is_sized and turned(image) != image
+
+
+def _as_annotated(image: Image, orientation: str | None) -> Image:
+    """Returns the image with the orientation that the annotation tool applied."""
+    if image.orientation != 1 and orientation is None:
+        problem = f"the image has the EXIF orientation {image.orientation}"
+        raise AnnotationError(
+            [f"{problem}; state with --orientation whether the annotation tool applied it"]
+        )
+    return replace(image, orientation=1) if orientation == "stored" else image
+
+
+def _read_yolo(collection: Collection, asked: Namespace) -> None:
+    images: dict[tuple[str, ...], list[Item]] = defaultdict(list)
+    for item in collection.items:
+        if item.path != collection.root:
+            images[_yolo_key(item.name)].append(item)
+    classes_of: Callable[[Path], Classes] = cache(read_classes if asked.classes else find_classes)
+    paths = [it for it in walk(asked.yolo) if it.suffix.lower() == ".txt" and it.name not in CLASS_FILES]
+    labelled = set()
+    for path in shown("label files", paths, len(paths)):
+        key = _yolo_key(path.relative_to(asked.yolo).as_posix())
+        if key not in images:
+            is_classes = asked.classes and path.samefile(asked.classes)
+            if not is_classes and key[-1].partition(".")[0] not in _NOT_LABELS:
+                collection.add_stray(str(path), f"no image below {collection.root} has this name and path")
+            continue
+        labelled.add(key[:-1])
+        classes = classes_of(asked.classes or path.parent)
+        columns = asked.columns or ("box" if classes.keypoints else None)
+        for item in images[key]:
+            if len(images[key]) > 1 or item.annotations is not None:
+                item.refuse(f"shares its name with another image or label file, so {path} is ambiguous")
+            elif item.image:
+                with _converting(item, path.parent):
+                    text = read_file(path, str)
+                    image = _as_annotated(item.image, asked.orientation) if text.strip() else item.image
+                    found = from_yolo(
+                        {f"{path.stem}.txt": text},
+                        [image],
+                        classes=classes.names,
+                        columns=columns,
+                        tool=asked.tool,
+                        clip=asked.clip,
+                    )
+                    item.annotations = list((found.boxes() if asked.boxes else found).annotations)
+    if not labelled:
+        raise BuildError(f"{asked.yolo}: has no label file of an image below {collection.root}")
+    # An image without objects needs no label file, but a directory without any was not annotated.
+    for key, items in images.items():
+        if key[:-1] in labelled and items[0].annotations is None:
+            items[0].annotations = []
+
+
+def _yolo_key(name: str) -> tuple[str, ...]:
+    """Returns what images/train/1.jpg and labels/train/1.txt have in common."""
+    *folders, stem = folded(name).rpartition(".")[0].split("/")
+    return (*(it for it in folders if it not in ("images", "labels")), stem)
+
+
+@contextmanager
+def _converting(item: Item, source: Path) -> Iterator[None]:
+    """Makes a converter's problems those of the item, and names the item in the converter's warnings."""
+
+    def name_item(record: logging.LogRecord) -> bool:
+        record.item = item.name
+        return True
+
+    LOG.addFilter(name_item)
+    try:
+        yield
+    except AnnotationError as error:
+        item.refuse(*(_with_source(it, source) for it in error.problems))
+    finally:
+        LOG.removeFilter(name_item)
+
+
+def _with_source(problem: str, source: Path) -> str:
+    hint = "; see --clip" if " is outside " in problem else ""
+    return f"{problem} (in {source}){hint}"

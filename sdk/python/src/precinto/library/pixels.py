@@ -1,0 +1,133 @@
+"""Decodes PNG, TIFF and JPEG files, and decides which grey value is white."""
+
+from __future__ import annotations
+
+import warnings
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from PIL import Image, TiffImagePlugin, UnidentifiedImageError
+
+MAX_PIXELS = 64_000_000
+BYTE_BITS, WORD_BITS = 8, 16
+USUAL_DEPTHS = (8, 10, 12, 14, 16)
+"""The bit depths that scanners store in 16-bit files."""
+OUTLIERS = 0.01
+"""Share of the pixels that may exceed a bit depth, such as those of defective detector cells."""
+
+_TOO_LARGE = f"has more than {MAX_PIXELS // 1_000_000} megapixels, which is the limit"
+_PNG_DEPTH_OFFSET, _DARK, _SATURATED = 24, 64, 65535
+
+
+class ImageError(Exception):
+    """The reason why a file cannot be used, as the rest of a sentence that starts with the file."""
+
+
+@dataclass(frozen=True, slots=True)
+class Levels:
+    """The values of a 16-bit grey image."""
+
+    counts: list[int]
+    """Number of pixels by the bits that their value needs, from 0 to 16; then the saturated pixels."""
+
+    def fits(self, bits: int) -> bool:
+        """Whether the values agree with a stated bit depth. Saturated pixels agree with every depth."""
+        return sum(self.counts[bits + 1 : -1]) <= OUTLIERS * sum(self.counts)
+
+    def estimate(self) -> int:
+        """Returns the least usual depth that holds all values but the outliers."""
+        allowed = OUTLIERS * sum(self.counts)
+        return next((it for it in USUAL_DEPTHS if sum(self.counts[it + 1 :]) <= allowed), WORD_BITS)
+
+    def depth(self, *stated: int) -> int:
+        """Returns the least stated depth that fits, or else the estimate."""
+        return min((it for it in stated if 0 < it <= WORD_BITS and self.fits(it)), default=self.estimate())
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Picture:
+    """The first page of an image file. Pillow applies the orientation tag of a TIFF file, and no other."""
+
+    image: Image.Image
+    format: str
+    """The value of `format` in a record."""
+    bits: int
+    """Size of a sample in the file."""
+    inverted: bool
+    """Whether zero is white in `image`."""
+    planar: bool
+
+    @property
+    def is_deep_grey(self) -> bool:
+        """Whether the image has one channel of more than 8 bits."""
+        return self.image.mode.startswith("I;16")
+
+    def levels(self) -> Levels:
+        """Counts the values of a deep grey image."""
+        return Levels(self.image.convert("I").point(_bit_lengths(), "L").histogram()[: WORD_BITS + 2])
+
+    def grey_bytes(self, depth: int) -> Image.Image:
+        """Returns a deep grey image in 8 bits, with the top of `depth` and all higher values as white."""
+        return self.image.convert("I").point(_bytes_of(depth, self.inverted), "L")
+
+    def plain_bytes(self) -> Image.Image:
+        """Returns any other image as 8-bit grey or colour."""
+        colour = self.image.convert("L" if self.image.mode in ("1", "L", "LA") else "RGB")
+        if self.bits > BYTE_BITS:
+            # Pillow keeps the upper byte of each colour sample, and misreads uncompressed separate planes.
+            if self.planar:
+                raise ImageError("has 16-bit colour in separate planes, which is not supported")
+            counts = colour.histogram()
+            bright = sum(it for value, it in enumerate(counts) if value % 256 >= _DARK)
+            if bright <= OUTLIERS * sum(counts):
+                raise ImageError("has 16-bit colour that uses at most 14 bits, which is not supported")
+        return colour
+
+
+def open_picture(path: Path, *, decode: bool = True) -> Picture:
+    """Reads a file. Without `decode`, only the header is read, and the pixels are not available."""
+    with path.open("rb") as file:
+        head = file.read(_PNG_DEPTH_OFFSET + 1)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # Pillow warns of damaged metadata, and of large sizes.
+            try:
+                image = Image.open(file, formats=("PNG", "TIFF", "JPEG"))
+                if image.width * image.height > MAX_PIXELS:
+                    raise ImageError(_TOO_LARGE)
+                if decode:
+                    image.load()
+            except Image.DecompressionBombError:
+                raise ImageError(_TOO_LARGE) from None
+            except UnidentifiedImageError:
+                raise ImageError(
+                    "is not a PNG or TIFF image of a supported kind, or an 8-bit JPEG"
+                ) from None
+            except (OSError, SyntaxError, ValueError, TypeError, EOFError) as error:
+                raise ImageError(f"is damaged: {error}") from None
+            tags = dict(image.tag_v2) if isinstance(image, TiffImagePlugin.TiffImageFile) else {}
+    if image.mode in ("I", "F") or set(tags.get(TiffImagePlugin.SAMPLEFORMAT, ())) - {1}:
+        raise ImageError("has signed, 32-bit or floating-point samples, which are not supported")
+    if tags:
+        kind, bits = "tiff", max(tags.get(TiffImagePlugin.BITSPERSAMPLE, (1,)))
+    else:
+        kind, bits = ("png", head[_PNG_DEPTH_OFFSET]) if image.format == "PNG" else ("jpeg", BYTE_BITS)
+    return Picture(
+        image=image,
+        format=kind,
+        bits=bits,
+        # Pillow inverts a TIFF image in which zero is white only up to 8 bits.
+        inverted=bits > BYTE_BITS and tags.get(TiffImagePlugin.PHOTOMETRIC_INTERPRETATION) == 0,
+        planar=tags.get(TiffImagePlugin.PLANAR_CONFIGURATION, 1) != 1,
+    )
+
+
+@cache
+def _bit_lengths() -> list[int]:
+    return [*(it.bit_length() for it in range(_SATURATED)), WORD_BITS + 1]
+
+
+@cache
+def _bytes_of(depth: int, inverted: bool) -> list[int]:
+    values = (min((it << BYTE_BITS) >> depth, 255) for it in range(_SATURATED + 1))
+    return [255 - it if inverted else it for it in values]

@@ -1,0 +1,379 @@
+"""Filing a directory of images at real nodes, and the previews and training sets of such scans."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import signal
+import subprocess
+import sys
+import unicodedata
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, date, datetime
+from decimal import Decimal
+from itertools import pairwise
+from pathlib import Path
+
+import httpx
+import PIL.Image
+import pytest
+
+from library_data import LABELS, Document, agree, box, noise, publish_labels, settle
+from network import ROOT, Network
+from precinto.annotations import Annotation, Box
+from precinto.library.__main__ import main
+from precinto.library.consignments import split_by_consignment
+from precinto.library.plan import Entry, split_of
+
+PISTOL, PALLET, BRICKS = LABELS
+FACTS = ["--nature", "staged", "--licence", "customs", "--maker", "Example", "--model", "7"]
+FACTS += ["--personal-data-in-images", "none-there", "--personal-data-in-metadata", "removed"]
+CAPTURED = ["--captured", "2026-03-01T10:00:00-03:00"]
+
+
+@dataclass
+class Run:
+    """The output of the command, and the stored document of each file."""
+
+    status: int
+    err: str
+    outcomes: dict[str, str]
+    records: dict[str, Document]
+    ids: dict[str, str]
+
+    def shapes(self, name: str) -> list[tuple[str, Document]]:
+        return [(it["label"], it["shape"]) for it in self.records[name].get("annotations", ())]
+
+
+File = Callable[..., Run]
+
+
+def connection(network: Network, account: str = "annotator", node: int = 1) -> list[str]:
+    return ["--node", network.url(node), "--token-file", str(network.token_file(node, account))]
+
+
+@pytest.fixture(scope="module", name="labelled")
+def network_with_labels(network: Network) -> Network:
+    publish_labels(network, LABELS, "2026-1", date(2020, 1, 1))
+    return network
+
+
+@pytest.fixture(name="file")
+def file_command(labelled: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> File:
+    def file(*options: str | Path, account: str = "annotator") -> Run:
+        report = tmp_path / "report.jsonl"
+        report.write_text("")
+        capsys.readouterr()
+        arguments = ["file", tmp_path / "in", *FACTS, *options, "--report", report]
+        status = main([*map(str, arguments), *connection(labelled, account)])
+        lines = [json.loads(it) for it in report.read_text().splitlines()]
+        with labelled.client(1) as client:
+            stored = {it.document["reference"]: it for it in client.reference_data.find() if it.document}
+        found = {it["file"]: stored[it["reference"]] for it in lines if it.get("reference") in stored}
+        return Run(
+            status,
+            capsys.readouterr().err,
+            {it["file"]: it["outcome"] for it in lines},
+            {name: it.document for name, it in found.items()},
+            {name: it.id for name, it in found.items()},
+        )
+
+    return file
+
+
+def save(root: Path, name: str, orientation: int = 1, image: PIL.Image.Image | None = None) -> Path:
+    """Writes an image of 40 x 30 pixels that no other test has."""
+    path, exif = root / "in" / name, PIL.Image.Exif()
+    path.parent.mkdir(parents=True, exist_ok=True)
+    exif[274] = orientation
+    (image or noise(path)).save(path, **({} if orientation == 1 else {"exif": exif}))
+    return path
+
+
+def write(root: Path, name: str, text: str) -> Path:
+    (root / name).parent.mkdir(parents=True, exist_ok=True)
+    (root / name).write_text(text, encoding="utf-8")
+    return root / name
+
+
+def coco(images: dict[str, list[list[int]]], label: str = "Gun", **sizes: tuple[int, int]) -> str:
+    listed = [
+        dict(zip(("id", "file_name", "width", "height"), (n, it, *sizes.get(it[0], (40, 30))), strict=True))
+        for n, it in enumerate(images)
+    ]
+    drawn = [
+        {"image_id": n, "category_id": 7, "bbox": it} for n, own in enumerate(images.values()) for it in own
+    ]
+    return json.dumps({"images": listed, "annotations": drawn, "categories": [{"id": 7, "name": label}]})
+
+
+def test_a_coco_collection_is_filed_whole_or_not_at_all(file: File, tmp_path: Path) -> None:
+    for name in ("train/1.jpg", "val/1.jpg", "train/empty.jpg", "train/unlisted.png", "val/outside.jpg"):
+        save(tmp_path, name)
+    save(tmp_path, unicodedata.normalize("NFD", "train/camión 검사.JPG"))
+    save(tmp_path, "train/sideways.jpg", 6)
+    save(tmp_path, "train/upside-down.jpg", 3)
+    cut = save(tmp_path, "train/cut.jpg")
+    cut.write_bytes(cut.read_bytes()[:-200])
+    one = [[2, 4, 10, 6]]
+    names = ("1.jpg", "Camión 검사.jpg", "sideways.jpg", "upside-down.jpg", "cut.jpg", "gone.jpg")
+    train = write(
+        tmp_path, "instances_train.json", coco(dict.fromkeys(names, one) | {"empty.jpg": []}, s=(30, 40))
+    )
+    val = write(
+        tmp_path, "val.json", coco({"1.jpg": [[1, 1, 5, 5]], "outside.jpg": [*one, [35, 0, 20, 5]]})
+    )
+    options = (*CAPTURED, "--coco", train, val)
+
+    run = file(*options)
+    assert (run.status, run.records) == (1, {})
+    for problem in (
+        "label Gun (4 images) is not in common/cargo-labels 2026-1",
+        "train/cut.jpg: is damaged",
+        "train/empty.jpg: has no annotations",
+        "train/unlisted.png: is not covered by the labels",
+        "train/upside-down.jpg: the image has the EXIF orientation 3",
+        "val/outside.jpg: annotations[1].bbox: x = 55 is outside",
+        "gone.jpg: no such image",
+    ):
+        assert problem in run.err
+
+    options += ("--rename", f"gun={PISTOL}", "--irregularity", f"{PISTOL}=firearms")
+    options += ("--without-annotations", "clean", "--orientation", "displayed")
+    assert file(*options, "--skip-invalid", "--dry-run").records == file(*options).records == {}
+    run = file(*options, "--skip-invalid")
+    assert run.status == 0, run.err
+    assert {unicodedata.normalize("NFC", it): run.shapes(it) for it in run.records} == {
+        "train/1.jpg": [(PISTOL, box(2, 4, 10, 6))],
+        "val/1.jpg": [(PISTOL, box(1, 1, 5, 5))],
+        "train/camión 검사.JPG": [(PISTOL, box(2, 4, 10, 6))],
+        "train/sideways.jpg": [(PISTOL, box(4, 18, 6, 10))],
+        "train/upside-down.jpg": [(PISTOL, box(28, 20, 10, 6))],
+        "train/empty.jpg": [],
+    }
+    assert run.records["train/empty.jpg"]["goods"] == {"irregularities": []}
+    record = run.records["train/sideways.jpg"]
+    image = record["images"][0]
+    assert [image[it] for it in ("format", "width", "height", "bit_depth")] == ["jpeg", 40, 30, 8]
+    assert (record["goods"], record["captured"]) == ({"irregularities": ["firearms"]}, CAPTURED[1])
+    assert record["anonymization"] == {
+        "images": "none-there",
+        "metadata": "removed",
+        "by": record["author"],
+    }
+    assert record["annotations"][0]["review"] == "proposed"
+
+
+def test_a_rerun_keeps_the_work_of_colleagues(file: File, labelled: Network, tmp_path: Path) -> None:
+    for name in ("train/a.png", "train/b.tif", "train/background.png", "val/a.png", "test/a.png"):
+        save(tmp_path, f"images/{name}")
+    write(tmp_path, "in/data.yaml", f"names: [{PALLET}, {BRICKS}]")
+    for name, line in {
+        "train/a": "0 .5 .5 .5 .2",
+        "train/b": "1 .5 .5 .5 .2",
+        "val/a": "1 .25 .5 .5 1",
+    }.items():
+        write(tmp_path, f"in/labels/{name}.txt", line)
+    options = (*CAPTURED, "--yolo", tmp_path / "in", "--without-annotations", "clean", "--skip-invalid")
+    run = file(*options)
+    assert {it.removeprefix("images/"): run.shapes(it) for it in run.records} == {
+        "train/a.png": [(PALLET, box(10, 12, 20, 6))],
+        "train/b.tif": [(BRICKS, box(10, 12, 20, 6))],
+        "train/background.png": [],
+        "val/a.png": [(BRICKS, box(0, 0, 20, 30))],
+    }
+    with labelled.client(1) as officer, labelled.client(1, "supervisor") as supervisor:
+        drawn = Annotation("", 0, PISTOL, Box(*map(Decimal, (1, 1, 3, 3))))
+        officer.library.annotate(run.ids["images/train/a.png"], 1, [drawn])
+        supervisor.reference_data.withdraw(run.ids["images/train/background.png"], "mistake")
+    again = file(*options, account="officer")
+    assert (again.status, sorted(again.outcomes.values())) == (
+        0,
+        ["invalid", *["present"] * 3, "withdrawn"],
+    )
+
+    write(tmp_path, "in/labels/val/a.txt", "0 .25 .5 .5 1")
+    options += ("--licence", "research")
+    run = file(*options)
+    assert (run.status, "val/a.png: the record differs in " in run.err) == (1, True)
+    assert run.records == again.records
+    run = file(*options, "--correct")
+    assert run.shapes("images/val/a.png") == [(PALLET, box(0, 0, 20, 30))]
+    assert run.records["images/train/a.png"] == again.records["images/train/a.png"] | {
+        "licence": {"use": "research"}
+    }
+    assert (run.status, file(*options).status) == (0, 0)
+
+
+def test_a_list_is_checked_against_the_files(file: File, tmp_path: Path) -> None:
+    paths = [
+        save(tmp_path, it)
+        for it in ("x/1.png", "y/1.png", "good.png", "number.png", "twin.png", "absent.png")
+    ]
+    (tmp_path / "in/copy.png").write_bytes(paths[2].read_bytes())
+    (tmp_path / "in/other twin.png").write_bytes(paths[4].read_bytes())
+    time = CAPTURED[1]
+    rows = [
+        "\ufeffFile;Label;Captured;Container",
+        f"1.png;{PISTOL};{time}",
+        f"number.png;{PISTOL};{time};CSQU3054384",
+    ]
+    rows += [
+        f"{it}.png;{label};{time};CSQU 305438-3" for it in ("good", "copy") for label in (PISTOL, BRICKS)
+    ]
+    rows += [f"twin.png;{PISTOL};{time}", f"other twin.png;{BRICKS};{time}"]
+    run = file("--list", write(tmp_path, "list.csv", "\r\n".join(rows)), "--skip-invalid")
+    assert {name: it for name, it in run.outcomes.items() if it != "invalid"} == {
+        "copy.png": "filed",
+        "good.png": "copy",
+    }
+    assert run.shapes("copy.png") == [(PISTOL, box(0, 0, 40, 30)), (BRICKS, box(0, 0, 40, 30))]
+    assert run.records["copy.png"]["identifiers"] == [{"scheme": "container", "value": "CSQU 305438-3"}]
+    for problem in ("several images have this name", "has no row", "check digit", "are the same file"):
+        assert problem in run.err
+
+
+KILLED = """
+import os, signal, sys
+from precinto.library.__main__ import main
+
+opened = []
+
+def kill(event, arguments):
+    if event == "open" and str(arguments[0]).endswith("055.png"):
+        opened.append(True)
+        if sys._getframe(1).f_back.f_code.co_name == "attach":
+            os.kill(os.getpid(), signal.SIGKILL)
+
+sys.addaudithook(kill)
+main(sys.argv[1:])
+"""
+"""Runs the command until it uploads an image of the second batch."""
+
+
+def test_interrupted_and_concurrent_runs_store_each_scan_once(
+    file: File, labelled: Network, tmp_path: Path
+) -> None:
+    for n in range(120):
+        save(tmp_path, f"{PALLET}/{n:03}.png")
+    options = [*CAPTURED, "--label-directories"]
+
+    def start(account: str, *program: str) -> subprocess.Popen[str]:
+        arguments = [
+            "file",
+            str(tmp_path / "in"),
+            *FACTS,
+            *options,
+            "--json",
+            *connection(labelled, account),
+        ]
+        environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
+        return subprocess.Popen(
+            [sys.executable, *program, *arguments], env=environment, stdout=subprocess.PIPE, text=True
+        )
+
+    with start("annotator", "-c", KILLED) as killed:
+        assert killed.wait() == -signal.SIGKILL
+    both = [start(it, "-m", "precinto.library") for it in ("annotator", "officer")]
+    outcomes = [json.loads(it.communicate()[0])["outcomes"] for it in both]
+    assert [it.returncode for it in both] == [0, 0], outcomes
+    assert sum(it.get("filed", 0) for it in outcomes) == 70
+    run = file(*options)
+    assert (set(run.outcomes.values()), len(set(run.ids.values()))) == ({"present"}, 120)
+    with labelled.client(1) as client:
+        assert {it.version for it in client.library.scans(label=PALLET) if it.id in run.ids.values()} == {1}
+        name = f"{PALLET}/055.png"
+        chunks = client.library.file_chunks(run.ids[name], run.records[name]["images"][0]["sha256"])
+        assert b"".join(chunks) == (tmp_path / "in" / name).read_bytes()
+
+
+def test_a_partner_previews_and_trains_on_deep_and_jpeg_scans(
+    file: File, labelled: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for n in range(12):
+        image = PIL.Image.new("I;16", (40, 30), 3000)
+        image.putpixel((0, 0), 65535)
+        image.putpixel((1, 0), 400 + n)
+        save(tmp_path, f"{PISTOL}/NZ100{n % 3}/{n}.png", image=image)
+    save(tmp_path, f"{PISTOL}/nz-1000/turned.jpg", 6, PIL.Image.new("L", (40, 30), 90))
+    options = [*CAPTURED, "--label-directories", "--consignment-directories", "ucr", "--reviewed"]
+    assert "--bit-depth; its values fit 12 bits" in file(*options).err
+    assert "contradicts --bit-depth 10" in file(*options, "--bit-depth", "10").err
+    run = file(*options, "--bit-depth", "14")
+    agree(
+        labelled,
+        "pool",
+        ["uy-dna", "br-rfb"],
+        "--purpose",
+        "risk-model-training",
+        "--withhold",
+        "/identifiers",
+    )
+    deep, jpeg = f"{PISTOL}/NZ1000/0.png", f"{PISTOL}/nz-1000/turned.jpg"
+
+    def preview(name: str) -> list[object]:
+        path = (
+            f"/v1/records/reference-data/{run.ids[name]}/files/{run.records[name]['images'][0]['sha256']}"
+        )
+        token = labelled.token_file(2).read_text().strip()
+        with httpx.Client(
+            headers={"authorization": f"Bearer {token}"}, trust_env=False, timeout=60
+        ) as http:
+            answer = http.get(labelled.url(2) + path, params={"member": "uy-dna", "width": 320})
+        assert answer.is_success, answer.text
+        return corner(io.BytesIO(answer.content))
+
+    assert (preview(deep), preview(jpeg)) == ([(40, 30), 255, 6, 47], [(40, 30), 90, 90, 90])
+    run = file(*options, "--bit-depth", "12", "--correct")
+    settle(labelled)
+    assert preview(deep) == [(40, 30), 255, 25, 187]
+
+    def build(*options: str) -> tuple[dict[str, Document], Document]:
+        capsys.readouterr()
+        arguments = ["build", str(tmp_path / "set"), "--format", "yolo", "--validation", "0.5", "--json"]
+        assert main([*arguments, *options, *connection(labelled, "analyst", 2)]) == 0
+        lines = [json.loads(it) for it in (tmp_path / "set/manifest.jsonl").read_text().splitlines()[1:]]
+        files = {str(it.relative_to(tmp_path / "set")) for it in tmp_path.glob("set/images/*/*")}
+        assert files == {it["images"][0]["file"] for it in lines}
+        assert {it.stem for it in tmp_path.glob("set/labels/*/*")} == {Path(it).stem for it in files}
+        by_id = {it["id"]: it for it in lines}
+        return {name: by_id[it] for name, it in run.ids.items() if it in by_id}, json.loads(
+            capsys.readouterr().out
+        )
+
+    records, summary = build()
+    assert (jpeg in records, "12 images have more than 8 bits" in str(summary["warnings"])) == (False, True)
+    build("--convert")
+    records, summary = build("--convert")
+    assert [summary[it] for it in ("converted", "downloaded", "removed")] == [13, 0, 0]
+    assert "8 bits" not in str(summary["warnings"])
+    groups = {(name.split("/")[1][-4:], it["consignment"], it["split"]) for name, it in records.items()}
+    assert len(groups) == len({it[1] for it in groups}) == 3
+    copies = [tmp_path / "set" / records[it]["images"][0]["file"] for it in (deep, jpeg)]
+    assert list(map(corner, copies)) == [[(40, 30), 255, 25, 187], [(40, 30), 90, 90, 90]]
+    assert b"eXIf" not in copies[1].read_bytes()
+    build()
+    assert list(tmp_path.glob("set/originals/*")) == []
+
+
+def corner(file: Path | io.BytesIO) -> list[object]:
+    """Returns an image's size and its first three pixels."""
+    with PIL.Image.open(file) as image:
+        return [image.size, *(image.getpixel((it, 0)) for it in range(3))]
+
+
+def test_consignments_are_joined_through_other_records() -> None:
+    def splits(*tags: tuple[str, ...]) -> list[str]:
+        common = {"version": 1, "commitment": "", "recorded": datetime.now(UTC), "reference": None}
+        common |= {"agreement": None, "nature": "real", "licence": "open", "unreviewed": False}
+        entries = [Entry(member="uy-dna", id="", split="own", tags=it, **common) for it in tags]
+        split_by_consignment(entries, Decimal("0.5"))
+        return [it.split for it in entries]
+
+    tags = [f"{n:02}" for n in range(40)]
+    alone = [split_of("consignment", it, Decimal("0.5")) for it in tags]
+    assert (splits(*((it,) for it in tags), ()), set(alone)) == ([*alone, "own"], {"train", "val"})
+    chain = list(pairwise(tags))
+    assert splits(*chain[::2], *chain[:0:-2], *chain[1::2]) == [alone[0]] * 58
