@@ -8,7 +8,9 @@
 //! (absent) ---------> candidate ----------> active ---------------------------------------> retired
 //!                                              ^--------------------- activate ---------------'
 //! ```
-//! Methods: `notarize`, `activate`, `retire`, `withdraw`. Queries: `record`, `history`, `list`.
+//! Methods: `notarize`, `activate`, `retire`, `withdraw`. Queries: `record`, `history`, `list`, `reason`.
+//!
+//! An activation can have a reason, which the member's node has encrypted. The contract only stores the bytes.
 //!
 //! # Invariants
 //! * The commitment of a model never changes, so an approval always refers to the same card.
@@ -24,20 +26,29 @@ extern crate alloc;
 
 use alloc::vec::Vec;
 
+use minicbor::bytes::ByteVec;
 use notary::{Kind, code::SAME_PERSON};
 use precinto_contract::{
-    CallContext, Contract, Host, Key, Rejection, Result, author, bad_argument, decode_args,
+    CallContext, Contract, Host, Key, Rejection, Result, author, bad_argument, check_member,
+    decode_args, encode_result,
 };
 use precinto_protocol::{
     aeo::Person,
+    cbor,
     records::{
-        ModelFacts, ModelStatus, Notarize, RecordId, Withdraw,
+        ModelFacts, ModelStatus, Notarize, RecordId, RecordQuery, Withdraw,
         model::{self, ACTIVE, AUTHOR, ChangeStatus},
     },
 };
 
 /// Rejection code: the model's status does not allow the change.
 pub const WRONG_STATUS: &str = "wrong-model-status";
+
+/// First component of the keys of the reasons for activations.
+const REASON: &[u8] = b"n";
+
+/// Size limit of an encrypted reason: 500 characters of UTF-8, with padding, nonce and tag.
+const MAX_REASON_BYTES: usize = 2100;
 
 /// The contract.
 pub struct Models;
@@ -46,7 +57,10 @@ impl Contract for Models {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "notarize" => register(host, args),
-            "activate" => activate(host, &decode_args::<ChangeStatus>(args)?.id),
+            "activate" => match cbor::decode::<(RecordId, ByteVec)>(args) {
+                Ok((id, reason)) => activate(host, &id, Some(reason)),
+                Err(_) => activate(host, &decode_args::<ChangeStatus>(args)?.id, None),
+            },
             "retire" => retire(host, &decode_args::<ChangeStatus>(args)?.id),
             "withdraw" => withdraw(host, args),
             other => Err(Rejection::unknown_method(other)),
@@ -54,7 +68,10 @@ impl Contract for Models {
     }
 
     fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
-        notary::query::<Self>(host, method, args)
+        match method {
+            "reason" => reason(host, args),
+            _ => notary::query::<Self>(host, method, args),
+        }
     }
 }
 
@@ -78,7 +95,10 @@ fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     Ok(output)
 }
 
-fn activate(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
+fn activate(host: &mut dyn Host, id: &RecordId, reason: Option<ByteVec>) -> Result<Vec<u8>> {
+    if reason.as_ref().is_some_and(|it| it.len() > MAX_REASON_BYTES) {
+        return Err(bad_argument("reason", "must have at most 2100 bytes"));
+    }
     let context = host.context();
     let (approver, active) = (Person::of(author(&context)?), active_key(&context)?);
     let trainer = host.read::<Person>(&author_key(&context, id)?)?;
@@ -94,11 +114,24 @@ fn activate(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
         None => {}
     }
     host.write(&active, id);
-    notary::restate::<Models>(host, id, "activated", |version| {
+    let mut number = 0;
+    let output = notary::restate::<Models>(host, id, "activated", |version| {
         version.facts.status = ModelStatus::Active;
         version.approved_by = approver.pseudonym;
+        number = version.number;
         Ok(())
-    })
+    })?;
+    if let Some(reason) = reason {
+        host.write(&reason_key(&author(&context)?.member, id, number), &reason);
+    }
+    Ok(output)
+}
+
+/// Returns the reason of the activation that wrote a version, if there is one.
+fn reason(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let (RecordQuery { member, id }, number) = decode_args(args)?;
+    check_member("member", &member)?;
+    encode_result(&host.read::<ByteVec>(&reason_key(&member, &id, number))?)
 }
 
 fn retire(host: &mut dyn Host, id: &RecordId) -> Result<Vec<u8>> {
@@ -130,6 +163,10 @@ fn active_key(context: &CallContext) -> Result<Key> {
 
 fn author_key(context: &CallContext, id: &RecordId) -> Result<Key> {
     Ok(Key::new(AUTHOR).with(&author(context)?.member).with(id.0))
+}
+
+fn reason_key(member: &str, id: &RecordId, version: u32) -> Key {
+    Key::new(REASON).with(member).with(id.0).with_u64(version.into())
 }
 
 precinto_contract::export_contract!(Models);

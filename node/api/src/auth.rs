@@ -7,7 +7,7 @@ use std::{
 
 use axum::{
     extract::{ConnectInfo, FromRequestParts, Request, State},
-    http::{Extensions, HeaderMap, header, request::Parts},
+    http::{Extensions, HeaderMap, HeaderValue, header, request::Parts},
     middleware::Next,
     response::Response,
 };
@@ -87,6 +87,12 @@ impl Caller {
     }
 }
 
+impl From<Login> for Caller {
+    fn from(login: Login) -> Caller {
+        Caller(login)
+    }
+}
+
 impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = ApiError;
 
@@ -120,6 +126,10 @@ pub(crate) async fn require_metrics_access(
 }
 
 fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
+    // The port of a training job authenticates its requests itself.
+    if let Some(caller) = request.extensions().get::<Caller>() {
+        return Ok(caller.clone());
+    }
     let headers = request.headers();
     let is_activity = headers.get(BACKGROUND).is_none_or(|value| value != "1");
     let Some(header) = headers.get(header::AUTHORIZATION) else {
@@ -131,15 +141,16 @@ fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
         let login = login.filter(|it| matches!(it.by, Credential::Session(..)));
         return login.map(Caller).ok_or_else(|| missing("the session is unknown or has expired"));
     };
-    let token = header
-        .to_str()
-        .ok()
-        .and_then(|value| value.split_once(' '))
-        .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
-        .map(|(_, token)| token.trim())
+    let token = bearer_token(header)
         .ok_or_else(|| missing("the Authorization header is not `Bearer <token>`"))?;
     let login = state.accounts.authenticate(token, is_activity);
     login.map(Caller).ok_or_else(|| missing("the token is unknown or has expired"))
+}
+
+/// Returns the token of an `Authorization` header.
+pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
+    let (scheme, token) = header.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
 /// The address that a request comes from, for throttling alone: a proxy's word is taken only from

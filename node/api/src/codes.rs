@@ -171,6 +171,8 @@ pub const UNKNOWN_MODEL: &str = "unknown-model";
 pub const NO_ACTIVE_MODEL: &str = "no-active-model";
 /// A model's file is missing, damaged, or made for other features.
 pub const INVALID_MODEL: &str = "invalid-model";
+/// The node is already running a training job.
+pub const TRAINING_RUNNING: &str = "training-running";
 /// The node is still computing the rates for scoring.
 pub const RATES_LOADING: &str = "rates-loading";
 /// The node is still indexing the records that an earlier release stored.
@@ -375,6 +377,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info(UNKNOWN_MODEL, 404, "Unknown model", "List your administration's models with `precinto model list`."),
     info(NO_ACTIVE_MODEL, 409, "No active model", "Name a model, or ask a supervisor to activate one with `precinto model activate`."),
     info(INVALID_MODEL, 422, "Invalid model", "Train or import the model again."),
+    info(TRAINING_RUNNING, 409, "Training is running", "Wait until the running job has ended, or cancel it. The job may belong to another channel of the node."),
     info("wrong-model-status", 409, "Wrong model status", "Check the model's status with `precinto model list`."),
     info(UNKNOWN_TABLE, 404, "Unknown table", "List the tables (`precinto table list`), or specify a later day."),
     info("bad-layout", 422, "Unknown table layout", "Upgrade this node, or ask the table's owner to publish the file again."),

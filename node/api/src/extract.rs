@@ -32,6 +32,24 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for ApiJson<T> {
     }
 }
 
+/// A JSON body that may be empty or `null`, which both stand for the default.
+pub(crate) struct OptionalJson<T>(pub(crate) T);
+
+impl<T: DeserializeOwned + Default, S: Send + Sync> FromRequest<S> for OptionalJson<T> {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {
+        let ApiBytes(bytes) = ApiBytes::from_request(request, state).await?;
+        if bytes.trim_ascii().is_empty() {
+            return Ok(OptionalJson(T::default()));
+        }
+        match Json::<Option<T>>::from_bytes(&bytes) {
+            Ok(Json(value)) => Ok(OptionalJson(value.unwrap_or_default())),
+            Err(error) => Err(ApiError::new(codes::MALFORMED_BODY, error.body_text())),
+        }
+    }
+}
+
 /// The body's bytes.
 pub(crate) struct ApiBytes(pub(crate) Bytes);
 

@@ -121,6 +121,18 @@ pub const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// Longest `timeout_ms` of a request that waits.
 pub const MAX_WAIT: Duration = Duration::from_secs(30);
 
+/// Duration of a training job: 100,000 results take about a minute on an idle core.
+pub const TRAINING_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Trees of a training job: the limit of a model file.
+pub const MAX_TRAINING_TREES: usize = 2000;
+
+/// Depth of the trees of a training job: the limit of a model file.
+pub const MAX_TRAINING_DEPTH: usize = 10;
+
+/// The reason for an activation, in characters: every member's ledger stores the encrypted text permanently.
+pub const MAX_REASON_CHARACTERS: usize = 500;
+
 /// How long a request waits when it does not say.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(10);
 

@@ -199,6 +199,12 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// The height of the newest of these events; ends when the node stops.
     fn received_heights(&self) -> watch::Receiver<u64>;
 
+    /// Encrypts a note on one of the member's records, so that only the member's nodes can read the note.
+    fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>>;
+
+    /// Decrypts such a note; `None` if none of the member's keys fits.
+    fn decrypt_note(&self, record: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>>;
+
     /// Seals the records under another key, while they are used.
     fn rotate_key(&self) -> PortFuture<'_, ()>;
 }

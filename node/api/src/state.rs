@@ -23,6 +23,7 @@ use crate::{
     shedding::Shedder,
     sso::Sso,
     tlog::TlogPort,
+    training::Trainer,
     webhooks::Webhooks,
 };
 
@@ -86,6 +87,7 @@ pub(crate) struct Shared {
     pub(crate) webhooks: Webhooks,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
+    pub(crate) trainer: Trainer,
     pub(crate) channels: watch::Receiver<FurtherChannels>,
     pub(crate) siblings: Siblings,
     pub(crate) trusted_proxy: Option<IpAddr>,
@@ -115,6 +117,7 @@ impl AppState {
             webhooks: config.webhooks,
             trail: config.trail,
             files_read: FilesRead::default(),
+            trainer: Trainer::new(),
             channels: config.channels,
             siblings: config.siblings,
             trusted_proxy: config.trusted_proxy,

@@ -17,6 +17,7 @@ pub mod completions;
 pub mod contract;
 pub mod coverage;
 mod csv_writer;
+mod declarations;
 pub mod devnet;
 pub mod document;
 pub mod embedded;
@@ -32,6 +33,7 @@ pub mod identity;
 pub mod import;
 pub mod input;
 mod interrupt;
+pub mod job;
 pub mod library;
 pub mod login;
 pub mod members;
@@ -217,7 +219,10 @@ impl Cli {
             Command::Agreement(command) => agreement::run(command, &of(&target)?, json).await,
             Command::Exchange(command) => exchange::run(command, &of(&target)?, json).await,
             Command::Library(command) => library::run(command, &of(&target)?.client()?, json).await,
-            Command::Model(command) => model::run(command, &of(&target)?.client()?, json).await,
+            Command::Model(command) => match job::client() {
+                Some(client) => model::run(command, client, json).await,
+                None => model::run(command, &of(&target)?.client()?, json).await,
+            },
             Command::Score(args) => args.run(&of(&target)?.client()?, json).await,
             Command::Document(command) => document::run(command, &target, json).await,
             Command::Table(command) => table::run(command, &of(&target)?, json).await,

@@ -5,7 +5,7 @@ mod version;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches};
-use precinto_cli::{Cli, exit};
+use precinto_cli::{Cli, exit, job};
 use precinto_server::{decoding, node};
 use tokio::runtime;
 
@@ -34,6 +34,9 @@ fn main() -> ExitCode {
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     drop(matches);
     let json = cli.json();
+    if let Err(error) = job::adopt() {
+        return exit::report(&error, json);
+    }
     let runtime = runtime::Builder::new_multi_thread()
         .worker_threads(WORKER_THREADS)
         .enable_all()

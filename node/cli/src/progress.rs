@@ -1,12 +1,23 @@
-//! Progress of a long command, shown on a terminal.
+//! Progress of a long command, shown on a terminal, or reported to the node that runs the command as a job.
+
+use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use serde_json::json;
+
+use crate::{job, output};
+
+/// Shortest pause between two reports to a node, apart from those of a start and an end.
+const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 const COUNT: &str = "{prefix} {pos} ({per_sec:0})";
 const BAR: &str = "{prefix} [{bar:24}] {pos}/{len} ({per_sec:0}, {eta} left)";
 
 /// A progress line on standard error, cleared on drop. It is hidden if standard error is not a terminal.
-pub struct Progress(ProgressBar);
+pub struct Progress {
+    bar: ProgressBar,
+    reported: Instant,
+}
 
 impl Progress {
     /// Starts at zero. Without a `total`, the line shows a count instead of a bar.
@@ -14,24 +25,42 @@ impl Progress {
         let target =
             if shown { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         let bar = ProgressBar::with_draw_target(None, target).with_style(style(COUNT));
-        let mut progress = Progress(bar.with_prefix(what));
+        let mut progress = Progress { bar: bar.with_prefix(what), reported: Instant::now() };
         if let Some(total) = total {
             progress.expect(total);
         }
+        progress.report(true);
         progress
     }
 
     /// Sets the total.
     pub fn expect(&mut self, total: usize) {
-        if self.0.length().is_none() {
-            self.0.set_style(style(BAR));
+        if self.bar.length().is_none() {
+            self.bar.set_style(style(BAR));
         }
-        self.0.set_length(total as u64);
+        self.bar.set_length(total as u64);
     }
 
     /// Counts `more` items as done.
     pub fn add(&mut self, more: usize) {
-        self.0.inc(more as u64);
+        self.bar.inc(more as u64);
+        self.report(false);
+    }
+
+    /// Writes a line of JSON if this process is a node's job. The node recognizes the steps of training by their labels.
+    fn report(&mut self, is_start: bool) {
+        if job::client().is_none() {
+            return;
+        }
+        let (done, total) = (self.bar.position(), self.bar.length());
+        if is_start || Some(done) == total || self.reported.elapsed() >= REPORT_EVERY {
+            // More records can arrive than were expected.
+            let total = total.map(|it| it.max(done));
+            let line =
+                json!({ "progress": { "label": self.bar.prefix(), "done": done, "total": total } });
+            output::notice(format_args!("{line}"));
+            self.reported = Instant::now();
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The secrets from which a member's nodes derive record ids and the draw of random controls.
+//! The secrets from which a member's nodes derive record ids, the draw of random controls, and the key of notes on the ledger.
 //!
 //! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a set that only grows.
 //! Merging is commutative and idempotent, so nodes that exchange their sets agree on the first key.
@@ -6,12 +6,15 @@
 use hmac::Mac;
 use minicbor::{Decode, Encode};
 use precinto_protocol::{commitment::RecordType, identity::NodeId, records::RecordId};
-use zeroize::Zeroize;
+use zeroize::{Zeroize, Zeroizing};
 
-use crate::vault::keyed;
+use crate::vault::{Sealer, keyed};
 
 /// Keys of one member. The records of a further key are found through the vault's index.
 const MAX_KEYS: usize = 64;
+
+/// A note is padded with spaces to a multiple of this size, which hides its length.
+const NOTE_BLOCK_BYTES: usize = 512;
 
 /// A key, ordered by the node that introduced it and then by time.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
@@ -29,6 +32,10 @@ impl IdKey {
         let mac = keyed(&self.secret).chain_update(domain).chain_update([0]);
         let digest: [u8; 32] = mac.chain_update(reference).finalize().into_bytes().into();
         *digest.first_chunk().expect("a digest is longer than an id")
+    }
+
+    fn note_sealer(&self) -> Sealer {
+        Sealer::new(&Zeroizing::new(self.digest::<32>("ledger-note", "")))
     }
 }
 
@@ -76,6 +83,19 @@ impl IdKeys {
         let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
         Some(f64::from(number) / 2_f64.powi(32))
     }
+
+    /// Encrypts a note on a record for the ledger; `None` without a key. Trailing spaces are not preserved.
+    pub fn encrypt_note(&self, record: RecordId, text: &str) -> Option<Vec<u8>> {
+        let mut padded = text.as_bytes().to_vec();
+        padded.resize(text.len().next_multiple_of(NOTE_BLOCK_BYTES), b' ');
+        Some(self.0.first()?.note_sealer().seal(&record.0, &padded))
+    }
+
+    /// Decrypts a note on this record with whichever key encrypted it.
+    pub fn decrypt_note(&self, record: RecordId, note: &[u8]) -> Option<String> {
+        let padded = self.0.iter().find_map(|it| it.note_sealer().open(&record.0, note))?;
+        Some(str::from_utf8(&padded).ok()?.trim_end_matches(' ').to_owned())
+    }
 }
 
 impl std::fmt::Debug for IdKeys {
@@ -102,6 +122,17 @@ mod tests {
             [first.ids(TYPE, "UY/1"), second.ids(TYPE, "UY/1")].concat()
         );
         assert_eq!(all.draw("UY/1"), first.draw("UY/1"));
+    }
+
+    #[test]
+    fn a_note_is_read_only_with_the_members_keys_and_for_its_record() {
+        let [older, own] = [1, 6].map(|node| IdKeys::new(node, 0, [node as u8; 32]));
+        let (record, text) = (RecordId([1; 16]), "Más hallazgos");
+        let note = own.encrypt_note(record, text).unwrap();
+        assert_eq!(own.merged(&older).decrypt_note(record, &note).unwrap(), text);
+        assert_eq!(older.decrypt_note(record, &note), None);
+        assert_eq!(own.decrypt_note(RecordId([2; 16]), &note), None);
+        assert_eq!(own.encrypt_note(record, &"a".repeat(500)).unwrap().len(), note.len());
     }
 
     #[test]

@@ -39,6 +39,7 @@ mod tables;
 mod tags;
 mod tlog;
 mod tls;
+mod training;
 pub mod types;
 mod users;
 mod webhooks;

@@ -15,6 +15,7 @@ mod records;
 mod search;
 mod tables;
 pub(crate) mod text;
+mod training;
 mod uploads;
 mod users;
 mod webhooks;
@@ -69,6 +70,9 @@ pub use search::{
 };
 pub use tables::{
     PublishRequest, Table, TableReceivers, TableVersion, TableVersionsAnswer, TablesAnswer,
+};
+pub use training::{
+    ModelHistory, ModelVersion, TrainingError, TrainingJob, TrainingOptions, TrainingStatus,
 };
 pub use uploads::{UnfiledUpload, UploadsAnswer};
 pub use users::{

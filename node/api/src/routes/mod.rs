@@ -216,6 +216,11 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(library::annotating::adjudicate))
         .routes(routes!(analytics::models::activate))
         .routes(routes!(analytics::models::retire))
+        .routes(routes!(
+            analytics::training::start,
+            analytics::training::show,
+            analytics::training::cancel
+        ))
         .routes(routes!(ledger::contracts))
         .routes(routes!(blocks::list))
         .routes(routes!(blocks::show))
@@ -298,7 +303,11 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
 /// The whole interface over one node.
 pub fn router(config: ApiConfig) -> Router {
     let tlog_open = config.tlog_open;
-    let state = AppState::new(config);
+    router_of(AppState::new(config), tlog_open)
+}
+
+/// Builds the routes over a channel's state.
+pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
     let (strangers, known, recorded) = match tlog_open {
         true => (tlog::frame().merge(tlog::tiles()), Router::new(), Router::new()),
         false => (Router::new(), tlog::frame(), tlog::tiles()),

@@ -371,6 +371,14 @@ impl RecordsPort for FakeKeeper {
         self.received.subscribe()
     }
 
+    fn encrypt_note(&self, _: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async { Ok(text.into_bytes()) })
+    }
+
+    fn decrypt_note(&self, _: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>> {
+        Box::pin(async { Ok(String::from_utf8(note).ok()) })
+    }
+
     fn rotate_key(&self) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
     }
@@ -387,7 +395,7 @@ impl AnalyticsPort for FakeKeeper {
     }
 
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
-        Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
+        Box::pin(async { Ok(()) })
     }
 }
 

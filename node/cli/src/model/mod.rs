@@ -53,6 +53,10 @@ pub enum ModelCommand {
     Activate {
         /// Name of the model, such as risk/1
         model: String,
+        /// Record this reason in the model's history: one line of at most 500 characters. Only your administration can
+        /// read it. It cannot be changed or erased, so do not enter personal data
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
     },
     /// Take a model out of use. Needs the role `supervisor`
     Retire {
@@ -79,7 +83,9 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
         }
         ModelCommand::Import(import) => import.run(client, json).await,
         ModelCommand::Register(register) => register.run(client, json).await,
-        ModelCommand::Activate { model } => registry::activate(client, &model, json).await,
+        ModelCommand::Activate { model, reason } => {
+            registry::activate(client, &model, reason.as_deref(), json).await
+        }
         ModelCommand::Retire { model } => registry::retire(client, &model, json).await,
         ModelCommand::Trace(trace) => trace.run(client, json).await,
         ModelCommand::Monitor { model } => monitor::run(client, model.as_deref(), json).await,

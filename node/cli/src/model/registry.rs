@@ -315,9 +315,17 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn activate(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
+pub(super) async fn activate(
+    client: &Client,
+    name: &str,
+    reason: Option<&str>,
+    json: bool,
+) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
-    let done = client.activate_model(&model.id, Some(WAIT)).await?;
+    let done = match reason {
+        Some(reason) => client.activate_model_with_reason(&model.id, reason, Some(WAIT)).await?,
+        None => client.activate_model(&model.id, Some(WAIT)).await?,
+    };
     conclude(&done, &format!("Model {name} is active."), json)?;
     for warning in model.card.warnings().iter().filter(|_| !json) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));

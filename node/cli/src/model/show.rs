@@ -11,7 +11,7 @@ use super::{
     card,
     classifier::{self, UsableScans},
     data::Changes,
-    registry::{self, MODEL, Registered},
+    registry::{self, Registered},
     report, write_file,
 };
 use crate::{
@@ -49,6 +49,11 @@ struct StatusChange {
     /// Pseudonym of the supervisor who activated the model.
     #[serde(skip_serializing_if = "Option::is_none")]
     approved_by: Option<String>,
+    /// The supervisor's reason for the activation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    reason_unreadable: bool,
     transaction: String,
 }
 
@@ -99,11 +104,13 @@ impl Life {
     async fn of(client: &Client, model: &Registered, json: bool) -> anyhow::Result<Life> {
         let (mut history, mut from) = (Vec::new(), None);
         loop {
-            let page = client.record_versions(MODEL, &model.id, None, from).await?;
+            let page = client.model_history(&model.id, from).await?;
             history.extend(page.versions.into_iter().map(|it| StatusChange {
                 status: registry::status(&it.version),
                 recorded_ms: it.version.recorded_ms,
                 approved_by: it.version.public.approved_by,
+                reason: it.reason,
+                reason_unreadable: it.reason_unreadable,
                 transaction: it.version.transaction,
             }));
             from = page.next;
@@ -132,10 +139,12 @@ impl Life {
     }
 
     pub(super) fn table(&self) -> Table {
-        let mut table = Table::new(["STATUS", "SINCE (UTC)", "APPROVER (PSEUDONYM)"]);
+        let mut table = Table::new(["STATUS", "SINCE (UTC)", "APPROVER (PSEUDONYM)", "REASON"]);
         for it in &self.history {
             let approver = it.approved_by.clone().unwrap_or_default();
-            table.row([it.status.clone(), output::time(it.recorded_ms), approver]);
+            let absent = if it.reason_unreadable { "(cannot be decrypted)" } else { "" };
+            let reason = output::plain(it.reason.as_deref().unwrap_or(absent));
+            table.row([it.status.clone(), output::time(it.recorded_ms), approver, reason]);
         }
         table
     }

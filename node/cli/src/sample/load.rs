@@ -13,8 +13,8 @@ use precinto_sample::{Options, Sample, write_demo};
 use tokio::time::{Instant, sleep};
 
 use super::{
-    agreements, documents, folder, logins, logins::Staff, operators, records, refused, tables,
-    today,
+    agreements, documents, folder, logins, logins::Staff, model, operators, records, refused,
+    tables, today,
 };
 use crate::{output, target::Target};
 
@@ -107,6 +107,10 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
     )
     .await?;
+    if let Some(member) = members.first().filter(|_| has("models") && has("control-results")) {
+        same_height(clients).await?;
+        model::train(member).await.context("failed to train the sample model")?;
+    }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     same_height(clients).await?;
     let (samples, seconds) = (dir.join("samples"), began.elapsed().as_secs_f64());

@@ -51,6 +51,7 @@ pub(super) struct Staff {
     pub(super) officer: Client,
     pub(super) supervisor: Client,
     pub(super) inspector: Client,
+    pub(super) analyst: Client,
     pub(super) annotator: Client,
 }
 
@@ -79,6 +80,7 @@ impl Staff {
             officer: session("officer").await?,
             supervisor: session("supervisor").await?,
             inspector: session("inspector").await?,
+            analyst: session("analyst").await?,
             annotator: session("annotator").await?,
             logins,
         })
@@ -86,7 +88,8 @@ impl Staff {
 
     /// Ends the sessions.
     pub(super) async fn log_out(&self) -> anyhow::Result<()> {
-        let sessions = [&self.officer, &self.supervisor, &self.inspector, &self.annotator];
+        let sessions =
+            [&self.officer, &self.supervisor, &self.inspector, &self.analyst, &self.annotator];
         try_join_all(sessions.map(Client::log_out)).await?;
         Ok(())
     }

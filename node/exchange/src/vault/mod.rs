@@ -40,7 +40,7 @@ use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
 
-pub(crate) use self::seal::keyed;
+pub(crate) use self::seal::{Sealer, keyed};
 pub use self::{
     arrivals::Arrival,
     check::{Defect, DefectKind},
@@ -58,7 +58,7 @@ use self::{
     files::Unfinished,
     index::Index,
     ring::Ring,
-    seal::{Sealer, random},
+    seal::random,
 };
 
 /// Terms of one record: what can be searched for in a long one.

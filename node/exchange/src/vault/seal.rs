@@ -14,15 +14,15 @@ const NONCE_BYTES: usize = 24;
 pub(super) const OVERHEAD_BYTES: usize = NONCE_BYTES + 16;
 
 /// Seals under one key. What is sealed belongs to a name and opens under no other.
-pub(super) struct Sealer(XChaCha20Poly1305);
+pub(crate) struct Sealer(XChaCha20Poly1305);
 
 impl Sealer {
-    pub(super) fn new(key: &[u8; 32]) -> Sealer {
+    pub(crate) fn new(key: &[u8; 32]) -> Sealer {
         Sealer(XChaCha20Poly1305::new(key.into()))
     }
 
     /// A fresh nonce, and what it makes of `content`.
-    pub(super) fn seal(&self, name: &[u8], content: &[u8]) -> Vec<u8> {
+    pub(crate) fn seal(&self, name: &[u8], content: &[u8]) -> Vec<u8> {
         let nonce: [u8; NONCE_BYTES] = random();
         let payload = Payload { msg: content, aad: name };
         let sealed = self.0.encrypt(&XNonce::from(nonce), payload);
@@ -31,7 +31,7 @@ impl Sealer {
     }
 
     /// What was sealed under this name; `None` if it was another key or name, or was changed.
-    pub(super) fn open(&self, name: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    pub(crate) fn open(&self, name: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let (nonce, sealed) = sealed.split_first_chunk::<NONCE_BYTES>()?;
         let payload = Payload { msg: sealed, aad: name };
         self.0.decrypt(&XNonce::from(*nonce), payload).ok().map(Zeroizing::new)

@@ -13,7 +13,10 @@ use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, terms};
 use precinto_protocol::hash::Hash;
 use serde_json::{Value, value::RawValue};
 
-use crate::commands::{assert_fails, json, run};
+use crate::{
+    commands::{assert_fails, json, run},
+    training,
+};
 
 /// The channel. No other file has this word by chance.
 const NAME: &str = "cuarzo-uy-br";
@@ -159,6 +162,10 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     assert_eq!(json(&network, &["channel", "list"])["channels"][0]["channel"], genesis.to_hex());
     json(&network, &in_channel(&certify(NUMBER)));
     share_a_finding(&network).await;
+    // A job reads its own channel, which has one result; `main` has none.
+    assert_eq!(training::failure(&client(&network, 1, "analyst")).await, "one-class");
+    let read = format!("GET /channels/{NAME}/v1/analytics/results");
+    assert!(training::audited_routes(&network, "analyst").await.contains(&read));
 
     let proof = network.root().join("proof.precinto");
     let proof = proof.to_str().unwrap();

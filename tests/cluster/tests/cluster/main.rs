@@ -57,6 +57,7 @@ mod stopping;
 mod tables;
 mod tlog;
 mod tls;
+mod training;
 mod vaults;
 mod verifying;
 mod webhooks;

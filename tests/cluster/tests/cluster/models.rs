@@ -17,6 +17,7 @@ use crate::{
     commands::{assert_fails, json, run},
     exchange::{TYPE, file, finding},
     purposes::agree,
+    training,
 };
 
 const TRAIN: [&str; 4] = ["--account", "analyst", "model", "train"];
@@ -66,6 +67,7 @@ fn path(network: &Network, name: &str) -> String {
 async fn a_model_is_trained_approved_used_and_traced() {
     let mut network = Network::start().await;
     assert_fails(&network, &TRAIN, 1, &["[no-results]"]);
+    assert_eq!(training::failure(&network.node(1).client("analyst")).await, "no-results");
     assert_fails(&network, &TRAIN[2..], 4, &["analyst", "[role-required]"]);
     let first = file(&network.client(1), finding("F-0", "Routine.")).await;
     assert_fails(&network, &TRAIN, 1, &["[one-class]"]);
@@ -95,6 +97,8 @@ async fn a_model_is_trained_approved_used_and_traced() {
     json(&network, &["--account", "supervisor", "model", "activate", "risk/1"]);
     invalid_declarations_do_not_stop_the_others(&network).await;
     the_rates_follow_the_ledger(&network, used).await;
+    training::a_job_runs_alone_at_low_priority_until_it_is_cancelled(&network).await;
+    training::a_job_acts_as_its_analyst(&network).await;
     an_import_keeps_the_lineage_of_its_table(&network).await;
 
     let report = path(&network, "card.html");
@@ -124,7 +128,8 @@ async fn a_model_is_trained_approved_used_and_traced() {
         1,
         &["[unknown-record]"],
     );
-    NODES.into_iter().for_each(|node| network.kill(node));
+    training::a_job_ends_with_its_node(&mut network).await;
+    NODES[1..].iter().for_each(|&node| network.kill(node));
     let proven = &json(&network, &["verify", &inside, "--check"])["proves"][0];
     assert_eq!((&proven["model"], &proven["version"]), (&json!("risk/1"), &json!(1)));
     assert_eq!(json(&network, &["verify", &outside])["proves"][0]["included"], false);
@@ -153,6 +158,22 @@ async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
         (Some(1), vec![Some("unknown-field"), Some("not-json"), None])
     );
     assert_eq!(lines[2]["reasons"].as_array().unwrap().len(), 3);
+
+    let sheet = path(network, "sheet.csv");
+    let rows = "A;2026-03-14;100630;5\nA;2026-03-14;640399;x\nB;2026-03-14;100630;5,5\n";
+    fs::write(&sheet, format!("March\n\nReference;Date;HS code;Net weight\n{rows}")).unwrap();
+    let options = "--zone UTC --direction import --transport-mode sea --hs-edition 2022";
+    let output =
+        run(network, &[vec!["--json", "score", &sheet], options.split(' ').collect()].concat());
+    let lines = String::from_utf8(output.stdout).unwrap();
+    let lines: Vec<Value> = lines.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let outcomes: Vec<_> =
+        lines.iter().map(|it| (it["input_line"].as_u64(), it["score"].is_f64())).collect();
+    assert_eq!(
+        (output.status.code(), outcomes),
+        (Some(1), vec![(Some(4), false), (Some(6), true)])
+    );
+    assert_eq!(lines[0]["faults"][0]["pointer"], "Net weight");
 
     let numbered = |number: u32| -> Box<RawValue> {
         let mut declaration = declaration();
@@ -237,7 +258,9 @@ async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
     file(&network.client(partner), finding("F-1", "Routine.")).await;
     network.reached(first, network.status(partner).await.as_of.height).await;
     json(&network, &[&["--at", "br-rfb"][..], &TRAIN].concat());
-    json(&network, &["--at", "br-rfb", "--account", "supervisor", "model", "activate", "risk/1"]);
+    let reason = "Más hallazgos que el modelo anterior";
+    let activate = ["--account", "supervisor", "model", "activate", "risk/1", "--reason", reason];
+    json(&network, &[&["--at", "br-rfb"][..], &activate].concat());
 
     let [one, other] = [first, second].map(|node| network.client(node));
     // The random draw depends on the vault key, and each of these nodes has its own.
@@ -247,6 +270,7 @@ async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
     let same =
         async || other.score(&declarations, &options).await.ok().filter(|it| *it == expected);
     eventually("the model and the results at the second node", PATIENCE, same).await;
+    training::only_the_member_reads(&network, [second, partner], reason).await;
     file(&one, finding("F-2", "Routine.")).await;
     score_with(&other, expected.results + 1).await;
     network.node(second).shift_clock(DAY_MS as i64 + 1_000);

@@ -2,7 +2,8 @@
 
 use std::{fs, os::unix::fs::PermissionsExt, process::Command, time::Duration};
 
-use precinto_cluster_tests::Network;
+use precinto_client::Client;
+use precinto_cluster_tests::{Network, PATIENCE, eventually};
 use tokio::time::{sleep, timeout};
 
 const NO_SYSTEM_CA: [(&str, &str); 2] =
@@ -54,6 +55,14 @@ async fn nodes_and_the_cli_work_without_the_systems_ca_certificates() {
     };
     let (exit, errors) = timeout(Duration::from_secs(60), started).await.unwrap();
     assert_eq!(exit, Some(0), "{errors}");
+
+    // A training job needs no trust in the node's certificate.
+    let token = fs::read_to_string(directory.join("tokens/analyst")).unwrap();
+    let analyst = Client::new(&network.node(1).url().replace("http:", "https:"), token.trim());
+    let analyst = analyst.unwrap().with_ca(&fs::read(&ca).unwrap()).unwrap();
+    let is_ready = async || analyst.readiness().await.unwrap().ready.then_some(());
+    eventually("node 1 is ready", PATIENCE, is_ready).await;
+    assert_eq!(crate::training::failure(&analyst).await, "no-results");
 
     let (exit, errors) = status("1", &[]);
     assert_eq!(exit, Some(1), "{errors}");

@@ -1,5 +1,6 @@
 //! The life cycle of models. Rules of all notarized records are tested with `control-results`.
 
+use minicbor::bytes::ByteVec;
 use models::Models;
 use precinto_contract::testing::{MockLedger, signer};
 use precinto_contract_testing::{Built, native_and_wasm};
@@ -28,6 +29,7 @@ native_and_wasm!(
     in crate::models;
     a_member_has_one_active_model,
     activation_needs_a_second_person,
+    each_activation_keeps_its_reason,
     a_card_never_changes,
     an_active_model_is_retired_before_it_is_withdrawn,
 );
@@ -93,6 +95,29 @@ fn activation_needs_a_second_person(mut ledger: MockLedger) {
     assert_eq!(refused.unwrap_err().code, "bad-arguments");
     change(&mut ledger, SUPERVISOR, "activate", 1).unwrap();
     assert_eq!(newest(&ledger, 1).approved_by, Some([SUPERVISOR; 16]));
+}
+
+fn each_activation_keeps_its_reason(mut ledger: MockLedger) {
+    let id = RecordId([1; 16]);
+    let activate = |ledger: &mut MockLedger, by: u8, reason: &[u8]| {
+        let args = (id, ByteVec::from(reason.to_vec()));
+        ledger.call(&person(by), "activate", &args).map(drop).map_err(|failure| failure.code)
+    };
+    register(&mut ledger, 1);
+    assert_eq!(activate(&mut ledger, ANALYST, b"own").unwrap_err(), "same-person");
+    assert_eq!(activate(&mut ledger, SUPERVISOR, &[0; 2101]).unwrap_err(), "bad-arguments");
+    for reason in [b"first", b"again"] {
+        activate(&mut ledger, SUPERVISOR, reason).unwrap();
+        change(&mut ledger, SUPERVISOR, "retire", 1).unwrap();
+    }
+    change(&mut ledger, SUPERVISOR, "activate", 1).unwrap();
+    let reason = |member: &str, version: u32| {
+        let stored = ledger.query("reason", &(RecordQuery { member: member.into(), id }, version));
+        cbor::decode::<Option<ByteVec>>(&stored.unwrap()).unwrap().map(Vec::from)
+    };
+    let expected = [Some(b"first".to_vec()), None, Some(b"again".to_vec()), None];
+    assert_eq!([2, 3, 4, 6].map(|version| reason("uy-dna", version)), expected);
+    assert_eq!(reason("br-rfb", 2), None);
 }
 
 fn a_card_never_changes(mut ledger: MockLedger) {

@@ -6,11 +6,14 @@ use precinto_protocol::{
     identity::Role,
     records::{RecordId, model},
 };
+use serde::Deserialize;
+use utoipa::ToSchema;
 
+use super::reasons;
 use crate::{
     auth::Caller,
     error::Problem,
-    extract::{ApiPath, ApiQuery},
+    extract::{ApiPath, ApiQuery, OptionalJson},
     model::{TransactionAnswer, WaitParams},
     port::OfficerCall,
     routes::{
@@ -20,12 +23,23 @@ use crate::{
     state::AppState,
 };
 
+/// Details of an activation.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ActivationForm {
+    /// The reason for the activation: one line of at most 500 characters. The ledger stores the text permanently,
+    /// encrypted so that only the caller's member can read it. Do not enter personal data.
+    reason: Option<String>,
+}
+
 /// Activates a risk model for the member and retires the previously active model.
 ///
 /// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
-/// that it can load the model.
+/// that it can load the model. The versions of the model's record show the reason. A channel with an
+/// earlier module of the contract `models` refuses a reason with `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
+    request_body = Option<ActivationForm>,
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
@@ -38,11 +52,16 @@ pub(crate) async fn activate(
     caller: Caller,
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
+    OptionalJson(form): OptionalJson<ActivationForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
-    let id = read_id(&id)?;
+    let (id, reason) = (read_id(&id)?, reasons::validate(form.reason.as_deref())?);
     state.analytics.check_model(id).await?;
-    run(&*state.node, supervisor, &wait, call("activate", id)).await
+    let mut activation = call("activate", id);
+    if let Some(reason) = reason {
+        activation.args = reasons::arguments(&*state.node, &*state.records, id, reason).await?;
+    }
+    run(&*state.node, supervisor, &wait, activation).await
 }
 
 /// Retires a risk model.

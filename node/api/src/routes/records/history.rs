@@ -21,6 +21,7 @@ use crate::{
     reader::Reader,
     reading::Reading,
     records::{KeptRecord, RecordsPort},
+    routes::analytics::reasons::ActivationReason,
 };
 
 /// Versions of one page: each may have a document of a megabyte to be compared.
@@ -67,6 +68,8 @@ struct VersionAnswer {
     /// Number of further differences that `changes` omits.
     #[serde(skip_serializing_if = "Option::is_none")]
     more_changes: Option<usize>,
+    #[serde(flatten)]
+    activation: ActivationReason,
 }
 
 /// A difference between two versions of a document.
@@ -104,6 +107,7 @@ impl VersionAnswer {
         kept: KeptRecord,
         document: Option<&Value>,
         before: Option<&Value>,
+        activation: ActivationReason,
     ) -> Result<VersionAnswer, ApiError> {
         let changed = before.zip(document).map(|(before, after)| changes(before, after));
         let more = changed.as_ref().map_or(0, |it| it.len().saturating_sub(MAX_CHANGES));
@@ -115,6 +119,7 @@ impl VersionAnswer {
             author: document.and_then(|it| it.get("author").cloned()),
             changes: changed.map(shown),
             more_changes: Some(more).filter(|more| *more > 0),
+            activation,
         })
     }
 }
@@ -167,7 +172,8 @@ pub(crate) async fn versions(
         // The vault has nothing but documents that were checked.
         let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         if kept.version.number >= first {
-            versions.push(VersionAnswer::new(kept, document.as_ref(), before.as_ref())?);
+            let reason = ActivationReason::of(&*node, &*keeper, &kept.version).await?;
+            versions.push(VersionAnswer::new(kept, document.as_ref(), before.as_ref(), reason)?);
         }
         before = document;
     }

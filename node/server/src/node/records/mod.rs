@@ -439,6 +439,17 @@ impl RecordsPort for Keeper {
         self.0.received.clone()
     }
 
+    fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async move {
+            let note = self.0.exchange.id_keys().await?.encrypt_note(record, &text);
+            Ok(note.expect("the node has waited for a key"))
+        })
+    }
+
+    fn decrypt_note(&self, record: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>> {
+        Box::pin(async move { Ok(self.0.exchange.id_keys().await?.decrypt_note(record, &note)) })
+    }
+
     fn rotate_key(&self) -> PortFuture<'_, ()> {
         Box::pin(async move {
             self.blocking(|parts| parts.rotate_key()).await?;

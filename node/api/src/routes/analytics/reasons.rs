@@ -1,0 +1,94 @@
+//! The reason for the activation of a model.
+//!
+//! The contract `models` stores a reason beside the version that the activation wrote, so the reason is as durable as the
+//! activation. The node encrypts the text first, because every member reads the ledger.
+
+use minicbor::bytes::ByteVec;
+use precinto_protocol::{
+    cbor,
+    records::{ModelStatus, RecordId, RecordQuery, Version, model},
+};
+use precinto_records::Facts;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::{
+    codes, error::ApiError, limits::MAX_REASON_CHARACTERS, model::ConsistencyParam, port::NodePort,
+    records::RecordsPort, routes::aeo::queries::ask_contract,
+};
+
+/// The reason for an activation, in a model's history.
+#[derive(Default, Serialize, ToSchema)]
+pub(crate) struct ActivationReason {
+    /// The supervisor's reason, if this version is an activation of the member's own model and has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    /// Present and true if the activation has a reason that the member's keys do not decrypt.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    reason_unreadable: bool,
+}
+
+/// Returns the text without surrounding spaces, or `None` if the text is blank.
+pub(super) fn validate(reason: Option<&str>) -> Result<Option<&str>, ApiError> {
+    let Some(reason) = reason.map(str::trim).filter(|it| !it.is_empty()) else { return Ok(None) };
+    if reason.chars().count() > MAX_REASON_CHARACTERS || reason.contains(char::is_control) {
+        let rule = format!("must be one line of at most {MAX_REASON_CHARACTERS} characters");
+        return Err(ApiError::field("reason", rule));
+    }
+    Ok(Some(reason))
+}
+
+/// Returns the arguments of an activation with a reason.
+pub(super) async fn arguments(
+    node: &dyn NodePort,
+    keeper: &dyn RecordsPort,
+    id: RecordId,
+    reason: &str,
+) -> Result<Vec<u8>, ApiError> {
+    stored(node, id, 1).await.map_err(|error| {
+        if !is_outdated(&error) {
+            return error;
+        }
+        let detail = "this channel's contract `models` cannot record a reason; the model was not activated";
+        let hint = "Activate the model without a reason, or upgrade the contract by a proposal (docs/GOVERNANCE.md).";
+        ApiError::new(codes::CONTRACT_OUTDATED, detail).with_hint(hint)
+    })?;
+    let encrypted = keeper.encrypt_note(id, reason.to_owned()).await?;
+    Ok(cbor::encode(&(id, ByteVec::from(encrypted))))
+}
+
+impl ActivationReason {
+    /// Reads the reason of a version of any record. Only an activation by the node's member can have one.
+    pub(in crate::routes) async fn of(
+        node: &dyn NodePort,
+        keeper: &dyn RecordsPort,
+        version: &Version<Facts>,
+    ) -> Result<ActivationReason, ApiError> {
+        let is_active =
+            matches!(&version.facts, Facts::Model(it) if it.status == ModelStatus::Active);
+        if !is_active || version.member != node.member() {
+            return Ok(ActivationReason::default());
+        }
+        let encrypted = match stored(node, version.id, version.number).await {
+            Err(error) if is_outdated(&error) => None,
+            result => result?,
+        };
+        let Some(encrypted) = encrypted else { return Ok(ActivationReason::default()) };
+        let reason = keeper.decrypt_note(version.id, encrypted.into()).await?;
+        Ok(ActivationReason { reason_unreadable: reason.is_none(), reason })
+    }
+}
+
+/// Returns the encrypted reason of a version of the member's model.
+async fn stored(
+    node: &dyn NodePort,
+    id: RecordId,
+    version: u32,
+) -> Result<Option<ByteVec>, ApiError> {
+    let query = (RecordQuery { member: node.member(), id }, version);
+    Ok(ask_contract(node, (model::CONTRACT, "reason"), &query, ConsistencyParam::Local).await?.0)
+}
+
+fn is_outdated(error: &ApiError) -> bool {
+    error.problem().code == "unknown-method"
+}

@@ -1,0 +1,133 @@
+//! The access of a training job to the API: a loopback port that accepts only the job's token.
+//!
+//! The node's own address would not do: its certificate may have another name, and an issuer that the host does not trust.
+//! The token is in no account, so every other port refuses it.
+
+use std::{collections::BTreeSet, io, net::Ipv4Addr, sync::Arc};
+
+use axum::{
+    Router,
+    extract::{Request, State},
+    http::header,
+    middleware::{Next, from_fn_with_state},
+    response::Response,
+};
+use precinto_protocol::{hash::Hash, identity::Role};
+use tokio::net::TcpListener;
+use zeroize::Zeroizing;
+
+use crate::{
+    accounts::{Accounts, Credential, Login, random_bytes, token_digest},
+    auth::{Caller, bearer_token},
+    codes,
+    error::ApiError,
+    routes::router_of,
+    state::AppState,
+};
+
+/// A bound port, with the token that it accepts.
+pub(super) struct Gate {
+    listener: TcpListener,
+    router: Router,
+    url: String,
+    token: Zeroizing<String>,
+}
+
+/// The right of a job to act for an analyst. It outlasts the analyst's session, but not the account or its role.
+struct Delegation {
+    accounts: Accounts,
+    account: String,
+    /// The roles of the request that started the job.
+    roles: BTreeSet<Role>,
+    digest: Hash,
+}
+
+impl Gate {
+    /// Binds a free port. The API keeps its `prefix`, by which the audit trail names the channel.
+    pub(super) async fn open(state: &AppState, analyst: &Caller, prefix: &str) -> io::Result<Gate> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let url = format!("http://{}{prefix}", listener.local_addr()?);
+        let token = Zeroizing::new(hex::encode(random_bytes::<32>()));
+        let delegation = Delegation {
+            accounts: state.accounts.clone(),
+            account: analyst.name().to_owned(),
+            roles: analyst.roles().clone(),
+            digest: token_digest(&token),
+        };
+        let mut router = router_of(state.clone(), false);
+        if !prefix.is_empty() {
+            router = Router::new().nest_service(prefix, router);
+        }
+        let router = router.layer(from_fn_with_state(Arc::new(delegation), admit));
+        Ok(Gate { listener, router, url, token })
+    }
+
+    /// Returns the line that the child reads: the address and the token.
+    pub(super) fn access(&self) -> Zeroizing<String> {
+        Zeroizing::new([&self.url, " ", &self.token, "\n"].concat())
+    }
+
+    /// Serves requests. Dropping the future closes the port and its connections.
+    pub(super) async fn serve(self) {
+        crate::serve(self.listener, self.router, std::future::pending()).await;
+    }
+}
+
+async fn admit(
+    State(delegation): State<Arc<Delegation>>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    let token = request.headers().get(header::AUTHORIZATION).and_then(bearer_token);
+    let caller = delegation.log_in(token.unwrap_or_default())?;
+    request.extensions_mut().insert(caller);
+    Ok(next.run(request).await)
+}
+
+impl Delegation {
+    fn log_in(&self, token: &str) -> Result<Caller, ApiError> {
+        if token_digest(token) != self.digest {
+            return Err(ApiError::new(codes::UNAUTHORIZED, "this port serves only a training job"));
+        }
+        let account = self.accounts.get(&self.account).ok().filter(|it| !it.is_disabled());
+        let account = account.ok_or_else(|| {
+            ApiError::new(codes::UNAUTHORIZED, format!("account {:?} is disabled", self.account))
+        })?;
+        let roles = self.roles.intersection(account.roles()).copied().collect();
+        let caller = Caller::from(Login { account, roles, by: Credential::Token(self.digest) });
+        caller.require(Role::Analyst).map(|()| caller)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::accounts::{Account, SessionLimits};
+
+    #[tokio::test]
+    async fn a_job_acts_only_with_its_token_and_while_the_analyst_may() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("users.json");
+        let ana = Account::new("ana", [Role::Analyst, Role::Officer].into()).unwrap();
+        let admin = Account::new("adam", [Role::Admin].into()).unwrap();
+        Accounts::create(&file, vec![ana, admin]).unwrap();
+        let accounts = Accounts::open(&file, SessionLimits::default()).unwrap();
+        let delegation = Delegation {
+            accounts: accounts.clone(),
+            account: "ana".into(),
+            roles: [Role::Analyst].into(),
+            digest: token_digest("job"),
+        };
+        let refusal = |token| delegation.log_in(token).err().map(|it| it.problem().code);
+        assert_eq!(*delegation.log_in("job").unwrap().roles(), delegation.roles);
+        let (own, _) =
+            accounts.add_token("ana", "own", [Role::Analyst].into(), None).await.unwrap();
+        assert_eq!([refusal(""), refusal(&own)].map(Option::unwrap), ["unauthorized"; 2]);
+
+        accounts.set_disabled("ana", true).await.unwrap();
+        assert_eq!(refusal("job").unwrap(), "unauthorized");
+        accounts.set_disabled("ana", false).await.unwrap();
+        accounts.set_roles("ana", [Role::Officer].into()).await.unwrap();
+        assert_eq!(refusal("job").unwrap(), "role-required");
+    }
+}

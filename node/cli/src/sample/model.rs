@@ -1,0 +1,24 @@
+//! The risk model of the demo data.
+
+use anyhow::{Context, bail};
+use precinto_client::types::{TrainingOptions, TrainingStatus};
+
+use super::load::{Member, poll};
+
+/// Has the member's node train a candidate. Its name leaves `risk/1` to the first model that a user trains.
+pub(super) async fn train(member: &Member) -> anyhow::Result<()> {
+    let analyst = &member.staff.analyst;
+    let mut options = TrainingOptions::default();
+    // Few trees with large steps keep the start short.
+    (options.name, options.trees, options.learning_rate) =
+        (Some("demo".into()), Some(20), Some(0.25));
+    analyst.start_training(&options).await?;
+    poll("the training of the sample model", async || {
+        let job = analyst.training_job().await?.context("the node has restarted")?;
+        if let Some(error) = job.error {
+            bail!("{} [{}]", error.message, error.code);
+        }
+        Ok((job.status != TrainingStatus::Running).then_some(()))
+    })
+    .await
+}
