@@ -39,14 +39,12 @@ pub(crate) struct TrainingJob {
     /// Id of the job.
     id: String,
     /// Status of the job.
-    #[schema(inline)]
     status: TrainingStatus,
     /// Start of the job, Unix time in milliseconds.
     started_ms: u64,
     /// Name of the account that started the job, and that is the model's author.
     started_by: String,
     #[serde(flatten)]
-    #[schema(inline)]
     progress: TrainingProgress,
     /// Name of the registered model; present if the status is `done`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -69,7 +67,6 @@ enum TrainingStatus {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 struct TrainingProgress {
     /// The current step, or the last one of a job that has ended. `waiting` includes the wait for partners' results.
-    #[schema(inline)]
     step: TrainingStep,
     /// Completed units of work of this step.
     done: u64,

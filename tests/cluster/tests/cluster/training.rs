@@ -57,7 +57,7 @@ pub(crate) async fn a_job_acts_as_its_analyst(network: &Network) {
     assert_eq!((job.status, &*job.step), (TrainingStatus::Done, "registering"));
     assert!(audited_routes(network, "dora").await.contains(&"GET /v1/analytics/results".into()));
 
-    let shown = json(network, &["model", "show", "--", "-job/1"]);
+    let shown = json(network, &["--at", "uy-dna", "model", "show", "--", "-job/1"]);
     assert_eq!(shown["card"]["parameters"]["depth"], 2);
     let own = log_in().await.activate_model(shown["id"].as_str().unwrap(), Some(WAIT)).await;
     assert_eq!(own.unwrap_err().code(), Some("same-person"));

@@ -26,7 +26,7 @@ use crate::{
 /// Details of an activation.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ActivationForm {
+pub(crate) struct ModelActivationForm {
     /// The reason for the activation: one line of at most 500 characters. The ledger stores the text permanently,
     /// encrypted so that only the caller's member can read it. Do not enter personal data.
     reason: Option<String>,
@@ -39,7 +39,7 @@ pub(crate) struct ActivationForm {
 /// earlier module of the contract `models` refuses a reason with `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
-    request_body = Option<ActivationForm>,
+    request_body = Option<ModelActivationForm>,
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
@@ -52,7 +52,7 @@ pub(crate) async fn activate(
     caller: Caller,
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
-    OptionalJson(form): OptionalJson<ActivationForm>,
+    OptionalJson(form): OptionalJson<ModelActivationForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
     let (id, reason) = (read_id(&id)?, reasons::validate(form.reason.as_deref())?);
