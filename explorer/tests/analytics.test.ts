@@ -1,5 +1,12 @@
 import assert from "node:assert/strict";
-import { cli, inspect, login, MARKUP, press, see, story } from "./browser";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { strFromU8, unzipSync } from "fflate";
+import type { Page } from "playwright-core";
+import { ordersOf, ranked } from "../src/pages/analytics/ranking";
+import type { Scored } from "../src/pages/analytics/requests";
+import { xlsx } from "../src/ui/xlsx";
+import { alter, cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const as = (account: string): string[] => ["--at", "uy-dna", "--account", account];
 
@@ -14,39 +21,143 @@ const declaration = (reference: string, more: object = {}): string =>
     ...more,
   });
 
-story("a risk model is read, activated, used and retired", async ({ open, step }) => {
-  const model =
-    (await cli(...as("analyst"), "model", "list")).models[0] ??
-    (await cli(
-      ...as("analyst"),
-      "model",
-      "train",
-      "--trees",
-      "5",
-      "--depth",
-      "2",
-      "--learning-rate",
-      "0.5",
-      "--incomplete",
-    ));
-  const name = model.card.reference;
-  if (model.status === "active") await cli(...as("supervisor"), "model", "retire", name);
-  const page = await open("uy-dna", "supervisor", "/analytics");
+async function choose(page: Page, name: string, content: string | Buffer): Promise<void> {
+  const file = { name, mimeType: "application/octet-stream", buffer: Buffer.from(content) };
+  await page.getByLabel("File", { exact: true }).setInputFiles(file);
+  await see(page, name);
+}
 
-  await step("a supervisor reads the card and activates the model", async () => {
-    await page.getByRole("link", { name, exact: true }).click();
+async function saved(page: Page, button: string): Promise<Buffer> {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
+  return readFileSync(await download.path());
+}
+
+test("amounts are ranked only within one currency and basis", () => {
+  const scored = [
+    ["9.50", "USD", "taxes", 0.1],
+    ["900000.00", "CLP", "taxes", 0.2],
+    ["5000.00", "USD", "value", 0.3],
+    ["10.00", "USD", "taxes", 0.05],
+  ].map(([amount, currency, basis, score]) => ({ score, at_stake: { amount, currency, basis } }) as Scored);
+  const orders = ordersOf(scored).map((it) => [it.key, ...ranked(scored, it).map((row) => scored.indexOf(row))]);
+  assert.deepEqual(orders, [
+    ["overall", 2, 1, 0, 3],
+    ["USD taxes", 3, 0, 2, 1],
+    ["CLP taxes", 1, 2, 0, 3],
+    ["USD value", 2, 1, 0, 3],
+  ]);
+});
+
+story("a risk model is trained, compared, activated, used and retired", async ({ open, step }) => {
+  const family = `web-${unique()}`;
+  const name = `${family}/1`;
+  const analyst = await open("uy-dna", "analyst", "/analytics", { timezoneId: "America/Montevideo" });
+  const page = await open("uy-dna", "supervisor", "/analytics");
+  async function train(trees: string, depth: string): Promise<void> {
+    await press(analyst, "Train a model");
+    await analyst.getByLabel("Name").fill(family);
+    await analyst.getByLabel("Trees").fill(trees);
+    await analyst.getByLabel("Depth").fill(depth);
+    await analyst.getByLabel("Learning rate").fill("0.3");
+    await analyst.getByLabel("Do not wait").check();
+    await inspect(analyst, "analytics-train");
+    await press(analyst, "Start training");
+  }
+
+  await step("a running job survives a reload, is seen by a colleague, and is cancelled", async () => {
+    await train("2000", "10");
+    await see(analyst, "A model is being trained.");
+    await analyst.reload();
+    await analyst.getByRole("progressbar").waitFor();
+    await see(page, `A model is being trained. Started by ${login("uy-dna", "analyst").name}`);
+    assert.equal(await page.getByRole("button", { name: /training|Train/ }).count(), 0);
+    await press(analyst, "Cancel the training");
+    await press(analyst.getByRole("dialog"), "Cancel the training");
+    await see(analyst, "The last training was cancelled.");
+  });
+
+  await step("an analyst trains a model and compares it with another", async () => {
+    await train("10", "2");
+    await analyst.getByRole("link", { name: "Compare it with another model" }).click();
+    await analyst.getByLabel("Compared with").selectOption("demo/1");
+    await analyst.getByRole("group", { name: "On random controls" }).getByRole("columnheader", { name }).waitFor();
+    await see(analyst.getByRole("group", { name: /^Threats/ }), "Revenue");
+    assert.equal(await analyst.getByRole("button", { name: /Activate/ }).count(), 0);
+    await inspect(analyst, "analytics-compare");
+  });
+  const { models } = await cli(...as("analyst"), "model", "list");
+  const model = models.find((it: { card: { reference: string } }) => it.card.reference === name);
+
+  await step("a supervisor reads the card and activates the model with a reason", async () => {
+    await page.getByRole("link", { name: `Read the card of ${name}` }).click();
     await see(page, "In the top 5%, this model finds");
-    await see(page, "Own data only");
-    await press(page, "Activate");
+    const sections = await page.getByRole("heading", { level: 2 }).allTextContents();
+    assert.deepEqual(sections.slice(0, 4), ["On random controls", "On selected controls", "Calibration", "Threats"]);
+    const { random, segments, cases, findings } = model.card.evaluation;
+    await see(page, `The test period has ${random.cases} random controls, ${random.findings} with a finding.`);
+    const origins = page.getByRole("region", { name: "Results by origin" });
+    const china = segments.find((it: { origin?: string }) => it.origin === "CN");
+    await origins.getByText("Show as a table").click();
+    const cells = await origins.getByRole("row", { name: "China" }).getByRole("cell").allTextContents();
+    const ratios = [china.findings / findings, china.selected / Math.ceil(cases / 20)].map(
+      (it) => (it * cases) / china.cases,
+    );
+    assert(
+      ratios.every((it, at) => Math.abs(it - Number(cells[3 + 2 * at])) < 0.051),
+      `${ratios} ${cells}`,
+    );
+
+    const own = model.card.data.sources.find((it: { member: string }) => it.member === "uy-dna");
+    const share = Math.round((100 * own.findings) / own.results);
+    await see(page.getByRole("row", { name: "Own data" }), `${own.findings} (${share}%)`);
+
+    await press(page, `Activate ${name}`);
+    await page.getByLabel("Reason for the activation").fill("  ");
+    await press(page.getByRole("dialog"), "Activate");
+    assert.equal(await page.locator("dialog input:invalid").count(), 1);
+    await page.getByLabel("Reason for the activation").fill(MARKUP);
     await press(page.getByRole("dialog"), "Activate");
     await see(page, "Active since");
     await see(page.getByRole("region", { name: "History" }), login("uy-dna", "supervisor").name);
+    await see(page.getByRole("region", { name: "History" }), MARKUP);
     await page.getByLabel("Share of cases inspected").selectOption("10");
     await see(page, "In the top 10%, this model finds");
     await inspect(page, "analytics-card");
     await page.getByRole("link", { name: "Analytics" }).click();
     await see(page, `The active model is ${name}.`);
     await inspect(page, "analytics-models");
+  });
+
+  await step("a failed job, changed data and an earlier card are explained", async () => {
+    const other = await open("uy-dna", "supervisor", "/", { locale: "es" });
+    const error = { code: "one-class", message: "all results are clean", hint: "file findings" };
+    await alter(other, /analytics\/training$/, ({ job }) => ({
+      job: { ...job, status: "failed", model: undefined, error },
+    }));
+    await alter(other, /\/health$/, (it) => ({
+      ...it,
+      warnings: [{ code: "new-members", message: "Peru has joined." }],
+    }));
+    function age(it: { record?: typeof model.card }): object {
+      if (it.record?.reference !== "demo/1") return it;
+      const evaluation = { ...it.record.evaluation, from: "2020-01-01", random: undefined, money: undefined };
+      const absent = { threats: undefined, calibration: undefined, currency: undefined };
+      return { ...it, record: { ...it.record, ...absent, feature_version: 1, evaluation } };
+    }
+    await alter(other, /records\/model$/, (it) => ({ ...it, records: it.records.map(age) }));
+    await alter(other, /records\/model\/\w+$/, age);
+    await other.goto("/analytics");
+    await see(other, "Todos los controles tienen el mismo resultado");
+    await see(other, "all results are clean; file findings [one-class]");
+    await see(other.getByRole("row", { name: "demo/1" }), "nuevos socios");
+    await other.getByRole("link", { name: "demo/1", exact: true }).click();
+    await see(other, "La ficha de este modelo anterior no tiene cifras");
+    await see(other, "Las tasas incluyen ahora administraciones");
+    await other.getByRole("link", { name: "Comparar" }).click();
+    await see(other, "Las cifras no son comparables");
+    await press(other, "Activar demo/1");
+    await see(other.getByRole("dialog"), "Peru has joined.");
+    await inspect(other, "analytics-activate-es");
   });
 
   await step("a typed declaration gets a score with reasons", async () => {
@@ -57,11 +168,14 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
     await page.getByLabel("Country of origin").fill("cn");
     await page.getByLabel("Customs value").fill("1250.50");
     await page.keyboard.press("Enter");
-    await see(page, /^Declaration 2026\/77 scores 0\.\d\d\./);
+    await see(page, /^Declaration 2026\/77 scores 0\.\d+\./);
     await page
+      .getByRole("region", { name: "Threats" })
       .getByRole("img", { name: /the score$/ })
       .first()
       .waitFor();
+    await see(page, /Not stated: .*(importer|exporter|net mass)/);
+    await see(page, /Money at stake: USD\s[\d.,]+ \(of customs value\)/);
     await inspect(page, "analytics-score");
   });
 
@@ -71,28 +185,91 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
     await press(page, "Score");
     await see(page, "line 2 is not valid");
     const score = async (lines: string[]): Promise<void> => {
-      const buffer = Buffer.from(lines.join("\r\n"));
-      await page
-        .getByLabel("File", { exact: true })
-        .setInputFiles({ name: "<b>.jsonl", mimeType: "text/plain", buffer });
+      await choose(page, `<b>${lines.length}.jsonl`, lines.join("\r\n"));
       await press(page, "Score");
     };
-    await score(Array(1_001).fill("{}"));
-    await see(page, "more than 1,000 declarations");
-    await press(page, "Remove");
+    await score(Array(50_001).fill("{}"));
+    await see(page, "more than 50,000 declarations");
     // The operators of an earlier finding give a reason with a rate.
     const found = await page.request.get("/v1/records/control-result?member=uy-dna&finding=discrepancy&limit=10");
     const known: string[] = (await found.json()).records.map((it: { record?: { operators: unknown } }, at: number) =>
       declaration(`K${at}`, { operators: it.record?.operators }),
     );
     await score([declaration("B", { [MARKUP]: 1 }), ...known]);
-    await see(page, /: \d+ of \d+ controls? had a finding/);
+    await see(page, / \d+ of \d+ controls? had a finding/);
     await see(page, `${known.length} declarations were scored. 1 is not valid.`);
     await see(page, "<img src=x onerror=alert(1)>");
     assert.equal(await page.locator("main img").count(), 0);
     await inspect(page, "analytics-file");
     await page.getByRole("link", { name: "Controls of this operator" }).first().click();
     await see(page, "SAMPLE-1/CR-");
+  });
+
+  await step("an analyst scores a spreadsheet, sorts it and exports every score", async () => {
+    // More declarations than one request takes. The first has two rows, and row 4 has no valid mass.
+    const rows = Array.from({ length: 1_004 }, (_, at) => [
+      ...[`D${Math.max(at, 1)}`, "2025-03-14 09:30", ["851713", "240220", "080390"][at % 3], ["CN", "PY"][at % 2]],
+      ...[at === 2 ? "heavy" : 100 + at, 2_000 + 7 * at, at % 100 === 50 ? "KWD" : "USD", "green"],
+    ]);
+    const table = [["Reference", "Date", "HS code", "Origin", "Net weight", "Value", "Currency", "Lane"], ...rows];
+    await analyst.goto("/analytics/score?input=file");
+    await choose(analyst, "day.xlsx", Buffer.from(await xlsx(table).arrayBuffer()));
+    await see(analyst, "No column supplies these fields");
+    await inspect(analyst, "analytics-columns");
+    const defaults = analyst.getByRole("group", { name: "Values for all rows" });
+    await defaults.getByLabel("Direction").selectOption("import");
+    await defaults.getByLabel("Mode of transport").selectOption("1");
+    await defaults.getByLabel("edition").fill("2022");
+    const loading = { status: 503, json: { code: "rates-loading", detail: "", retryable: true } };
+    // The node loads its rates, and then refuses a large batch, as it does for a large model.
+    let refusal: object = loading;
+    await analyst.route(/v1\/analytics\/score/, (route) =>
+      route.request().postDataJSON().declarations.length > 600 ? route.fulfill(refusal) : route.continue(),
+    );
+    await press(analyst, "Score");
+    await see(analyst, "Scoring continues automatically");
+    refusal = { status: 400, json: { code: "too-many-items", detail: "" } };
+    await see(analyst, "1,002 declarations were scored. 1 is not valid.");
+    await see(analyst, "Columns that are not read: Lane.");
+    await see(analyst, "Times without a zone are read in America/Montevideo.");
+    await see(analyst.getByRole("row", { name: /^4 Net weight/ }), "heavy");
+    await see(analyst, "These scores are not a fair test");
+
+    /** Returns a column of the exported CSV file. */
+    async function exported(...titles: string[]): Promise<string[][]> {
+      const lines = (await saved(analyst, "Export all 1,002 scores (CSV)")).toString().slice(1).trim().split("\r\n");
+      const fields = (line: string) => [...line.matchAll(/(?:^|,)(?:"([^"]*)"|([^,]*))/g)].map((it) => it[1] ?? it[2]);
+      const [headings, ...rows] = lines.map(fields);
+      assert.equal(rows.length, 1_002);
+      return titles.map((title) => rows.map((row) => row[headings.indexOf(title)]));
+    }
+    const falls = (values: string[]): boolean => values.every((it, at) => Number(it) <= Number(values[at - 1] ?? it));
+    assert(falls((await exported("Score"))[0]));
+    await analyst.getByLabel("Sort by").selectOption({ label: "Revenue" });
+    await see(analyst, "Reasons (Revenue)");
+    assert(falls((await exported("Revenue: Score"))[0]));
+    await analyst.getByLabel("Sort by").selectOption("USD value");
+    await see(analyst, "10 declarations have no amount, or one of another currency or basis");
+    const [amounts, currencies] = await exported("Money at stake", "Currency");
+    assert(falls(amounts.slice(0, -10)));
+    assert.deepEqual(currencies.slice(-11), ["USD", ...Array(10).fill("KWD")]);
+    const sheet = unzipSync(await saved(analyst, "Export all 1,002 scores (XLSX)"))["xl/worksheets/sheet1.xml"];
+    assert.equal(strFromU8(sheet).match(/<row/g)?.length, 1_003);
+    await analyst.getByText("Reasons of the other scores").first().click();
+    await see(analyst, "Overall score: 0.");
+    await inspect(analyst, "analytics-spreadsheet");
+
+    await choose(
+      analyst,
+      "day.csv",
+      table
+        .slice(0, 3)
+        .map((it) => it.join(";"))
+        .join("\n"),
+    );
+    await see(analyst, "CSV (semicolons)");
+    await press(analyst, "Score");
+    await see(analyst, "Declaration D1 scores");
   });
 
   await step("the card leads to the hit rates, which are those of the command line", async () => {
@@ -121,7 +298,8 @@ story("a risk model is read, activated, used and retired", async ({ open, step }
 
   await step("an administration without models learns how to train one", async () => {
     const chile = await open("cl-sna", "analyst", "/analytics");
-    await see(chile, "precinto model train");
+    await see(chile, "Your administration has no risk model yet.");
+    await chile.getByRole("button", { name: "Train a model" }).waitFor();
     await inspect(chile, "analytics-empty");
   });
 });

@@ -1,27 +1,42 @@
-/** Declarations from a file or from pasted text: one declaration, a list, a request body, or JSON Lines. */
-import { type DragEvent, type ReactElement, useState } from "react";
+/** Declarations from a file or from pasted text. The page reads JSON itself, and the node reads tables. */
+import { useMutation } from "@tanstack/react-query";
+import { type ReactElement, useRef, useState } from "react";
+import { ApiError } from "../../api/client";
 import { type Text, useText } from "../../text";
+import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, Field, TextArea } from "../../ui/fields";
+import { FileDrop } from "../../ui/FileDrop";
 import { Form } from "../../ui/forms";
 import { Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
+import type { Json } from "../controls/json";
+import type { Mapping } from "../import/mapping";
+import { messages as imports } from "../import/messages";
+import { MAX_FILE_MIB, read, type Reading, type Upload } from "../import/reading";
 import css from "./analytics.module.css";
 import type { SourceProps } from "./DeclarationForm";
 import { messages } from "./messages";
+import { entriesOf, type Entry } from "./requests";
+import { type Read, type Settings, Understood } from "./Understood";
 
-/** The limits of one scoring request: declarations, and MiB. */
-const LIMITS = { count: 1_000, size: 4 };
+/** The page holds every score with its reasons in memory. */
+const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
 /** Longer text would fill the tab's storage, so it is treated as a file. */
 const MAX_DRAFT_LENGTH = 200_000;
 
-function parse(text: string, t: Text<typeof messages>): unknown[] {
+/** A CSV heading may also start with a bracket, but not with one that opens an object. */
+const isJson = ({ bytes }: Upload): boolean =>
+  /^\s*(\{|\[\s*[{\]])/.test(new TextDecoder().decode(bytes.subarray(0, 4096)));
+
+/** Reads one declaration, a list, a request body, or JSON Lines. */
+function parse(text: string, t: Text<typeof messages>): Json[] {
   try {
-    const whole = JSON.parse(text) as { declarations?: unknown } | null;
-    return [whole?.declarations ?? whole].flat();
+    const whole = JSON.parse(text) as { declarations?: unknown };
+    return [whole.declarations ?? whole].flat() as Json[];
   } catch {
-    return text.split("\n").flatMap((line, at): unknown[] => {
+    return text.split("\n").flatMap((line, at): Json[] => {
       try {
-        return line.trim() ? [JSON.parse(line)] : [];
+        return line.trim() ? [JSON.parse(line) as Json] : [];
       } catch {
         throw new Error(t("notJson", { line: at + 1 }));
       }
@@ -29,50 +44,131 @@ function parse(text: string, t: Text<typeof messages>): unknown[] {
   }
 }
 
-export function DeclarationFile({ onSubmit }: SourceProps): ReactElement {
-  const t = useText(messages);
-  const draft = useDraft("declarations", { text: "" });
-  const [file, setFile] = useState<File>();
-  async function read(): Promise<unknown[]> {
-    if (file && file.size > LIMITS.size * 2 ** 20) throw new Error(t("tooLarge", LIMITS));
-    const declarations = parse((await file?.text()) ?? draft.value.text, t);
-    if (declarations.length === 0) throw new Error(t("noDeclarations"));
-    if (declarations.length > LIMITS.count) throw new Error(t("tooLarge", LIMITS));
-    return declarations;
+/** The browser's zone applies to times without an offset, unless the mapping names another. */
+const zoned = (mapping: Mapping): Mapping => ({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone, ...mapping });
+
+export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
+  const [t, i] = [useText(messages), useText(imports)];
+  const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
+  const { text, defaults } = draft.value;
+  const settings = { mapping: zoned(draft.value.mapping), defaults };
+  const [file, setFile] = useState<Upload>();
+  const [last, setLast] = useState<Read>();
+  const [problem, setProblem] = useState<string>();
+  const [inputs, setInputs] = useState(0);
+  // The number of the latest reading. A slow reading of an earlier input is dropped.
+  const latest = useRef(0);
+  const reader = useMutation({
+    gcTime: 0,
+    async mutationFn({ file, ...settings }: Omit<Read, "reading">): Promise<Reading> {
+      const number = ++latest.current;
+      const reading = await read("declarations", file, settings).catch((error: unknown) => {
+        throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooLarge", LIMITS)) : error;
+      });
+      if (number === latest.current) setLast({ file, ...settings, reading });
+      return reading;
+    },
+  });
+  function choose(chosen: Upload | undefined): void {
+    onChange();
+    latest.current++;
+    setInputs((it) => it + 1);
+    reader.reset();
+    setFile(chosen);
+    setLast(undefined);
+    setProblem(undefined);
+    // A decision about the rows of one file does not hold for another.
+    const mapping = { ...settings.mapping, hidden_rows: undefined, struck_rows: undefined, equal_rows: undefined };
+    draft.set({ mapping });
+    if (chosen && !isJson(chosen)) reader.mutate({ file: chosen, mapping, defaults });
   }
-  function drop(event: DragEvent): void {
-    if (event.dataTransfer.files.length === 0) return;
-    event.preventDefault();
-    setFile(event.dataTransfer.files[0]);
+  async function take(chosen: File | undefined): Promise<void> {
+    if (!chosen) return;
+    const isTooLarge = chosen.size > LIMITS.size << 20;
+    const buffer = isTooLarge ? undefined : await chosen.arrayBuffer().catch(() => undefined);
+    choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) });
+    if (!buffer) setProblem(isTooLarge ? t("tooLarge", LIMITS) : i("unreadable"));
   }
-  const paste = (text: string): void =>
-    text.length > MAX_DRAFT_LENGTH ? setFile(new File([text], t("pasted"))) : draft.set({ text });
+  const pasted = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
+
+  async function rowsOf(file: Upload): Promise<Entry[]> {
+    const isCurrent =
+      last?.file === file &&
+      JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([settings.mapping, defaults]);
+    // The reader's own error is shown above the options that may fix it.
+    const reading = isCurrent ? last.reading : await reader.mutateAsync({ file, ...settings }).catch(() => undefined);
+    if (!reading || reading.problem) throw new Error(t("fixColumns"));
+    return reading.rows.map(({ lines, position, document, errors }) => ({
+      lines,
+      position,
+      errors,
+      declaration: document as Json,
+    }));
+  }
+  async function entries(): Promise<Entry[]> {
+    if (!file && !text.trim()) throw new Error(t("noDeclarations"));
+    const input = file ?? pasted(text);
+    const all = isJson(input) ? entriesOf(parse(new TextDecoder().decode(input.bytes), t)) : await rowsOf(input);
+    if (all.length === 0) throw new Error(t("noDeclarations"));
+    if (all.length > LIMITS.count) throw new Error(t("tooLarge", LIMITS));
+    return all;
+  }
+  function change(changes: Partial<Settings>): void {
+    onChange();
+    draft.set(changes);
+  }
+  function paste(text: string): void {
+    if (text.length > MAX_DRAFT_LENGTH) return choose(pasted(text));
+    choose(undefined);
+    draft.set({ text });
+  }
   return (
-    <Form submit={t("do.score")} onSubmit={() => onSubmit(read)}>
-      <div className={css.drop} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
-        {file ? (
-          <p>
-            <b>{file.name}</b>{" "}
-            <Button kind="link" autoFocus onClick={() => setFile(undefined)}>
-              {t("removeFile")}
-            </Button>
-          </p>
-        ) : (
-          <Stack>
-            <Field label={t("file")} hint={t("fileHint", LIMITS)}>
-              {(control) => (
-                <input
-                  type="file"
-                  accept=".json,.jsonl,.ndjson"
-                  {...control}
-                  onChange={(it) => setFile(it.target.files?.[0])}
-                />
-              )}
-            </Field>
-            <TextArea label={t("paste")} rows={6} spellCheck={false} value={draft.value.text} onChange={paste} />
-          </Stack>
-        )}
+    <Stack>
+      <div className={css.narrow}>
+        <Stack>
+          <Field label={t("file")} hint={t("fileHint", LIMITS)} error={problem}>
+            {(control) => (
+              <FileDrop {...control} onFile={take}>
+                <p role="status">{file && <strong>{file.name}</strong>}</p>
+                <span>{i("drop")}</span>
+              </FileDrop>
+            )}
+          </Field>
+          {file ? (
+            <div>
+              <Button kind="link" onClick={() => choose(undefined)}>
+                {t("removeFile")}
+              </Button>
+            </div>
+          ) : (
+            <TextArea
+              label={t("paste")}
+              className={css.pasted}
+              rows={6}
+              spellCheck={false}
+              value={text}
+              onChange={paste}
+            />
+          )}
+        </Stack>
       </div>
-    </Form>
+      {reader.error && <ErrorNote error={reader.error} />}
+      {reader.isPending && !last && <Loading />}
+      {(last ?? reader.error) && (
+        <fieldset disabled={reader.isPending}>
+          <Understood
+            last={last}
+            settings={settings}
+            onChange={change}
+            onLoad={(mapping) => {
+              change({ mapping });
+              reader.mutate({ file: file ?? pasted(text), mapping: zoned(mapping), defaults });
+            }}
+          />
+        </fieldset>
+      )}
+      {/* The key discards the error of an earlier input. */}
+      <Form key={inputs} submit={t("do.score")} onSubmit={() => onSubmit(entries)} />
+    </Stack>
   );
 }

@@ -4,13 +4,17 @@ import { useText } from "../../text";
 import { Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { codes } from "../controls/text/codes";
+import type { Json } from "../controls/json";
+import { useWords } from "../controls/words";
 import css from "./analytics.module.css";
 import { messages } from "./messages";
+import { entriesOf, type Entry } from "./requests";
 
 export interface SourceProps {
   /** Scores the declarations that `read` returns. */
-  onSubmit: (read: () => Promise<unknown[]>) => Promise<void>;
+  onSubmit: (read: () => Promise<Entry[]>) => Promise<void>;
+  /** Discards the scores of the earlier input. */
+  onChange: () => void;
 }
 
 const SCHEMES =
@@ -22,17 +26,19 @@ const ROLES = ["importer", "exporter", "declarant"] as const;
 const REFERENCE = "[A-Za-z0-9.\\/_:\\-]{1,64}";
 
 const EMPTY = {
+  ...{ direction: "import", edition: "2022", taxes: "" },
   ...{ reference: "", mode: "", office: "", hs: "", origin: "", departure: "", mass: "", value: "", currency: "USD" },
   ...{ importerScheme: "", importer: "", exporterScheme: "", exporter: "", declarantScheme: "", declarant: "" },
 };
 
-function declarationOf(form: typeof EMPTY): unknown {
+function declarationOf(form: typeof EMPTY): Json {
   const country = (code: string): string | undefined => code.toUpperCase() || undefined;
+  const money = (amount: string): object | undefined =>
+    amount ? { amount, currency: form.currency.toUpperCase() } : undefined;
   return {
-    // The schema requires these three fields, but no feature depends on them.
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
-    direction: "import",
-    hs_edition: "2022",
+    direction: form.direction,
+    hs_edition: form.edition,
     reference: form.reference,
     office: form.office || undefined,
     transport_mode: form.mode,
@@ -48,36 +54,45 @@ function declarationOf(form: typeof EMPTY): unknown {
         hs: form.hs.replace(/\D/g, ""),
         origin: country(form.origin),
         net_mass: form.mass || undefined,
-        value: form.value ? { amount: form.value, currency: form.currency.toUpperCase() } : undefined,
+        value: money(form.value),
+        taxes: money(form.taxes),
       },
     ],
-  };
+  } as Json;
 }
 
 export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
-  const [t, modes] = [useText(messages), useText(codes)];
+  const [t, words] = [useText(messages), useWords()];
   const { value, bind } = useDraft("declaration", EMPTY);
   const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amount = { optional: true, type: "number", min: 0, step: "any" };
   return (
-    <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => [declarationOf(value)])}>
+    <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => entriesOf([declarationOf(value)]))}>
       <div className={css.fields}>
         <Input label={t("reference")} required pattern={REFERENCE} {...bind("reference")} />
         <Select
           label={t("feature.rate_transport")}
-          options={MODES.map((it) => [it, modes.code("transport-modes", it)])}
+          options={MODES.map((it) => [it, words.value("/transport_mode", it)])}
           required
           {...bind("mode")}
         />
+        <Select
+          label={t("feature.rate_direction")}
+          options={words.options("/direction") ?? []}
+          blank={false}
+          {...bind("direction")}
+        />
         <Input label={t("feature.rate_office")} optional pattern={REFERENCE} {...bind("office")} />
         <Input label={t("hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
+        <Input label={words.label("/hs_edition")} required pattern="\d{4}" {...bind("edition")} />
         <Input label={t("feature.rate_origin")} {...country} {...bind("origin")} />
         <Input label={t("feature.rate_departure")} {...country} {...bind("departure")} />
         <Input label={t("mass")} {...amount} {...bind("mass")} />
         <Input label={t("feature.log_value")} {...amount} {...bind("value")} />
+        <Input label={t("taxes")} {...amount} {...bind("taxes")} />
         <Input
           label={t("currency")}
-          required={value.value !== ""}
+          required={value.value !== "" || value.taxes !== ""}
           pattern="[A-Za-z]{3}"
           maxLength={3}
           {...bind("currency")}

@@ -1,21 +1,23 @@
 /** One model: its status, its warnings, how well it works, and what it was trained on. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
-import { api, committed, ok, queries, type Schemas, WAIT } from "../../api/client";
-import { usePerson, useSession } from "../../api/session";
-import { useFormat, useLanguage, useText } from "../../text";
+import { type ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { usePerson } from "../../api/session";
+import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
-import { announce, Loaded, Note } from "../../ui/feedback";
-import { Button, LinkButton } from "../../ui/fields";
-import { FormDialog } from "../../ui/forms";
+import { Loaded, Note } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
-import { Hash, Member, Status, Time, TransactionId, Verdict } from "../../ui/marks";
+import { Hash, Member, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { allPages, Table } from "../../ui/tables";
+import css from "./analytics.module.css";
 import {
+  atBudget,
   aucOf,
   BUDGET,
   type Card,
   cardOf,
+  findingsUnit,
   imagesOf,
   type Model,
   MODELS,
@@ -25,13 +27,16 @@ import {
   TONES,
   useFigures,
 } from "./card";
+import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
+import { Recovered, Threats } from "./Heads";
 import { messages } from "./messages";
 import { AgreementLink } from "./parts";
-import { Importance, Performance, Segments } from "./Performance";
+import { Importance, Performance } from "./Performance";
+import { Segments } from "./Segments";
+import { ModelWarnings } from "./Warnings";
 
-type Version = Schemas["RecordAnswer"];
-type Change = "activate" | "retire";
+type Version = Schemas["RecordAnswer"] & Schemas["ActivationReason"];
 
 async function load(id: string): Promise<{ newest: Version; versions: Version[] }> {
   const path = { type: "model", id };
@@ -58,11 +63,14 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
         t("againstBaseline", { pooled: decimal(pooled.value), histogram: decimal(histogram.value) }),
     };
   }
-  const recall = recallOf(card.evaluation, "pooled");
-  return {
-    summary: t("summary", { ...card.parameters, from: format.day(card.data.from), until: format.day(card.data.until) }),
-    result: recall && t("finds", { budget: percent(BUDGET / 100), recall: percent(recall) }),
-  };
+  const { evaluation, parameters, data } = card;
+  const summary = t("summary", { ...parameters, from: format.day(data.from), until: format.day(data.until) });
+  const finds = (basis: string, recall: string | undefined): string =>
+    t("finds", { basis, budget: percent(BUDGET / 100), recall: percent(recall) });
+  if (!evaluation) return { summary };
+  const { random, basis } = evaluation;
+  if (random?.metrics) return { summary, result: finds("random", atBudget(random.metrics, BUDGET)?.recall.value) };
+  return { summary, result: random ? t("unknownAtBorder") : finds(basis, recallOf(evaluation, "pooled")) };
 }
 
 export default function ModelCard({ id }: { id: string }): ReactElement {
@@ -82,14 +90,21 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 <Verdict tone={TONES[status]} then={result}>
                   {t(`verdict.${status}`, { day: format.day(newest.recorded_ms) })}
                 </Verdict>
-                {card ? <Warnings card={card} /> : <Note>{t("noCard")}</Note>}
-                {card && status !== "withdrawn" && <Changes model={{ id, status, card }} />}
+                {card ? <ModelWarnings model={{ id, status, card }} /> : <Note>{t("noCard")}</Note>}
+                {card && status !== "withdrawn" && <Tasks model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections of={card.classifier} />}
-              {risk?.evaluation && <Performance of={risk.evaluation} />}
+              {risk?.evaluation && <Performance of={risk.evaluation} card={risk} />}
+              {risk && (
+                <Section title={t("calibration")}>
+                  <p>{risk.calibration ? t("calibrated", risk.calibration) : t("uncalibrated")}</p>
+                </Section>
+              )}
+              {risk?.threats?.length ? <Threats of={risk.threats} basis={risk.evaluation?.basis} /> : null}
+              {risk?.evaluation?.money && <Recovered of={risk.evaluation.money} />}
               {risk && <Importance of={risk.importance} />}
-              {risk?.evaluation && <Segments of={risk.evaluation.segments} />}
-              {risk && <TrainingData of={risk.data} />}
+              {risk?.evaluation && <Segments of={risk.evaluation} />}
+              {risk && <TrainingData of={risk.data} unit={findingsUnit(risk)} />}
               <History versions={versions} card={card} />
             </Columns>
           );
@@ -99,66 +114,31 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
   );
 }
 
-/** The trainer's own message is in English and has the figures. Other languages get a translation above it. */
-function Warnings({ card }: { card: Card }): ReactElement[] {
-  const [t, english] = [useText(messages), useLanguage() === "en"];
-  return card.warnings.map(({ code, message }, at) => (
-    <Note key={at} tone="suspended">
-      {!english && <p>{t.code("warning", code)}</p>}
-      <p lang="en">{english ? message : <small>{message}</small>}</p>
-    </Note>
-  ));
-}
-
-function Changes({ model: { id, status, card } }: { model: Model }): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
-  const [open, setOpen] = useState<Change>();
-  async function submit(change: Change): Promise<void> {
-    committed(await ok(api.POST(`/v1/records/model/{id}/${change}`, { params: { ...WAIT, path: { id } } })));
-    await queries.invalidateQueries({ queryKey: MODELS.queryKey });
-    announce(t("done"));
-  }
+function Tasks({ model }: { model: Model }): ReactElement {
+  const [t, { card, status }] = [useText(messages), model];
+  const query = new URLSearchParams({ model: card.reference });
   return (
     <>
       {card.classifier && <small>{t("notActivated")}</small>}
       <Actions>
-        {can("supervisor") && !card.classifier && status !== "active" && (
-          <Button kind="primary" onClick={() => setOpen("activate")}>
-            {t("do.activate")}
-          </Button>
-        )}
         {!card.classifier && (
           <>
-            <LinkButton href={`/analytics/score?${new URLSearchParams({ model: card.reference })}`}>
-              {t("tryModel")}
-            </LinkButton>
-            <LinkButton href={`/analytics/hit-rate?${new URLSearchParams({ model: card.reference })}`}>
-              {t("hitRate")}
-            </LinkButton>
+            <Activate model={model} />
+            {status !== "active" && <LinkButton href={`/analytics/compare?${query}`}>{t("compare")}</LinkButton>}
+            <LinkButton href={`/analytics/score?${query}`}>{t("tryModel")}</LinkButton>
+            <LinkButton href={`/analytics/hit-rate?${query}`}>{t("hitRate")}</LinkButton>
           </>
         )}
-        {can("supervisor") && status !== "retired" && (
-          <Button onClick={() => setOpen("retire")}>{t("do.retire")}</Button>
-        )}
+        <Retire model={model} />
       </Actions>
-      {open && (
-        <FormDialog
-          title={`${t(`do.${open}`)}: ${card.reference}`}
-          submit={t(`do.${open}`)}
-          onSubmit={() => submit(open)}
-          onClose={() => setOpen(undefined)}
-        >
-          {open === "activate" && <Warnings card={card} />}
-          {open === "retire" && status === "active" && <Note tone="suspended">{t("retireActive")}</Note>}
-          <p>{t(card.classifier ? "retireClassifier" : `confirm.${open}`)}</p>
-        </FormDialog>
-      )}
     </>
   );
 }
 
-function TrainingData({ of }: { of: RiskCard["data"] }): ReactElement {
+function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
   const [t, c, format, { percent }] = [useText(messages), useText(common), useFormat(), useFigures()];
+  const { name } = useMembers();
+  const ignored = (of.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
   return (
     <Section title={t("trainingData")}>
       <Table
@@ -174,16 +154,18 @@ function TrainingData({ of }: { of: RiskCard["data"] }): ReactElement {
           { title: t("results"), numeric: true, text: (it) => format.number(it.results) },
           { title: t("lines"), numeric: true, text: (it) => format.number(it.rows) },
           {
-            title: t("withFinding"),
+            title: t("withFinding", { unit }),
             numeric: true,
-            text: (it) => `${format.number(it.findings)} (${percent(it.findings / it.rows)})`,
+            text: (it) => `${format.number(it.findings)} (${percent(it.findings / it[unit])})`,
           },
         ]}
       />
       <p>
         <small>
           {t("unbiased", { findings: of.unbiased_findings, controls: of.unbiased_controls })}{" "}
-          {t("leftOut", { unlabelled: of.unlabelled, findingsOnly: of.findings_only })}
+          {t("leftOut", { unlabelled: of.unlabelled, findingsOnly: of.findings_only })}{" "}
+          {of.assumed_known ? t("assumedKnown", { count: of.assumed_known }) : null}{" "}
+          {ignored.length > 0 && t("ignoredFields", { list: ignored.join("; ") })}
         </small>
       </p>
     </Section>
@@ -206,6 +188,11 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
             cell: ({ status, public: { approved_by } }) =>
               status === "active" && approved_by && (person(approved_by) ?? <Hash value={approved_by} />),
           },
+          {
+            title: t("activationReason"),
+            cell: (it) =>
+              it.reason_unreadable ? <i>{t("reasonUnreadable")}</i> : <span className={css.words}>{it.reason}</span>,
+          },
           { title: c("transaction"), cell: (it) => <TransactionId id={it.transaction} /> },
         ]}
       />
@@ -224,6 +211,7 @@ function Lineage({ card }: { card: Card }): ReactElement {
         [t("engine"), card.engine],
         [t("learningRate"), rate && format.number(Number(rate), { maximumFractionDigits: 4 })],
         [t("featureVersion"), risk?.feature_version],
+        [t("currency"), risk?.currency],
         [t("backbone"), classifier?.backbone.name],
         [t("backboneWeights"), classifier && <Hash value={classifier.backbone.sha256} />],
         [t("taxonomy"), classifier && `${classifier.taxonomy.table} ${classifier.taxonomy.version}`],

@@ -1,15 +1,17 @@
 /** The list of the member's risk models and image classifiers. */
 import { useQuery } from "@tanstack/react-query";
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
-import { Loaded, Note } from "../../ui/feedback";
-import { Section, Stack } from "../../ui/layout";
-import { Hash, Status, Time, Verdict } from "../../ui/marks";
+import { Loaded } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { Actions, Section, Stack } from "../../ui/layout";
+import { Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
 import {
+  atBudget,
   aucOf,
   BUDGET,
   type ClassifierCard,
@@ -24,6 +26,8 @@ import {
   useFigures,
 } from "./card";
 import { messages } from "./messages";
+import { Training } from "./Training";
+import { HealthWarnings, WarningsCell } from "./Warnings";
 
 export function Models(): ReactElement {
   const [t, query] = [useText(messages), useQuery(MODELS)];
@@ -49,9 +53,7 @@ export function NoModels(): ReactElement {
       <Stack>
         <Verdict tone="neutral">{t("noModels")}</Verdict>
         <p>{t("howToTrain")}</p>
-        <Note>
-          <Hash value="precinto model train" whole />
-        </Note>
+        <Training models={[]} />
       </Stack>
     </div>
   );
@@ -61,21 +63,43 @@ export function NoModels(): ReactElement {
 function useIdentity(): Column<Model>[] {
   const [t, c] = [useText(messages), useText(common)];
   return [
-    { title: t("model"), cell: (it) => <Link href={`/analytics/models/${it.id}`}>{it.card.reference}</Link> },
+    {
+      title: t("model"),
+      cell: (it) => (
+        <Link href={`/analytics/models/${it.id}`} className={css.unbroken}>
+          {it.card.reference}
+        </Link>
+      ),
+    },
     { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
     { title: t("trained"), cell: (it) => <Time at={it.card.trained} /> },
   ];
 }
 
+/** The list grows by this many models, because the node checks the training data of each that is shown. */
+const PAGE_MODELS = 10;
+
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
-  const [t, identity, format, { percent }] = [useText(messages), useIdentity(), useFormat(), useFigures()];
-  const name = models.find((it) => it.status === "active")?.card.reference;
+  const [t, c, identity, format] = [useText(messages), useText(common), useIdentity(), useFormat()];
+  const [{ percent }, [limit, setLimit]] = [useFigures(), useState(PAGE_MODELS)];
+  const active = models.find((it) => it.status === "active");
+  const rows = models.filter((it, at) => at < limit || it === active);
+  const budget = percent(BUDGET / 100);
+  function onRandom({ evaluation }: RiskCard): string {
+    const { random } = evaluation ?? {};
+    return random && !random.metrics ? t("tooFew") : percent(atBudget(random?.metrics, BUDGET)?.recall.value);
+  }
   return (
     <>
-      <Verdict tone={name ? "valid" : "neutral"}>{name ? t("activeModel", { name }) : t("noActiveModel")}</Verdict>
-      <Table
+      <Verdict tone={active ? "valid" : "neutral"}>
+        {active ? t("activeModel", { name: active.card.reference }) : t("noActiveModel")}
+      </Verdict>
+      {active && <HealthWarnings model={active} />}
+      <Training models={models} />
+      <Table<Model<RiskCard>>
         label={t("riskModels")}
-        rows={models}
+        rows={rows}
+        rowKey={(it) => it.id}
         empty=""
         columns={[
           ...identity,
@@ -89,14 +113,22 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
             numeric: true,
             text: ({ card }) => new Set(card.data.sources.map((it) => it.member)).size,
           },
+          { title: t("foundAt", { budget, basis: "random" }), numeric: true, text: ({ card }) => onRandom(card) },
           {
-            title: t("foundAt", { budget: percent(BUDGET / 100) }),
+            title: t("foundAt", { budget, basis: "controls" }),
             numeric: true,
-            text: ({ card }) => percent(recallOf(card.evaluation, "pooled")),
+            text: ({ card: { evaluation } }) =>
+              percent(recallOf(evaluation, "pooled")) +
+              (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : ""),
           },
-          { title: t("warnings"), numeric: true, text: ({ card }) => card.warnings.length },
+          { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },
         ]}
       />
+      {rows.length < models.length && (
+        <Actions>
+          <Button onClick={() => setLimit(limit + PAGE_MODELS)}>{c("more")}</Button>
+        </Actions>
+      )}
     </>
   );
 }

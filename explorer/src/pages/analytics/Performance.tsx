@@ -2,34 +2,65 @@
 import * as Plot from "@observablehq/plot";
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Chart } from "../../ui/Chart";
-import { Select } from "../../ui/fields";
-import { Row, Section, Stack } from "../../ui/layout";
-import { useFilters } from "../../ui/state";
+import { Facts, Row, Section, Stack } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
-import { atBudget, BUDGET, type RiskCard, type Evaluation, recallOf, useFigures } from "./card";
+import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useFigures } from "./card";
 import { messages } from "./messages";
-import { Interval } from "./parts";
+import { BudgetSelect, Interval } from "./parts";
 
-export function Performance({ of }: { of: Evaluation }): ReactElement {
-  const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
-  const filters = useFilters("budget");
-  const budgets = of.methods[0]?.metrics.budgets.map((it) => it.percent) ?? [];
-  const budget = budgets.find((it) => String(it) === filters.value.budget) ?? BUDGET;
+/** Random controls come first: only they stand for the declarations that arrive at a border. */
+export function Performance({ of, card }: { of: Evaluation; card: RiskCard }): ReactElement {
   return (
-    <Section title={t("performance")}>
+    <>
+      <Row>
+        <BudgetSelect />
+      </Row>
+      {of.basis !== "truth" && <RandomControls of={of.random} card={card} />}
+      <Methods of={of} />
+    </>
+  );
+}
+
+function RandomControls({ of, card }: { of: Evaluation["random"]; card: RiskCard }): ReactElement {
+  const [t, { percent, decimal, score }, { budget }] = [useText(messages), useFigures(), useBudget()];
+  const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
+  const at = atBudget(metrics, budget);
+  return (
+    <Section title={t("onRandom")}>
       <Stack>
-        <p>{t("tested", { cases: of.cases, basis: of.basis, from: format.day(of.from), findings: of.findings })}</p>
-        <Row>
-          <Select
-            label={t("budget")}
-            options={budgets.map((it) => [String(it), percent(it / 100)])}
-            blank={false}
-            {...filters.bind("budget")}
-            value={String(budget)}
+        {!of && card.feature_version === 1 ? (
+          <p>{t("noRandomFigures")}</p>
+        ) : (
+          <p>
+            {t(metrics ? "testedRandom" : "tooFewRandom", { cases, findings })}{" "}
+            {mean_score && cases > 0 && t("meanScore", { score: score(mean_score), rate: score(findings / cases) })}
+          </p>
+        )}
+        {metrics && (
+          <Facts
+            items={[
+              [t("recall"), <Interval of={at?.recall} show={percent} />],
+              [t("precision"), <Interval of={at?.precision} show={percent} />],
+              ["AUC", <Interval of={metrics.auc} show={decimal} />],
+            ]}
           />
-        </Row>
+        )}
+      </Stack>
+    </Section>
+  );
+}
+
+function Methods({ of }: { of: Evaluation }): ReactElement {
+  const [t, format, { percent, decimal }, { budget }] = [useText(messages), useFormat(), useFigures(), useBudget()];
+  const selected = of.basis !== "truth";
+  return (
+    <Section title={t(selected ? "onSelected" : "performance")}>
+      <Stack>
+        <p>
+          {t("tested", { cases: of.cases, basis: of.basis, from: format.day(of.from), findings: of.findings })}{" "}
+          {selected && t("selectedHint")}
+        </p>
         <GainCurves of={of} budget={budget} />
         <Table
           label={t("method")}
@@ -151,36 +182,6 @@ export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement
             />
           }
         />
-      </Section>
-    )
-  );
-}
-
-export function Segments({ of }: { of: Evaluation["segments"] }): ReactElement | false {
-  const [t, c, format, { percent, decimal }] = [useText(messages), useText(common), useFormat(), useFigures()];
-  const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
-  return (
-    of.length > 0 && (
-      <Section title={t("segments")}>
-        <small>{t("segmentsHint")}</small>
-        <details>
-          <summary>{c("asTable")}</summary>
-          <Table
-            label={t("segment")}
-            rows={of}
-            empty=""
-            columns={[
-              {
-                title: t("segment"),
-                text: (it) => (it.origin ? format.country(it.origin) : t.code("segment", it.kind)),
-              },
-              { title: t("cases"), numeric: true, text: (it) => format.number(it.cases) },
-              { title: t("irregular"), numeric: true, text: (it) => part(it.findings, it.cases) },
-              { title: t("selected"), numeric: true, text: (it) => part(it.selected, it.cases) },
-              { title: "AUC", numeric: true, text: (it) => decimal(it.auc) },
-            ]}
-          />
-        </details>
       </Section>
     )
   );

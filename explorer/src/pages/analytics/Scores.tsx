@@ -1,167 +1,274 @@
-/** The scores of a request with their reasons, and the declarations that the node refused. */
-import type { ReactElement } from "react";
-import { Link } from "wouter";
-import type { Schemas } from "../../api/client";
+/** The scores of an input with their reasons, and the declarations that the node refused. */
+import { type ReactElement, useMemo, useState } from "react";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
 import type { Cell } from "../../ui/files";
-import { Actions, Section, Stack } from "../../ui/layout";
+import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
-import { Table } from "../../ui/tables";
-import { type Json, listAt, textAt } from "../controls/json";
-import { irregularities as irregularityTypes } from "../controls/text/irregularities";
-import { links } from "../controls/text/links";
+import type { Column } from "../../ui/tables";
+import { DownloadErrors, Errors, Rows } from "../import/parts";
 import css from "./analytics.module.css";
-import { useFigures } from "./card";
+import { type RiskCard, useFigures } from "./card";
 import { messages } from "./messages";
+import { type Order, ordersOf, OVERALL, ranked, type Stake, threatOf, threatsOf } from "./ranking";
+import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
+import type { Entry, Outcome, Scored } from "./requests";
+import { Warnings } from "./Warnings";
 
-type Reason = Schemas["ScoreReason"];
+const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
-const isRelative = (feature: string): boolean => feature.endsWith("_vs_median");
-
-/** Returns a reason as a sentence in the user's language; for a feature of a newer node, the node's own sentence. */
-function useReason(): (reason: Reason) => string {
-  const [t, format, types] = [useText(messages), useFormat(), useText(irregularityTypes)];
-  function explain({ feature, value, controls, findings, members, irregularities }: Reason): string {
-    const relative = isRelative(feature);
-    if (typeof value !== "number") return t(relative ? "why.incomparable" : "why.missing");
-    if (feature.startsWith("rate_")) {
-      if (controls === 0) return t("why.unseen");
-      const names = irregularities.map((it) => types.code("irregularity-types", it));
-      const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
-      return t("why.rate", { controls, findings, kinds, members: feature.startsWith("rate_own_") ? 0 : members });
-    }
-    // All other features are natural logarithms.
-    const amount = format.number(Math.exp(value), { maximumSignificantDigits: relative ? 2 : 3 });
-    return t(relative ? "why.ratio" : "why.amount", { amount: feature === "log_mass" ? `${amount} kg` : amount });
-  }
-  return (reason) =>
-    `feature.${reason.feature}` in messages
-      ? t("reason", { factor: t.code("feature", reason.feature), explanation: explain(reason) })
-      : reason.text;
-}
-
-/** Returns the address of the controls of a reason's operator, which is the first one with its role. */
-function controlsOf({ feature, controls }: Reason, declaration?: Json): string | undefined {
-  const named = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
-  if (!named || controls === 0) return undefined;
-  return `/controls?${new URLSearchParams({ operator: `${textAt(named, "/scheme")} ${textAt(named, "/value")}` })}`;
-}
-
-function Reasons({ of, declaration }: { of: Reason[]; declaration?: Json }): ReactElement {
-  const [t, l, sentence] = [useText(messages), useText(links), useReason()];
-  if (of.length === 0) return <p>{t("noReasons")}</p>;
-  return (
-    <ul className={css.reasons}>
-      {of.map((reason) => {
-        const raises = reason.contribution > 0;
-        const effect = t(raises ? "raises" : "lowers");
-        const href = controlsOf(reason, declaration);
-        return (
-          <li key={reason.feature} data-tone={raises ? "ended" : "valid"}>
-            <span role="img" aria-label={effect} title={effect}>
-              {raises ? "▲" : "▼"}
-            </span>
-            <div>
-              {sentence(reason)} {href && <Link href={href}>{l("ofOperator")}</Link>}
-            </div>
-          </li>
-        );
-      })}
-    </ul>
-  );
-}
-
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "nearest" });
-
-export function Scores({ of, declarations }: { of: Schemas["ScoresAnswer"]; declarations: Json[] }): ReactElement {
-  const [t, c, { decimal }, sentence] = [useText(messages), useText(common), useFigures(), useReason()];
-  const scored = of.scores.flatMap(({ score, ...it }, at) =>
-    typeof score === "number" ? [{ ...it, score, declaration: declarations[at] }] : [],
-  );
-  scored.sort((a, b) => b.score - a.score);
-  const faults = of.scores.flatMap((it, at) => it.faults?.map((fault) => ({ ...fault, position: at + 1 })) ?? []);
-  const only = of.scores.length === 1 ? scored[0] : undefined;
-  const incomplete = scored.some((it) =>
-    it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)),
-  );
-  function cells(): Cell[][] {
-    const lines = scored.map((it) => [
-      ...[it.reference, of.model, it.score, it.line, c(it.random ? "yes" : "no")],
-      it.reasons.map((reason) => `${reason.contribution > 0 ? "▲" : "▼"} ${sentence(reason)}`).join(" "),
-    ]);
-    const titles = (["reference", "model", "score", "line", "drawn", "reasons"] as const).map((it) => t(it));
-    return [titles, ...lines];
-  }
+export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElement {
+  const [t, { score }] = [useText(messages), useFigures()];
+  const { scored, refused } = of;
+  const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
+  // Only a model of the first version of the features is not trained for missing fields.
+  const incomplete =
+    card.feature_version === 1 &&
+    scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
+  const cautions = {
+    someAbsent: scored.filter((it) => it.absent?.length).length,
+    someUnchecked: scored.filter((it) => it.unchecked?.length).length,
+    someLater: scored.filter((it) => it.later_results).length,
+  };
   return (
     <div ref={reveal} className={css.result}>
       <Stack>
         {only ? (
           <Verdict tone="neutral" then={only.random && `${t("drawn")}.`}>
-            {t("scoredOne", { reference: only.reference ?? "", score: decimal(only.score) })}
+            {t("scoredOne", { reference: only.reference ?? "", score: score(only.score) })}
           </Verdict>
         ) : (
           <Verdict
-            tone={scored.length > 0 ? "valid" : "ended"}
-            then={of.refused > 0 && t("refusedMany", { count: of.refused })}
+            tone={scored.length === 0 ? "ended" : refused.length > 0 ? "suspended" : "valid"}
+            then={refused.length > 0 && t("refusedMany", { count: refused.length })}
           >
             {t("scoredMany", { count: scored.length })}
           </Verdict>
         )}
+        <Warnings of={of.warnings} />
         {incomplete && <Note tone="suspended">{t("incomplete")}</Note>}
-        {faults.length > 0 && (
-          <Section title={t("refused")}>
-            <Table
-              label={t("problem")}
-              rows={faults}
-              empty=""
-              columns={[
-                { title: t("position"), text: (it) => it.position },
-                { title: t("field"), cell: (it) => <code>{it.pointer}</code> },
-                { title: t("problem"), cell: (it) => <span lang="en">{it.hint}</span> },
-              ]}
-            />
-          </Section>
+        {(["someAbsent", "someUnchecked", "someLater"] as const).map(
+          (name) =>
+            cautions[name] > 0 && (
+              <Note key={name} tone="suspended">
+                {t(name, { count: cautions[name] })}
+              </Note>
+            ),
         )}
-        {scored.length > 0 && (
-          <Section title={only ? t("reasons") : t("scores")}>
-            {only ? (
-              <>
-                {only.line !== 1 && <p>{t("lineIs", { line: only.line ?? 1 })}</p>}
-                <Reasons of={only.reasons} declaration={only.declaration} />
-              </>
-            ) : (
-              <Table
-                label={t("score")}
-                rows={scored}
-                empty=""
-                columns={[
-                  {
-                    title: t("reference"),
-                    cell: (it) => (
-                      <>
-                        <b>{it.reference}</b>
-                        {it.random && <p>{t("drawn")}</p>}
-                      </>
-                    ),
-                  },
-                  { title: t("score"), numeric: true, text: (it) => decimal(it.score) },
-                  { title: t("line"), numeric: true, text: (it) => it.line },
-                  { title: t("reasons"), cell: (it) => <Reasons of={it.reasons} declaration={it.declaration} /> },
-                ]}
-              />
-            )}
-            <small>
-              ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}
-            </small>
+        {refused.length > 0 && (
+          <Section title={t("refused")}>
+            <Rows<Entry>
+              label={t("problem")}
+              rows={refused}
+              columns={[{ title: t("problem"), cell: (it) => <Errors {...it} /> }]}
+            />
             <Actions>
-              <Export label={c("exportRows", { count: scored.length })} name="scores" rows={cells} />
+              <DownloadErrors rows={refused} />
             </Actions>
           </Section>
         )}
+        {only ? <Single of={only} outcome={of} /> : scored.length > 0 && <Ranking of={of} />}
+        {scored.length > 0 && (
+          <small>
+            ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}{" "}
+            {card.calibration ? t("calibrated", card.calibration) : t("uncalibrated")}{" "}
+            {scored.some((it) => it.at_stake) && t("stakeHint")}
+          </small>
+        )}
       </Stack>
     </div>
+  );
+}
+
+function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement {
+  const t = useText(messages);
+  return (
+    <>
+      <Cautions of={of} />
+      {of.at_stake && (
+        <p>
+          {t("atStake")}: <Money of={of.at_stake} />
+        </p>
+      )}
+      <Section title={t("reasons")}>
+        <div>
+          <Reasons of={of} />
+        </div>
+      </Section>
+      {of.threats?.length ? (
+        <Section title={t("threats")}>
+          {of.threats.map((it) => (
+            <Head key={it.threat} of={of} threat={it} />
+          ))}
+        </Section>
+      ) : null}
+      <ExportScores model={outcome.model} rows={[of]} />
+    </>
+  );
+}
+
+function Ranking({ of: { scored, model } }: { of: Outcome }): ReactElement {
+  const [t, { score }] = [useText(messages), useFigures()];
+  const [orders, threats] = useMemo(() => [ordersOf(scored), threatsOf(scored)] as const, [scored]);
+  const [order, setOrder] = useState(OVERALL);
+  const rows = useMemo(() => ranked(scored, order), [scored, order]);
+  const unranked = rows.filter((it) => order.valueOf(it) === undefined).length;
+  const name = ({ stake, threat = "overall" }: Order): string =>
+    stake ? `${t("atStake")}: ${stake.currency}, ${t.code("stake", stake.basis)}` : t.code("threat", threat);
+  return (
+    <Section title={t("scores")}>
+      {orders.length > 1 && (
+        <Row>
+          <Select
+            label={t("sortBy")}
+            options={orders.map((it) => [it.key, name(it)])}
+            blank={false}
+            value={order.key}
+            onChange={(key) => setOrder(orders.find((it) => it.key === key) ?? OVERALL)}
+          />
+        </Row>
+      )}
+      {unranked > 0 && <Note tone="suspended">{t("unranked", { count: unranked })}</Note>}
+      <ExportScores model={model} rows={rows} />
+      <div className={css.scores}>
+        <Rows<Scored>
+          key={order.key}
+          label={t("score")}
+          rows={rows}
+          columns={[
+            {
+              title: t("reference"),
+              cell: (it) => (
+                <>
+                  <b>{it.reference}</b>
+                  {it.random && <small>{t("drawn")}</small>}
+                </>
+              ),
+            },
+            { title: t("score"), numeric: true, text: (it) => score(it.score) },
+            ...threats.map((threat): Column<Scored> => ({
+              title: t.code("threat", threat),
+              numeric: true,
+              text: (it) => score(threatOf(it, threat)?.score),
+            })),
+            orders.some((it) => it.stake) && {
+              title: t("atStake"),
+              numeric: true,
+              cell: (it) => (it.at_stake ? <Money of={it.at_stake} /> : "–"),
+            },
+            {
+              title: order.threat ? t("reasonsFor", { threat: t.code("threat", order.threat) }) : t("reasons"),
+              cell: (it) => <Explanation key={it.position ?? it.lines[0]} of={it} threat={order.threat} />,
+            },
+          ]}
+        />
+      </div>
+    </Section>
+  );
+}
+
+/** The reasons of the score by which the list is sorted, and on request those of the other scores. */
+function Explanation({ of, threat }: { of: Scored; threat: string | undefined }): ReactElement {
+  const [t, [open, setOpen]] = [useText(messages), useState(false)];
+  const shown = threatOf(of, threat);
+  const others = [undefined, ...(of.threats ?? [])].filter((it) => it !== shown);
+  return (
+    <>
+      <Reasons of={of} threat={shown} />
+      <Cautions of={of} />
+      {others.length > 0 && (
+        <details onToggle={(it) => setOpen(it.currentTarget.open)}>
+          <summary>{t("otherReasons")}</summary>
+          {open && others.map((it) => <Head key={it?.threat ?? ""} of={of} threat={it} />)}
+        </details>
+      )}
+    </>
+  );
+}
+
+/** One score of a declaration with its name and reasons. */
+function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
+  const [t, { score }] = [useText(messages), useFigures()];
+  return (
+    <div>
+      <b>
+        {t("reason", {
+          factor: t.code("threat", threat?.threat ?? "overall"),
+          explanation: score((threat ?? of).score),
+        })}
+      </b>
+      <Reasons of={of} threat={threat} />
+    </div>
+  );
+}
+
+function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }): ReactElement | false {
+  const [t, { fields }] = [useText(messages), useWording()];
+  const cautions = [
+    absent?.length && t("reason", { factor: t("absent"), explanation: fields(absent) }),
+    unchecked?.length && t("reason", { factor: t("unchecked"), explanation: fields(unchecked) }),
+    later_results && t("laterResults"),
+  ].filter(Boolean);
+  return cautions.length > 0 && <p className={css.cautions}>{cautions.join(". ")}.</p>;
+}
+
+function Money({ of: { amount, currency, basis } }: { of: Stake }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  return (
+    <>
+      {format.number(Number(amount), { style: "currency", currency, currencyDisplay: "code" })}{" "}
+      <small>({t.code("stake", basis)})</small>
+    </>
+  );
+}
+
+/** Exports every score in the order of `rows`, whichever page is shown. */
+function ExportScores({ model, rows }: { model: string; rows: Scored[] }): ReactElement {
+  const [t, c, wording] = [useText(messages), useText(common), useWording()];
+  function cells(): Cell[][] {
+    const reasons = (of: Scored, threat?: Threat): string =>
+      (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");
+    const columns: [title: string, cell: (of: Scored) => Cell][] = [
+      [t("reference"), (it) => it.reference],
+      [t("model"), () => model],
+      [t("score"), (it) => it.score],
+      [t("line"), (it) => it.line],
+      [t("drawn"), (it) => c(it.random ? "yes" : "no")],
+      [t("reasons"), (it) => reasons(it)],
+      [t("absent"), (it) => wording.fields(it.absent)],
+      [t("unchecked"), (it) => wording.fields(it.unchecked)],
+      [t("laterResults"), (it) => c(it.later_results ? "yes" : "no")],
+    ];
+    for (const name of threatsOf(rows)) {
+      const add = (title: string, cell: (threat: Threat, of: Scored) => Cell): unknown =>
+        columns.push([
+          t("reason", { factor: t.code("threat", name), explanation: title }),
+          (of) => {
+            const threat = threatOf(of, name);
+            return threat && cell(threat, of);
+          },
+        ]);
+      add(t("score"), (it) => it.score);
+      add(t("line"), (it) => it.line);
+      add(t("reasons"), (it, of) => reasons(of, it));
+      if (rows.some((it) => threatOf(it, name)?.found_codes?.length))
+        add(t("foundCodes"), (it) => it.found_codes?.join(" "));
+    }
+    if (rows.some((it) => it.at_stake)) {
+      columns.push(
+        [t("atStake"), ({ at_stake }) => at_stake && Number(at_stake.amount)],
+        [t("currency"), ({ at_stake }) => at_stake?.currency],
+        [t("stakeBasis"), ({ at_stake }) => at_stake && t.code("stake", at_stake.basis)],
+      );
+    }
+    return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, cell]) => cell(row)))];
+  }
+  return (
+    <Actions>
+      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} />
+    </Actions>
   );
 }

@@ -1,65 +1,78 @@
 /** Scores declarations from a form, a file or pasted text. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
-import { api, ok, type Schemas } from "../../api/client";
+import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useText } from "../../text";
-import { Loaded } from "../../ui/feedback";
-import { Select } from "../../ui/fields";
-import { Row, Stack } from "../../ui/layout";
+import { common } from "../../text/common";
+import { Loaded, Progress } from "../../ui/feedback";
+import { Button, Select } from "../../ui/fields";
+import { Actions, Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
-import type { Json } from "../controls/json";
 import css from "./analytics.module.css";
-import { isRiskModel, type Model, MODELS } from "./card";
+import { type Model, MODELS, type RiskCard, usable } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
 import { messages } from "./messages";
 import { NoModels } from "./Models";
+import { useModelOptions } from "./parts";
+import { type Advance, type Entry, type Outcome, scoreAll } from "./requests";
 import { Scores } from "./Scores";
 
 export function Scoring(): ReactElement {
-  const query = useQuery(MODELS);
+  const [{ value }, query] = [useFilters("model"), useQuery(MODELS)];
   return (
     <Loaded query={query}>
       {(all) => {
-        const models = all.filter((it) => isRiskModel(it) && it.status !== "withdrawn");
-        return models.length > 0 ? <Scorer models={models} /> : <NoModels />;
+        const models = usable(all);
+        const chosen =
+          models.find((it) => it.card.reference === value.model) ??
+          models.find((it) => it.status === "active") ??
+          models[0];
+        return chosen ? <Scorer models={models} card={chosen.card} /> : <NoModels />;
       }}
     </Loaded>
   );
 }
 
-function Scorer({ models }: { models: Model[] }): ReactElement {
-  const t = useText(messages);
+function Scorer({ models, card }: { models: Model[]; card: RiskCard }): ReactElement {
+  const [t, c, optionsOf] = [useText(messages), useText(common), useModelOptions()];
   const filters = useFilters("model", "input");
-  const [scores, setScores] = useState<{ of: Schemas["ScoresAnswer"]; declarations: Json[] }>();
-  const chosen =
-    models.find((it) => it.card.reference === filters.value.model) ??
-    models.find((it) => it.status === "active") ??
-    models[0];
-  const model = chosen?.card.reference ?? "";
+  const [scores, setScores] = useState<{ of: Outcome; card: RiskCard }>();
+  const [advance, setAdvance] = useState<Advance>();
+  const running = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
   const Source = input === "file" ? DeclarationFile : DeclarationForm;
-  async function submit(read: () => Promise<unknown[]>): Promise<void> {
-    // Earlier scores must not appear beside the error of a later input.
+  /** Earlier scores must not appear beside another model, another input or its error. */
+  function reset(): void {
+    running.current?.abort();
     setScores(undefined);
-    const body = { declarations: (await read()) as never[] };
-    const of = await ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body }));
-    setScores({ of, ...body });
+    setAdvance(undefined);
+  }
+  useEffect(() => reset, [card.reference, input]);
+  async function submit(read: () => Promise<Entry[]>): Promise<void> {
+    reset();
+    const { signal } = (running.current = new AbortController());
+    try {
+      const entries = await read();
+      signal.throwIfAborted();
+      const of = await scoreAll(card.reference, entries, signal, setAdvance);
+      if (!signal.aborted) setScores({ of, card });
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      if (!signal.aborted) setAdvance(undefined);
+    }
   }
   return (
     <>
-      <div className={css.narrow}>
+      <div className={input === "form" ? css.narrow : undefined}>
         <Stack>
           <Row>
             <Select
               label={t("model")}
-              options={models.map(({ card, status }) => [
-                card.reference,
-                `${card.reference} (${t.code("status", status)})`,
-              ])}
+              options={optionsOf(models)}
               blank={false}
               {...filters.bind("model")}
-              value={model}
+              value={card.reference}
             />
             <Select
               label={t("input")}
@@ -69,7 +82,18 @@ function Scorer({ models }: { models: Model[] }): ReactElement {
               value={input}
             />
           </Row>
-          <Source onSubmit={submit} />
+          <Source onSubmit={submit} onChange={reset} />
+          {advance && (advance.waiting || advance.total > 1) && (
+            <>
+              <Progress
+                label={advance.waiting ? t("waitingForRates") : t("scoringProgress", { ...advance })}
+                {...advance}
+              />
+              <Actions>
+                <Button onClick={reset}>{c("cancel")}</Button>
+              </Actions>
+            </>
+          )}
           <small>{t("notStored")}</small>
         </Stack>
       </div>

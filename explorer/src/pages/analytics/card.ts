@@ -1,7 +1,8 @@
-/** Model cards (schemas/records/model/2.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/3.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
+import { type Filters, useFilters } from "../../ui/state";
 import { allPages } from "../../ui/tables";
 
 export interface Estimate {
@@ -10,9 +11,18 @@ export interface Estimate {
   high: string;
 }
 
-interface Metrics {
+export interface Metrics {
   auc: Estimate;
   budgets: { percent: number; precision: Estimate; recall: Estimate }[];
+}
+
+export const MONEY_RANKINGS = ["at_stake", "score", "value"] as const;
+
+/** The share of the recovered money in the top cases of each ranking. */
+export interface Money {
+  currency: string;
+  findings: number;
+  budgets: ({ percent: number } & Record<(typeof MONEY_RANKINGS)[number], string>)[];
 }
 
 export interface Evaluation {
@@ -25,6 +35,23 @@ export interface Evaluation {
   /** The pooled model minus the local one. */
   gain?: Metrics;
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
+  /** The member's random controls of the test period. Too few of them have no `metrics`. */
+  random?: { cases: number; findings: number; mean_score?: string; metrics?: Metrics };
+  money?: Money;
+}
+
+/** The part of a model that scores one threat. */
+export interface Head {
+  threat: string;
+  findings: number;
+  importance: RiskCard["importance"];
+  /** `single` is the result of the overall score on this threat. */
+  evaluation?: { cases: number; findings: number; metrics: Metrics; single: Metrics };
+}
+
+export interface Warning {
+  code: string;
+  message: string;
 }
 
 interface CommonCard {
@@ -33,7 +60,7 @@ interface CommonCard {
   engine: string;
   file: { sha256: string };
   manifest_root: string;
-  warnings: { code: string; message: string }[];
+  warnings: Warning[];
 }
 
 export interface RiskCard extends CommonCard {
@@ -44,15 +71,24 @@ export interface RiskCard extends CommonCard {
   data: {
     from: string;
     until: string;
+    /** `findings` counts results. In feature version 1, it counts lines (`rows`). */
     sources: { member: string; agreement?: string; results: number; rows: number; findings: number }[];
     unlabelled: number;
     findings_only: number;
     unbiased_controls: number;
     unbiased_findings: number;
+    assumed_known?: number;
+    ignored_fields?: { member: string; field: string }[];
   };
   importance: { feature: string; share: string }[];
   evaluation?: Evaluation;
+  currency?: string;
+  calibration?: { controls: number; findings: number };
+  threats?: Head[];
 }
+
+/** Returns the unit in which a card counts the findings of its training data. */
+export const findingsUnit = (card: RiskCard): "rows" | "results" => (card.feature_version === 1 ? "rows" : "results");
 
 export const NATURES = ["real", "staged", "synthetic"] as const;
 
@@ -106,6 +142,10 @@ export interface Model<C = Card> {
 export const isRiskModel = (model: Model): model is Model<RiskCard> => !model.card.classifier;
 export const isClassifier = (model: Model): model is Model<ClassifierCard> => !isRiskModel(model);
 
+/** The models that can score. */
+export const usable = (models: Model[]): Model<RiskCard>[] =>
+  models.filter(isRiskModel).filter((it) => it.status !== "withdrawn");
+
 export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
   const status = version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;
   return status === "candidate" && card?.classifier ? "registered" : status;
@@ -131,6 +171,13 @@ export const MODELS = {
 
 /** The share of inspected cases that summaries use, in percent. */
 export const BUDGET = 5;
+export const BUDGETS = [1, 2, BUDGET, 10];
+
+/** The share of inspected cases that the page's address names. */
+export function useBudget(): { budget: number; filters: Filters<"budget"> } {
+  const filters = useFilters("budget");
+  return { filters, budget: BUDGETS.find((it) => String(it) === filters.value.budget) ?? BUDGET };
+}
 
 export const atBudget = (metrics: Metrics | undefined, percent: number): Metrics["budgets"][number] | undefined =>
   metrics?.budgets.find((it) => it.percent === percent);
@@ -142,7 +189,9 @@ export function recallOf(evaluation: Evaluation | undefined, method: string, per
 export interface Figures {
   /** A share as a whole percentage; a dash if it is unknown or has nothing to divide by. */
   percent: (share: number | string | undefined) => string;
-  /** A score or an AUC, with two decimals. */
+  /** A score with two significant digits, because the scores of a rare threat are all small. */
+  score: (value: number | string | undefined) => string;
+  /** An AUC, with two decimals. */
   decimal: (value: number | string | undefined) => string;
 }
 
@@ -152,6 +201,7 @@ export function useFigures(): Figures {
     Number.isFinite(Number(value)) ? format.number(Number(value), options) : "–";
   return {
     percent: (share) => figure(share, { style: "percent" }),
+    score: (value) => figure(value, { minimumSignificantDigits: 2, maximumSignificantDigits: 2 }),
     decimal: (value) => figure(value, { minimumFractionDigits: 2, maximumFractionDigits: 2 }),
   };
 }

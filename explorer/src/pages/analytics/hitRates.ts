@@ -34,10 +34,10 @@ export const hitRates = {
     "Aucune sélection n’a encore de résultat",
   ],
   hitsNote: [
-    "The hit rate is the share of your administration’s controls that found an irregularity. Selections without an outcome, such as dismissals, do not count. A rate from few controls is uncertain.",
-    "La tasa de acierto es la proporción de los controles de su administración que hallaron una irregularidad. No cuentan las selecciones sin resultado, como las descartadas. Una tasa basada en pocos controles es incierta.",
-    "A taxa de acerto é a parcela dos controles da sua administração que encontraram uma irregularidade. Seleções sem resultado, como as descartadas, não contam. Uma taxa baseada em poucos controles é incerta.",
-    "Le taux de réussite est la part des contrôles de votre administration ayant révélé une irrégularité. Les sélections sans résultat, par exemple écartées, ne comptent pas. Un taux fondé sur peu de contrôles est incertain.",
+    "The hit rate is the share of your administration’s controls that found an irregularity. Clean checks of documents and scans count as controls. Selections without an outcome, such as dismissals, do not. A rate from few controls is uncertain.",
+    "La tasa de acierto es la proporción de los controles de su administración que hallaron una irregularidad. Las revisiones de documentos y de escáner sin hallazgo cuentan como controles. No cuentan las selecciones sin resultado, como las descartadas. Una tasa basada en pocos controles es incierta.",
+    "A taxa de acerto é a parcela dos controles da sua administração que encontraram uma irregularidade. Verificações de documentos e por escâner sem constatação contam como controles. Seleções sem resultado, como as descartadas, não contam. Uma taxa baseada em poucos controles é incerta.",
+    "Le taux de réussite est la part des contrôles de votre administration ayant révélé une irrégularité. Les vérifications de documents et au scanner sans constatation comptent comme des contrôles. Les sélections sans résultat, par exemple écartées, ne comptent pas. Un taux fondé sur peu de contrôles est incertain.",
   ],
   lastMonths: [
     "The chart shows the last {count} months, and the table shows all.",

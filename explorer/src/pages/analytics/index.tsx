@@ -3,6 +3,7 @@ import { Route, Switch } from "wouter";
 import { useText } from "../../text";
 import { Loading } from "../../ui/feedback";
 import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Compare } from "./Compare";
 import { messages } from "./messages";
 import { Models } from "./Models";
 import { Scoring } from "./Scoring";
@@ -17,6 +18,11 @@ export default function Analytics(): ReactElement {
       <Route path="/analytics">
         <Overview>
           <Models />
+        </Overview>
+      </Route>
+      <Route path="/analytics/compare">
+        <Overview>
+          <Compare />
         </Overview>
       </Route>
       <Route path="/analytics/score">
@@ -42,6 +48,7 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
       <Tabs
         tabs={[
           ["/analytics", t("models")],
+          ["/analytics/compare", t("compare")],
           ["/analytics/score", t("scoring")],
           ["/analytics/hit-rate", t("hitRate")],
         ]}

@@ -2,10 +2,16 @@ import type { Messages } from "../../text";
 import { classifiers } from "./classifiers";
 import { hitRates } from "./hitRates";
 import { terms } from "./terms";
+import { evaluation } from "./text/evaluation";
+import { lifecycle } from "./text/lifecycle";
+import { scores } from "./text/scores";
 
 export const messages = {
   ...classifiers,
+  ...evaluation,
   ...hitRates,
+  ...lifecycle,
+  ...scores,
   ...terms,
   title: ["Analytics", "Análisis", "Análise", "Analyse"],
   models: ["Models", "Modelos", "Modelos", "Modèles"],
@@ -19,10 +25,10 @@ export const messages = {
     "Votre administration n’a pas encore de modèle de risque.",
   ],
   howToTrain: [
-    "An analyst trains a model on the control results of your administration and its partners, with this command. A supervisor then activates the model here.",
-    "Un analista entrena un modelo con los resultados de control de su administración y de sus socios, con este comando. Después, un supervisor activa el modelo aquí.",
-    "Um analista treina um modelo com os resultados de controle da sua administração e dos parceiros, com este comando. Depois, um supervisor ativa o modelo aqui.",
-    "Un analyste entraîne un modèle sur les résultats de contrôle de votre administration et de ses partenaires, avec cette commande. Un superviseur l’active ensuite ici.",
+    "An analyst trains a model here, on the control results of your administration and its partners. A supervisor then activates the model.",
+    "Un analista entrena aquí un modelo con los resultados de control de su administración y de sus socios. Después, un supervisor activa el modelo.",
+    "Um analista treina aqui um modelo com os resultados de controle da sua administração e dos parceiros. Depois, um supervisor ativa o modelo.",
+    "Un analyste entraîne ici un modèle sur les résultats de contrôle de votre administration et de ses partenaires. Un superviseur l’active ensuite.",
   ],
   activeModel: [
     "The active model is {name}.",
@@ -40,10 +46,10 @@ export const messages = {
   results: ["Control results", "Resultados de control", "Resultados de controle", "Résultats de contrôle"],
   administrations: ["Administrations", "Administraciones", "Administrações", "Administrations"],
   foundAt: [
-    "Found in the top {budget}",
-    "Hallado en el {budget} superior",
-    "Encontrado nos {budget} superiores",
-    "Trouvé dans les premiers {budget}",
+    "Found in the top {budget} of {basis, select, random {random} other {selected}} controls",
+    "Hallado en el {budget} superior de los controles {basis, select, random {aleatorios} other {seleccionados}}",
+    "Encontrado nos {budget} superiores dos controles {basis, select, random {aleatórios} other {selecionados}}",
+    "Trouvé dans les premiers {budget} des contrôles {basis, select, random {aléatoires} other {sélectionnés}}",
   ],
   warnings: ["Warnings", "Advertencias", "Avisos", "Avertissements"],
 
@@ -68,10 +74,10 @@ export const messages = {
   ],
   "verdict.withdrawn": ["Withdrawn on {day}.", "Retirado el {day}.", "Retirado em {day}.", "Retiré le {day}."],
   finds: [
-    "In the test, inspecting the top {budget} of cases found {recall} of the irregular ones.",
-    "En la prueba, inspeccionar el {budget} superior de los casos halló el {recall} de los irregulares.",
-    "No teste, inspecionar os {budget} superiores dos casos encontrou {recall} dos irregulares.",
-    "Lors du test, contrôler les premiers {budget} des cas a trouvé {recall} des cas irréguliers.",
+    "In the test, inspecting the top {budget} of {basis, select, random {random controls} truth {sample declarations} other {selected controls}} found {recall} of the irregular ones.",
+    "En la prueba, inspeccionar el {budget} superior de {basis, select, random {los controles aleatorios} truth {las declaraciones de muestra} other {los controles seleccionados}} halló el {recall} de los casos irregulares.",
+    "No teste, inspecionar os {budget} superiores {basis, select, random {dos controles aleatórios} truth {das declarações de amostra} other {dos controles selecionados}} encontrou {recall} dos casos irregulares.",
+    "Lors du test, contrôler les premiers {budget} des {basis, select, random {contrôles aléatoires} truth {déclarations de l’échantillon} other {contrôles sélectionnés}} a trouvé {recall} des cas irréguliers.",
   ],
   noCard: [
     "This node does not have the model’s card.",
@@ -166,10 +172,10 @@ export const messages = {
     "Résultats par origine et type de cas",
   ],
   segmentsHint: [
-    "An origin that is selected far more often than it is irregular deserves a closer look.",
-    "Un origen que se selecciona mucho más a menudo de lo que resulta irregular merece un examen.",
-    "Uma origem selecionada com muito mais frequência do que se mostra irregular merece um exame.",
-    "Une origine bien plus souvent sélectionnée qu’irrégulière mérite un examen.",
+    "Both shares are relative to the average of all test cases (the dashed line). Selected means among the top 5% of scores. An origin whose upper bar is much longer than its lower bar deserves a closer look.",
+    "Ambas proporciones son relativas a la media de todos los casos de prueba (la línea discontinua). Seleccionado significa dentro del 5 % superior de las puntuaciones. Un origen cuya barra superior es mucho más larga que la inferior merece un examen.",
+    "As duas parcelas são relativas à média de todos os casos de teste (a linha tracejada). Selecionado significa entre os 5% superiores das pontuações. Uma origem cuja barra superior é muito mais longa que a inferior merece um exame.",
+    "Les deux parts sont rapportées à la moyenne de tous les cas de test (la ligne pointillée). Sélectionné signifie parmi les premiers 5 % des scores. Une origine dont la barre du haut dépasse nettement celle du bas mérite un examen.",
   ],
   segment: ["Origin or kind", "Origen o tipo", "Origem ou tipo", "Origine ou type"],
   cases: ["Cases", "Casos", "Casos", "Cas"],
@@ -194,7 +200,12 @@ export const messages = {
   agreement: ["Agreement", "Acuerdo", "Acordo", "Accord"],
   ownData: ["Own data", "Datos propios", "Dados próprios", "Données propres"],
   lines: ["Lines", "Líneas", "Linhas", "Lignes"],
-  withFinding: ["With a finding", "Con hallazgo", "Com constatação", "Avec constatation"],
+  withFinding: [
+    "{unit, select, rows {Lines} other {Results}} with a finding",
+    "{unit, select, rows {Líneas} other {Resultados}} con hallazgo",
+    "{unit, select, rows {Linhas} other {Resultados}} com constatação",
+    "{unit, select, rows {Lignes} other {Résultats}} avec constatation",
+  ],
   leftOut: [
     "Results left out: {unlabelled, number} that say nothing about the goods, and {findingsOnly, number} under agreements that share findings only.",
     "Resultados excluidos: {unlabelled, number} que no dicen nada de las mercancías y {findingsOnly, number} de acuerdos que solo comparten hallazgos.",
@@ -277,19 +288,19 @@ export const messages = {
   identifier: ["{role}: identifier", "{role}: identificador", "{role}: identificador", "{role} : identifiant"],
   file: ["File", "Archivo", "Arquivo", "Fichier"],
   fileHint: [
-    "Choose or drop a JSON or JSON Lines file with at most {count, number} declarations and {size} MiB.",
-    "Elija o arrastre un archivo JSON o JSON Lines con un máximo de {count, number} declaraciones y {size} MiB.",
-    "Escolha ou arraste um arquivo JSON ou JSON Lines com no máximo {count, number} declarações e {size} MiB.",
-    "Choisissez ou déposez un fichier JSON ou JSON Lines de {count, number} déclarations et {size} Mio au plus.",
+    "A CSV, XLSX, XLS, ODS or JSON file with at most {count, number} declarations and {size} MiB. A table has one row for each line of goods.",
+    "Un archivo CSV, XLSX, XLS, ODS o JSON con un máximo de {count, number} declaraciones y {size} MiB. Una tabla tiene una fila por cada línea de mercancías.",
+    "Um arquivo CSV, XLSX, XLS, ODS ou JSON com no máximo {count, number} declarações e {size} MiB. Uma tabela tem uma linha para cada item de mercadoria.",
+    "Un fichier CSV, XLSX, XLS, ODS ou JSON de {count, number} déclarations et {size} Mio au plus. Un tableau a une ligne par article de marchandises.",
   ],
   paste: [
-    "Or paste the declarations",
-    "O pegue las declaraciones",
-    "Ou cole as declarações",
-    "Ou collez les déclarations",
+    "Or paste JSON, or cells with their headings",
+    "O pegue JSON, o celdas con sus encabezados",
+    "Ou cole JSON, ou células com os seus cabeçalhos",
+    "Ou collez du JSON, ou des cellules avec leurs en-têtes",
   ],
   pasted: ["Pasted text", "Texto pegado", "Texto colado", "Texte collé"],
-  removeFile: ["Remove", "Quitar", "Remover", "Retirer"],
+  removeFile: ["Remove the file", "Quitar el archivo", "Remover o arquivo", "Retirer le fichier"],
   noDeclarations: [
     "The input has no declarations. Choose a file, or paste declarations.",
     "La entrada no tiene declaraciones. Elija un archivo o pegue declaraciones.",
@@ -328,10 +339,10 @@ export const messages = {
     "{count, plural, one {# n’est pas valide.} other {# ne sont pas valides.}}",
   ],
   basis: [
-    "Model {model}, with the rates of {results, plural, one {# control result} other {# control results}}. Scores run from 0 to 1 and rank declarations; they are not probabilities.",
-    "Modelo {model}, con las tasas de {results, plural, one {# resultado de control} other {# resultados de control}}. Las puntuaciones van de 0 a 1 y ordenan las declaraciones; no son probabilidades.",
-    "Modelo {model}, com as taxas de {results, plural, one {# resultado de controle} other {# resultados de controle}}. As pontuações vão de 0 a 1 e ordenam as declarações; não são probabilidades.",
-    "Modèle {model}, avec les taux de {results, plural, one {# résultat de contrôle} other {# résultats de contrôle}}. Les scores vont de 0 à 1 et classent les déclarations ; ce ne sont pas des probabilités.",
+    "Model {model}, with the rates of {results, plural, one {# control result} other {# control results}}.",
+    "Modelo {model}, con las tasas de {results, plural, one {# resultado de control} other {# resultados de control}}.",
+    "Modelo {model}, com as taxas de {results, plural, one {# resultado de controle} other {# resultados de controle}}.",
+    "Modèle {model}, avec les taux de {results, plural, one {# résultat de contrôle} other {# résultats de contrôle}}.",
   ],
   drawn: [
     "Drawn for a random control",
@@ -381,10 +392,10 @@ export const messages = {
     "aucun contrôle antérieur n’est connu.",
   ],
   "why.rate": [
-    "{findings, number} of {controls, plural, one {# control} other {# controls}} had a finding{members, plural, =0 {} one {, at # administration} other {, at # administrations}}{kinds}.",
-    "hallazgos en {findings, number} de {controls, plural, one {# control} other {# controles}}{members, plural, =0 {} one {, en # administración} other {, en # administraciones}}{kinds}.",
-    "constatações em {findings, number} de {controls, plural, one {# controle} other {# controles}}{members, plural, =0 {} one {, em # administração} other {, em # administrações}}{kinds}.",
-    "constatations dans {findings, number} sur {controls, plural, one {# contrôle} other {# contrôles}}{members, plural, =0 {} one {, dans # administration} other {, dans # administrations}}{kinds}.",
+    "{findings, number} of {controls, plural, one {# control} other {# controls}} had a finding{threat, select, true { of this threat} other {}}{members, plural, =0 {} one {, at # administration} other {, at # administrations}}{kinds}.",
+    "hallazgos{threat, select, true { de esta amenaza} other {}} en {findings, number} de {controls, plural, one {# control} other {# controles}}{members, plural, =0 {} one {, en # administración} other {, en # administraciones}}{kinds}.",
+    "constatações{threat, select, true { desta ameaça} other {}} em {findings, number} de {controls, plural, one {# controle} other {# controles}}{members, plural, =0 {} one {, em # administração} other {, em # administrações}}{kinds}.",
+    "constatations{threat, select, true { de cette menace} other {}} dans {findings, number} sur {controls, plural, one {# contrôle} other {# contrôles}}{members, plural, =0 {} one {, dans # administration} other {, dans # administrations}}{kinds}.",
   ],
   "why.ratio": [
     "{amount} times the median of this HS subheading.",
@@ -405,7 +416,5 @@ export const messages = {
     "Declarações a corrigir",
     "Déclarations à corriger",
   ],
-  position: ["Position in the input", "Posición en la entrada", "Posição na entrada", "Position dans la saisie"],
-  field: ["Field", "Campo", "Campo", "Champ"],
   problem: ["Problem", "Problema", "Problema", "Problème"],
 } satisfies Messages;

@@ -1,8 +1,10 @@
-/** Cells that the cards of risk models and image classifiers share. */
+/** Cells and fields that several pages of the section share. */
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { useText } from "../../text";
-import type { Estimate } from "./card";
+import { type Options, Select } from "../../ui/fields";
+import css from "./analytics.module.css";
+import { BUDGETS, type Estimate, type Model, useBudget, useFigures } from "./card";
 import { messages } from "./messages";
 
 export function Interval({ of, show }: { of: Estimate | undefined; show: (value: string) => string }): ReactNode {
@@ -10,7 +12,7 @@ export function Interval({ of, show }: { of: Estimate | undefined; show: (value:
   return (
     <>
       {show(of.value)}{" "}
-      <small>
+      <small className={css.unbroken}>
         ({show(of.low)}–{show(of.high)})
       </small>
     </>
@@ -21,4 +23,24 @@ export function Interval({ of, show }: { of: Estimate | undefined; show: (value:
 export function AgreementLink({ id }: { id?: string }): ReactNode {
   const t = useText(messages);
   return id ? <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link> : t("ownData");
+}
+
+export function BudgetSelect(): ReactNode {
+  const [t, { percent }, { budget, filters }] = [useText(messages), useFigures(), useBudget()];
+  return (
+    <Select
+      label={t("budget")}
+      options={BUDGETS.map((it) => [String(it), percent(it / 100)])}
+      blank={false}
+      {...filters.bind("budget")}
+      value={String(budget)}
+    />
+  );
+}
+
+/** Returns the options of a choice between models. */
+export function useModelOptions(): (models: Model[]) => Options {
+  const t = useText(messages);
+  return (models) =>
+    models.map(({ card, status }) => [card.reference, `${card.reference} (${t.code("status", status)})`]);
 }

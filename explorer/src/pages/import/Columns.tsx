@@ -20,10 +20,10 @@ import {
   withRule,
 } from "./mapping";
 import { messages } from "./messages";
-import type { Reading, RowKind } from "./reading";
+import type { MappedKind, Reading } from "./reading";
 
 interface Props {
-  kind: RowKind;
+  kind: MappedKind;
   reading: Reading;
   /** The mapping with which the node made the reading. */
   readWith: Mapping;

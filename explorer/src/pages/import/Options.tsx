@@ -10,7 +10,7 @@ import css from "./import.module.css";
 import { columnNames, fold, fromToml, type Mapping, toToml } from "./mapping";
 import { messages } from "./messages";
 import { Problem } from "./parts";
-import type { Reading, RowKind } from "./reading";
+import type { MappedKind, Reading } from "./reading";
 
 interface Props {
   mapping: Mapping;
@@ -29,7 +29,7 @@ export function Options({
   mapping,
   onChange,
   children,
-}: Props & { columns: Reading["columns"]; kind: RowKind; children: ReactNode }): ReactElement {
+}: Props & { columns: Reading["columns"]; kind: MappedKind; children: ReactNode }): ReactElement {
   const t = useText(messages);
   const bind = (name: Exclude<keyof Mapping, "fields" | "ignore" | "empty">) => ({
     label: t(`option.${name}`),

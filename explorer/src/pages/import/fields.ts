@@ -2,11 +2,12 @@
 import { useText } from "../../text";
 import { common } from "../../text/common";
 import type { Options } from "../../ui/fields";
+import { useDeclarationWords } from "../analytics/fields";
 import { useWords } from "../controls/words";
 import { SCHEMES } from "../operators/parts";
 import { terms } from "../operators/terms";
 import { messages } from "./messages";
-import type { RowKind } from "./reading";
+import type { MappedKind } from "./reading";
 
 export interface FieldWords {
   title: (field: string) => string;
@@ -14,8 +15,10 @@ export interface FieldWords {
   choices: (field: string) => Options;
 }
 
-export function useFieldWords(kind: RowKind): FieldWords {
+export function useFieldWords(kind: MappedKind): FieldWords {
   const [t, c, o, words] = [useText(messages), useText(common), useText(terms), useWords()];
+  const declared = useDeclarationWords();
+  if (kind === "declarations") return declared;
   if (kind === "control-result")
     return { title: (field) => words.path(`/${field}`), choices: (field) => words.options(`/${field}`) ?? [] };
   const answers: Options = [

@@ -202,6 +202,12 @@ export const messages = {
     "Algumas linhas exigem sua decisão. Selecione “{back}” e defina “{option}” em “{section}”.",
     "Certaines lignes demandent votre décision. Choisissez « {back} », puis réglez « {option} » dans « {section} ».",
   ],
+  "notice.unused-default": [
+    "A value for all rows is not used, because a column supplies the field.",
+    "Un valor para todas las filas no se usa, porque una columna aporta el campo.",
+    "Um valor para todas as linhas não é usado, porque uma coluna fornece o campo.",
+    "Une valeur pour toutes les lignes n’est pas utilisée, car une colonne fournit le champ.",
+  ],
   "notice.skipped-rows": [
     "Hidden or struck-through rows are left out.",
     "Se omiten filas ocultas o tachadas.",

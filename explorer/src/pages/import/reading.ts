@@ -9,6 +9,9 @@ export type RowError = Schemas["ImportErrorAnswer"];
 /** The imports that have a mapping, and write rows. */
 export type RowKind = "authorizations" | "control-result";
 
+/** The tables that have a mapping. Declarations are scored, not written. */
+export type MappedKind = RowKind | "declarations";
+
 export interface Upload {
   name: string;
   bytes: Uint8Array<ArrayBuffer>;
@@ -28,7 +31,7 @@ function base64(bytes: Upload["bytes"]): Promise<string> {
   });
 }
 
-export async function read(kind: RowKind | "table", file: Upload, settings: Settings): Promise<Reading> {
+export async function read(kind: MappedKind | "table", file: Upload, settings: Settings): Promise<Reading> {
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {

@@ -1,0 +1,93 @@
+/** The buttons with which a supervisor activates and retires a model. */
+import { type ReactElement, useState } from "react";
+import { api, ApiError, committed, ok, queries, WAIT } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { announce, Note } from "../../ui/feedback";
+import { Button, Input } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { useDraft } from "../../ui/state";
+import { type Model, MODELS } from "./card";
+import { messages } from "./messages";
+import { ModelWarnings } from "./Warnings";
+
+/** The node's limit. */
+const MAX_REASON = 500;
+
+export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
+  const [t, { can }, [open, setOpen]] = [useText(messages), useSession(), useState(false)];
+  const draft = useDraft(`activation:${model.id}`, { reason: "" });
+  // An earlier module of the contract `models` stores no reason, and must still allow an activation.
+  const [outdated, setOutdated] = useState(false);
+  async function submit(): Promise<void> {
+    const [params, body] = [{ ...WAIT, path: { id: model.id } }, outdated ? {} : draft.value];
+    try {
+      committed(await ok(api.POST("/v1/records/model/{id}/activate", { params, body })));
+    } catch (error) {
+      if (error instanceof ApiError && error.code === "contract-outdated") setOutdated(true);
+      throw error;
+    }
+    draft.clear();
+    onDone?.();
+    await queries.invalidateQueries({ queryKey: MODELS.queryKey });
+    announce(t("done"));
+  }
+  return (
+    <>
+      {can("supervisor") && model.status !== "active" && (
+        <Button kind="primary" onClick={() => setOpen(true)}>
+          {t("activateNamed", { name: model.card.reference })}
+        </Button>
+      )}
+      {open && (
+        <FormDialog
+          title={t("activateNamed", { name: model.card.reference })}
+          submit={t(outdated ? "activateWithout" : "do.activate")}
+          draft={draft}
+          onSubmit={submit}
+          onClose={() => setOpen(false)}
+        >
+          <ModelWarnings model={model} />
+          <p>{t("confirm.activate")}</p>
+          {outdated ? (
+            <Note tone="suspended">{t("reasonUnsupported")}</Note>
+          ) : (
+            <Input
+              label={t("activationReason")}
+              hint={t("activationHint")}
+              required
+              pattern=".*\S.*"
+              maxLength={MAX_REASON}
+              {...draft.bind("reason")}
+            />
+          )}
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {
+  const [t, { can }, [open, setOpen]] = [useText(messages), useSession(), useState(false)];
+  async function submit(): Promise<void> {
+    committed(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
+    await queries.invalidateQueries({ queryKey: MODELS.queryKey });
+    announce(t("done"));
+  }
+  return (
+    <>
+      {can("supervisor") && status !== "retired" && <Button onClick={() => setOpen(true)}>{t("do.retire")}</Button>}
+      {open && (
+        <FormDialog
+          title={`${t("do.retire")}: ${card.reference}`}
+          submit={t("do.retire")}
+          onSubmit={submit}
+          onClose={() => setOpen(false)}
+        >
+          {status === "active" && <Note tone="suspended">{t("retireActive")}</Note>}
+          <p>{t(card.classifier ? "retireClassifier" : "confirm.retire")}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,79 @@
+/** The sections of a card on each threat and on the money at stake. */
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { Section } from "../../ui/layout";
+import { type Column, Table } from "../../ui/tables";
+import { atBudget, type Head, type Money, MONEY_RANKINGS, useBudget, useFigures } from "./card";
+import { messages } from "./messages";
+import { Interval } from "./parts";
+
+export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }): ReactElement {
+  const [t, format, { percent, decimal }, { budget }] = [useText(messages), useFormat(), useFigures(), useBudget()];
+  const factors = ({ importance }: Head): string =>
+    importance
+      .toSorted((a, b) => Number(b.share) - Number(a.share))
+      .slice(0, 2)
+      .map((it) => t.code("feature", it.feature))
+      .join("; ");
+  const recall = (kind: "metrics" | "single"): Column<Head> => ({
+    title: t(`foundBy.${kind}`),
+    numeric: true,
+    cell: (it) => <Interval of={atBudget(it.evaluation?.[kind], budget)?.recall} show={percent} />,
+  });
+  return (
+    <Section title={t("threats")}>
+      <p>
+        {t("threatsHint", { budget: percent(budget / 100) })} {basis === "controls" && t("ofSelected")}
+      </p>
+      <Table
+        label={t("threat")}
+        rows={of}
+        empty=""
+        columns={[
+          {
+            title: t("threatAndFactors"),
+            cell: (it) => (
+              <>
+                <b>{t.code("threat", it.threat)}</b>
+                <div>
+                  <small>{factors(it)}</small>
+                </div>
+              </>
+            ),
+          },
+          { title: t("trainingFindings"), numeric: true, text: (it) => format.number(it.findings) },
+          {
+            title: t("testFindings"),
+            numeric: true,
+            text: ({ evaluation }) => (evaluation ? format.number(evaluation.findings) : t("notTested")),
+          },
+          recall("metrics"),
+          recall("single"),
+          { title: "AUC", numeric: true, cell: (it) => <Interval of={it.evaluation?.metrics.auc} show={decimal} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+export function Recovered({ of }: { of: Money }): ReactElement {
+  const [t, { percent }] = [useText(messages), useFigures()];
+  return (
+    <Section title={t("atStake")}>
+      <p>{t("moneyHint", { findings: of.findings, currency: of.currency })}</p>
+      <Table
+        label={t("recovered")}
+        rows={of.budgets}
+        empty=""
+        columns={[
+          { title: t("budget"), text: (it) => percent(it.percent / 100) },
+          ...MONEY_RANKINGS.map((ranking): Column<Money["budgets"][number]> => ({
+            title: t(`rankedBy.${ranking}`),
+            numeric: true,
+            text: (it) => percent(it[ranking]),
+          })),
+        ]}
+      />
+    </Section>
+  );
+}

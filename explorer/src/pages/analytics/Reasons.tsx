@@ -1,0 +1,99 @@
+/** The reasons of a score and the cautions about it, in the user's language. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { type Json, listAt, textAt } from "../controls/json";
+import { irregularities as irregularityTypes } from "../controls/text/irregularities";
+import { links } from "../controls/text/links";
+import css from "./analytics.module.css";
+import { messages } from "./messages";
+import type { Scored } from "./requests";
+
+type Reason = Schemas["ScoreReason"];
+export type Threat = NonNullable<Scored["threats"]>[number];
+
+export const isRelative = (feature: string): boolean => feature.endsWith("_vs_median");
+
+export interface Wording {
+  /** A reason of a declaration's score, or of one of its threats. For a newer node's feature, the node's sentence. */
+  reason: (reason: Reason, threat?: Threat) => string;
+  /** Names fields of a declaration. */
+  fields: (names: string[] | undefined) => string;
+}
+
+export function useWording(): Wording {
+  const [t, format, types] = [useText(messages), useFormat(), useText(irregularityTypes)];
+  function explain(reason: Reason, threat: boolean): string {
+    const { feature, value, controls, findings, members, irregularities, currency } = reason;
+    const relative = isRelative(feature);
+    if (typeof value !== "number" && currency) return t("why.noRate", { currency });
+    if (typeof value !== "number") return t(relative ? "why.incomparable" : "why.missing");
+    if (/^(rate|recent)_/.test(feature)) {
+      const recent = feature.startsWith("recent_");
+      if (controls === 0) return t(recent ? "why.notRecently" : "why.unseen");
+      const names = irregularities.map((it) => types.code("irregularity-types", it));
+      const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
+      const counts = { controls, findings, kinds, threat, members: feature.startsWith("rate_own_") ? 0 : members };
+      // A rate is a multiple of the expected findings, so many findings can still be usual.
+      const usual = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
+      return t(recent ? "why.recent" : "why.rate", counts) + usual;
+    }
+    // All other features are natural logarithms.
+    const amount = format.number(Math.exp(value), { maximumSignificantDigits: relative ? 2 : 3 });
+    const unit = feature === "log_mass" ? "kg" : currency;
+    return t(relative ? "why.ratio" : "why.amount", { amount: unit ? `${amount} ${unit}` : amount });
+  }
+  // An export has up to a million reasons, most of them alike. The node's sentence has every figure that ours has.
+  const known = new Map<string, string>();
+  return {
+    reason(reason, threat) {
+      const { feature, text, members, irregularities } = reason;
+      if (!(`feature.${feature}` in messages)) return text;
+      const key = [feature, text, !threat, members, irregularities].join();
+      const sentence =
+        known.get(key) ??
+        t("reason", { factor: t.code("feature", feature), explanation: explain(reason, Boolean(threat)) });
+      known.set(key, sentence);
+      return sentence;
+    },
+    fields: (names = []) => names.map((it) => t.code("declared", it)).join(", "),
+  };
+}
+
+/** Returns the address of the controls of a reason's operator, which is the first one with its role. */
+function controlsOf({ feature, controls }: Reason, declaration?: Json): string | undefined {
+  const named = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
+  if (!named || controls === 0) return undefined;
+  return `/controls?${new URLSearchParams({ operator: `${textAt(named, "/scheme")} ${textAt(named, "/value")}` })}`;
+}
+
+/** The reasons of the overall score, or those of one threat. */
+export function Reasons({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
+  const [t, l, wording] = [useText(messages), useText(links), useWording()];
+  const { reasons, line } = threat ?? of;
+  return (
+    <>
+      {listAt(of.declaration, "/lines").length > 1 && <p>{t("lineIs", { line: String(line) })}</p>}
+      {reasons.length === 0 && <p>{t("noReasons")}</p>}
+      <ul className={css.reasons}>
+        {reasons.map((reason) => {
+          const raises = reason.contribution > 0;
+          const effect = t(raises ? "raises" : "lowers");
+          const href = controlsOf(reason, of.declaration);
+          return (
+            <li key={reason.feature} data-tone={raises ? "ended" : "valid"}>
+              <span role="img" aria-label={effect} title={effect}>
+                {raises ? "▲" : "▼"}
+              </span>
+              <div>
+                {wording.reason(reason, threat)} {href && <Link href={href}>{l("ofOperator")}</Link>}
+              </div>
+            </li>
+          );
+        })}
+      </ul>
+      {threat?.found_codes?.length ? <p>{t("foundCodesAre", { codes: threat.found_codes.join(", ") })}</p> : null}
+    </>
+  );
+}

@@ -1,0 +1,147 @@
+/** Starts training at the node, and follows the node's job, whoever started it. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useEffect, useState } from "react";
+import { Link } from "wouter";
+import { api, ApiError, ok, queries } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useFormat, useText } from "../../text";
+import { ErrorNote, Note, Progress } from "../../ui/feedback";
+import { Button, Check, Input } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Actions, Row } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { type Model, MODELS } from "./card";
+import { messages } from "./messages";
+
+const POLL_MS = { running: 1_000, idle: 5_000 };
+const KEY = ["training"];
+
+// Polling must not keep the session alive.
+const readJob = () => ok(api.GET("/v1/analytics/training", { headers: { "Precinto-Background": "1" } }));
+type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
+
+export function Training({ models }: { models: Model[] }): ReactElement {
+  const [t, { can }, [dialog, setDialog]] = [useText(messages), useSession(), useState<"start" | Job>()];
+  const query = useQuery({
+    queryKey: KEY,
+    queryFn: readJob,
+    refetchInterval: ({ state }) => POLL_MS[state.data?.job?.status === "running" ? "running" : "idle"],
+  });
+  const job = query.data?.job ?? undefined;
+  const model = models.find((it) => it.card.reference === job?.model);
+  const unlisted = model ? undefined : job?.model;
+  useEffect(() => {
+    if (unlisted) void queries.invalidateQueries({ queryKey: MODELS.queryKey });
+  }, [unlisted]);
+  const close = (): void => setDialog(undefined);
+  async function cancel({ id }: Job): Promise<void> {
+    // A colleague may have started another job while the dialog was open.
+    if ((await readJob()).job?.id === id) await ok(api.DELETE("/v1/analytics/training"));
+    await query.refetch();
+  }
+  return (
+    <>
+      {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      {job && <JobNote job={job} model={model} />}
+      {can("analyst") && (
+        <Actions>
+          {job?.status === "running" ? (
+            job.step !== "registering" && <Button onClick={() => setDialog(job)}>{t("cancelTraining")}</Button>
+          ) : (
+            <Button kind="primary" onClick={() => setDialog("start")}>
+              {t("train")}
+            </Button>
+          )}
+        </Actions>
+      )}
+      {dialog === "start" && <Start onClose={close} />}
+      {typeof dialog === "object" && (
+        <FormDialog
+          title={t("cancelTraining")}
+          submit={t("cancelTraining")}
+          cancel={t("keepTraining")}
+          danger
+          onSubmit={() => cancel(dialog)}
+          onClose={close}
+        >
+          <p>{t("confirmCancel", { name: dialog.started_by })}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactElement {
+  const [t, format] = [useText(messages), useFormat()];
+  const { status, error, done, total } = job;
+  const step = t.code("step", job.step);
+  return (
+    <Note tone={status === "failed" ? "ended" : status === "done" ? "valid" : "neutral"}>
+      <p role="status">
+        <b>{t.code("job", status)}</b> {t("startedBy", { name: job.started_by, time: format.time(job.started_ms) })}
+      </p>
+      {status === "running" && (
+        <>
+          {total ? (
+            <Progress label={t("stepOf", { step, done, total })} done={done} total={total} />
+          ) : (
+            <Progress label={step} />
+          )}
+          <small>{t("mayLeave")}</small>
+        </>
+      )}
+      {status === "failed" && error && (
+        <>
+          {`failure.${error.code}` in messages && <p>{t.code("failure", error.code)}</p>}
+          <p lang="en">
+            <small>
+              {[error.message, error.hint].filter(Boolean).join("; ")} <code>[{error.code}]</code>
+            </small>
+          </p>
+        </>
+      )}
+      {model && (
+        <Actions>
+          <Link href={`/analytics/models/${model.id}`}>{t("readCard", { name: model.card.reference })}</Link>
+          {model.status === "candidate" && (
+            <Link href={`/analytics/compare?${new URLSearchParams({ model: model.card.reference })}`}>
+              {t("compareIt")}
+            </Link>
+          )}
+        </Actions>
+      )}
+    </Note>
+  );
+}
+
+function Start({ onClose }: { onClose: () => void }): ReactElement {
+  const t = useText(messages);
+  const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
+  const { name, trees, depth, rate, incomplete } = draft.value;
+  async function submit(): Promise<void> {
+    // The node has the defaults.
+    const number = (text: string): number | undefined => (text ? Number(text) : undefined);
+    const body = { name, trees: number(trees), depth: number(depth), learning_rate: number(rate), incomplete };
+    try {
+      await ok(api.POST("/v1/analytics/training", { body }));
+      draft.clear();
+    } catch (error) {
+      throw error instanceof ApiError && error.code === "training-running" ? new Error(t("alreadyTraining")) : error;
+    } finally {
+      await queries.invalidateQueries({ queryKey: KEY });
+    }
+  }
+  const setting = { type: "number", optional: true, placeholder: t("default") };
+  return (
+    <FormDialog title={t("train")} submit={t("startTraining")} draft={draft} onSubmit={submit} onClose={onClose}>
+      <p>{t("trainHint")}</p>
+      <Input label={t("family")} hint={t("familyHint")} required pattern="[a-z0-9\-]{1,40}" {...draft.bind("name")} />
+      <Row>
+        <Input label={t("trees")} {...setting} min={1} max={2000} {...draft.bind("trees")} />
+        <Input label={t("depth")} {...setting} min={1} max={10} {...draft.bind("depth")} />
+        <Input label={t("learningRate")} {...setting} min={0.0001} max={1} step="any" {...draft.bind("rate")} />
+      </Row>
+      <Check label={t("trainIncomplete")} checked={incomplete} onChange={(it) => draft.set({ incomplete: it })} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,89 @@
+/** How the node understood a table of declarations, with the means to change that. */
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { Note } from "../../ui/feedback";
+import { Input, Select } from "../../ui/fields";
+import { Stack } from "../../ui/layout";
+import { Columns } from "../import/Columns";
+import type { Mapping } from "../import/mapping";
+import { messages as imports } from "../import/messages";
+import { MappingFile, Options } from "../import/Options";
+import { HowRead, Notices, Problem } from "../import/parts";
+import type { Reading, Upload } from "../import/reading";
+import css from "./analytics.module.css";
+import { useDeclarationWords } from "./fields";
+import { messages } from "./messages";
+
+export interface Settings {
+  mapping: Mapping;
+  /** The value of a field in all rows, if no column supplies the field. */
+  defaults: Record<string, string>;
+}
+
+/** A reading, with the file and the settings from which the node made it. */
+export interface Read extends Settings {
+  file: Upload;
+  reading: Reading;
+}
+
+interface Props {
+  /** Undefined if the node could not read the file, which a reading option may fix. */
+  last: Read | undefined;
+  settings: Settings;
+  onChange: (changes: Partial<Settings>) => void;
+  onLoad: (mapping: Mapping) => void;
+}
+
+/** The fields that are often the same in a whole file. */
+const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
+
+export function Understood({ last, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
+  const [t, i, format, words] = [useText(messages), useText(imports), useFormat(), useDeclarationWords()];
+  const { problem, missing = [], unread = [], notices, columns = [], fields = [] } = last?.reading ?? {};
+  const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
+  // The table of columns lists the required fields, and leaves those with a default to the form above it.
+  const asked = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
+    CONSTANT.test(it),
+  );
+  const listed = fields.map((it) => ({
+    ...it,
+    required: (it.required || missing.includes(it.name)) && !defaults[it.name],
+  }));
+  function defaultOf(field: string): ReactElement {
+    const options = words.choices(field);
+    const input = {
+      label: words.title(field),
+      value: defaults[field] ?? "",
+      onChange: (value: string) => onChange({ defaults: { ...defaults, [field]: value } }),
+    };
+    return options.length > 0 ? <Select key={field} options={options} {...input} /> : <Input key={field} {...input} />;
+  }
+  return (
+    <Stack>
+      {last && <HowRead {...last} />}
+      {problem && (
+        <Problem detail={problem.detail}>
+          {missing.length > 0 ? t("missingFields", { list: missing.map(words.title).join("; ") }) : i("badColumns")}
+        </Problem>
+      )}
+      {asked.length > 0 && (
+        <fieldset>
+          <legend>
+            <b>{t("defaults")}</b>
+          </legend>
+          <div className={css.fields}>{asked.map(defaultOf)}</div>
+        </fieldset>
+      )}
+      {last && <Columns {...props} reading={{ ...last.reading, fields: listed }} readWith={last.mapping} />}
+      {unread.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unread) })}</Note>}
+      <Notices notices={notices} />
+      {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
+      <details open={!last || (Boolean(problem) && missing.length === 0)}>
+        <summary>{t("readingOptions")}</summary>
+        <Options {...props} columns={columns}>
+          <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
+        </Options>
+      </details>
+    </Stack>
+  );
+}

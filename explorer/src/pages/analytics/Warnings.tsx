@@ -1,0 +1,71 @@
+/** The warnings of a card, which never change, and those about the data that the node has now. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok } from "../../api/client";
+import { useLanguage, useText } from "../../text";
+import { ErrorNote, Note } from "../../ui/feedback";
+import { isRiskModel, type Model, type Warning } from "./card";
+import { messages } from "./messages";
+import { whenLoaded } from "./requests";
+
+/** The node's own message is in English and has the figures. Other languages get a translation above it. */
+export function Warnings({ of }: { of: Warning[] }): ReactElement[] {
+  const [t, language] = [useText(messages), useLanguage()];
+  return of.map(({ code, message }, at) => {
+    const translated = language !== "en" && `warning.${code}` in messages;
+    return (
+      <Note key={at} tone="suspended">
+        {translated && <p>{t.code("warning", code)}</p>}
+        <p lang="en">{translated ? <small>{message}</small> : message}</p>
+      </Note>
+    );
+  });
+}
+
+const hasHealth = (model: Model): boolean => isRiskModel(model) && model.status !== "withdrawn";
+
+function useHealth(model: Model): UseQueryResult<Warning[]> {
+  const params = { path: { id: model.id } };
+  return useQuery({
+    queryKey: ["model-health", model.id],
+    queryFn: async ({ signal }) =>
+      (await whenLoaded(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal)).warnings,
+    enabled: hasHealth(model),
+    retry: false,
+  });
+}
+
+/** All warnings of a model. An unfinished or failed check is shown, so that it is never taken for a clean one. */
+export function ModelWarnings({ model }: { model: Model }): ReactElement {
+  const [t, health] = [useText(messages), useHealth(model)];
+  return (
+    <>
+      {health.isLoading && <small data-loading>{t("checkingHealth")}</small>}
+      {health.error && (
+        <>
+          <p>{t("healthUnknown")}</p>
+          <ErrorNote error={health.error} retry={() => health.refetch()} />
+        </>
+      )}
+      <Warnings of={[...(health.data ?? []), ...model.card.warnings]} />
+    </>
+  );
+}
+
+/** A cell with the number of a model's warnings, which names those about the present data. */
+export function WarningsCell({ model }: { model: Model }): ReactElement {
+  const [t, { data = [], isLoading, error }] = [useText(messages), useHealth(model)];
+  const notes = error ? [t("healthUnknown")] : data.map((it) => t.code("health", it.code));
+  return (
+    <span data-loading={isLoading || undefined}>
+      {model.card.warnings.length + data.length}
+      {isLoading && " …"}
+      {notes.length > 0 && <strong> ({notes.join("; ")})</strong>}
+    </span>
+  );
+}
+
+/** The warnings about the present data alone. */
+export function HealthWarnings({ model }: { model: Model }): ReactElement {
+  return <Warnings of={useHealth(model).data ?? []} />;
+}

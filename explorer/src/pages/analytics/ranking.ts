@@ -1,0 +1,48 @@
+/** The orders in which scores can be listed. */
+import type { Threat } from "./Reasons";
+import type { Scored } from "./requests";
+
+export type Stake = NonNullable<Scored["at_stake"]>;
+
+export interface Order {
+  key: string;
+  threat?: string;
+  /** Amounts are ranked only within one currency and basis. */
+  stake?: Omit<Stake, "amount">;
+  /** The value by which a declaration is ranked; undefined if the declaration has no place in this order. */
+  valueOf: (scored: Scored) => number | undefined;
+}
+
+export const threatOf = (scored: Scored, name: string | undefined): Threat | undefined =>
+  scored.threats?.find((it) => it.threat === name);
+
+export const threatsOf = (scored: Scored[]): string[] => [
+  ...new Set(scored.flatMap((it) => it.threats?.map(({ threat }) => threat) ?? [])),
+];
+
+export const OVERALL: Order = { key: "overall", valueOf: (it) => it.score };
+
+const keyOf = ({ currency, basis }: Stake): string => `${currency} ${basis}`;
+
+export function ordersOf(scored: Scored[]): Order[] {
+  const stakes = new Map(scored.flatMap(({ at_stake }) => (at_stake ? [[keyOf(at_stake), at_stake] as const] : [])));
+  return [
+    OVERALL,
+    ...threatsOf(scored).map((threat): Order => ({
+      key: threat,
+      threat,
+      valueOf: (it) => threatOf(it, threat)?.score,
+    })),
+    ...[...stakes].map(([key, stake]): Order => ({
+      ...{ key, stake, threat: "revenue" },
+      valueOf: ({ at_stake }) => (at_stake && keyOf(at_stake) === key ? Number(at_stake.amount) : undefined),
+    })),
+  ];
+}
+
+/** Sorts from the highest value down. Declarations without a value come last, by their overall score. */
+export const ranked = (scored: Scored[], { valueOf }: Order): Scored[] =>
+  scored
+    .map((it) => ({ it, value: valueOf(it) ?? -1 }))
+    .sort((a, b) => b.value - a.value || b.it.score - a.it.score)
+    .map(({ it }) => it);

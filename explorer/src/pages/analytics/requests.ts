@@ -1,0 +1,107 @@
+/** Requests that need the node's rates: the wait for them, and scoring in batches. */
+import { api, ApiError, ok, type Schemas } from "../../api/client";
+import type { Json } from "../controls/json";
+import type { ReadRow, RowError } from "../import/reading";
+import type { Warning } from "./card";
+
+const RETRY_MS = 1_000;
+const MAX_WAIT_MS = 600_000;
+
+/** Repeats a request while the node loads its rates, as it does after each start. */
+export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSignal, onWait?: () => void): Promise<T> {
+  for (const deadline = Date.now() + MAX_WAIT_MS; ;) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === "rates-loading") || Date.now() > deadline) throw error;
+    }
+    onWait?.();
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    signal.throwIfAborted();
+  }
+}
+
+type Place = Pick<ReadRow, "lines" | "position">;
+type Answer = Schemas["ScoresAnswer"]["scores"][number];
+
+/** A declaration with its place in the input. An entry with errors is not sent to the node. */
+export type Entry = Place & { declaration?: Json; errors: RowError[] };
+export type Scored = Omit<Answer, "score"> & Entry & { score: number };
+
+export interface Outcome {
+  model: string;
+  /** The number of control results behind the rates. */
+  results: number;
+  warnings: Warning[];
+  scored: Scored[];
+  refused: Entry[];
+}
+
+/** Returns the entries of declarations that have no lines of a table. */
+export const entriesOf = (declarations: Json[]): Entry[] =>
+  declarations.map((declaration, at) => ({ declaration, lines: [at + 1], position: at + 1, errors: [] }));
+
+/** The limits of one request. The node takes 4 MiB, and a UTF-16 unit has at most three bytes in UTF-8. */
+const BATCH = { declarations: 1_000, characters: 1_300_000 };
+
+function batches(entries: Entry[], most = BATCH.declarations): Entry[][] {
+  const all: Entry[][] = [];
+  let characters = 0;
+  for (const entry of entries) {
+    const [last, size] = [all.at(-1), JSON.stringify(entry.declaration).length + 1];
+    const fits = last && last.length < most && characters + size <= BATCH.characters;
+    characters = fits ? characters + size : size;
+    if (fits) last.push(entry);
+    else all.push([entry]);
+  }
+  return all;
+}
+
+export interface Advance {
+  done: number;
+  total: number;
+  /** Whether the node is loading its rates. */
+  waiting: boolean;
+}
+
+/** Scores all entries. A failed request fails the whole, because a partial ranking would look complete. */
+export async function scoreAll(
+  model: string,
+  entries: Entry[],
+  signal: AbortSignal,
+  onAdvance: (advance: Advance) => void,
+): Promise<Outcome> {
+  const valid = entries.filter((it) => it.errors.length === 0);
+  const refused = entries.filter((it) => it.errors.length > 0);
+  const outcome: Outcome = { model, results: 0, warnings: [], scored: [], refused };
+  let done = 0;
+  const pending = batches(valid);
+  for (let batch; (batch = pending.shift());) {
+    const advance = (waiting: boolean): void => onAdvance({ done, total: valid.length, waiting });
+    advance(false);
+    const body = { declarations: batch.map((it) => it.declaration) as never[] };
+    const request = () => ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body, signal }));
+    const response = await whenLoaded(request, signal, () => advance(true)).catch((error: unknown) => {
+      if (!(error instanceof ApiError && error.code === "too-many-items" && body.declarations.length > 1)) throw error;
+    });
+    if (!response) {
+      // The larger a model is, the fewer declarations the node explains in one request.
+      pending.splice(0, Infinity, ...batches(valid.slice(done), Math.ceil(batch.length / 2)));
+      continue;
+    }
+    const { results, warnings = [], scores } = response;
+    Object.assign(outcome, { results, warnings });
+    batch.forEach((entry, at) => {
+      const answer = scores[at];
+      if (typeof answer?.score === "number") outcome.scored.push({ ...entry, ...answer, score: answer.score });
+      else {
+        const place = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
+        const errors = (answer?.faults ?? []).map((it) => ({ ...place, field: it.pointer, reason: it.hint }));
+        refused.push({ ...entry, errors });
+      }
+    });
+    done += batch.length;
+  }
+  refused.sort((a, b) => (a.position ?? a.lines[0] ?? 0) - (b.position ?? b.lines[0] ?? 0));
+  return outcome;
+}

@@ -1,0 +1,12 @@
+import type { Messages } from "../../../text";
+
+/** The fields of a declaration that a control result lacks, or names differently. */
+export const declarationFields = {
+  "field.reference": ["Declaration no.", "N.º de declaración", "N.º da declaração", "N° de déclaration"],
+  "field.accepted": ["Time of acceptance", "Fecha de aceptación", "Data de aceitação", "Date d’acceptation"],
+  "field.payment": ["Mode of payment", "Forma de pago", "Forma de pagamento", "Mode de paiement"],
+  "field.origin_mark": ["Mark of origin", "Marca de origen", "Marca de origem", "Marquage d’origine"],
+  "field.gross_mass": ["Gross mass", "Masa bruta", "Massa bruta", "Masse brute"],
+  "field.price": ["Price (FOB)", "Precio (FOB)", "Preço (FOB)", "Prix (FOB)"],
+  "field.taxes": ["Duties and taxes", "Derechos e impuestos", "Direitos e tributos", "Droits et taxes"],
+} satisfies Messages;

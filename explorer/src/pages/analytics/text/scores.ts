@@ -1,0 +1,138 @@
+/** Scoring of files, and the threats, money and cautions of a score. */
+import type { Messages } from "../../../text";
+
+export const scores = {
+  taxes: ["Duties and taxes", "Derechos e impuestos", "Direitos e tributos", "Droits et taxes"],
+  readingOptions: [
+    "Reading options and mapping file",
+    "Opciones de lectura y archivo de correspondencias",
+    "Opções de leitura e arquivo de mapeamento",
+    "Options de lecture et fichier de correspondance",
+  ],
+  fixColumns: [
+    "Nothing was scored. Correct the columns or the reading options above.",
+    "No se puntuó nada. Corrija arriba las columnas o las opciones de lectura.",
+    "Nada foi pontuado. Corrija acima as colunas ou as opções de leitura.",
+    "Rien n’a été évalué. Corrigez les colonnes ou les options de lecture ci-dessus.",
+  ],
+  scoringProgress: [
+    "Scored {done, number} of {total, number} declarations",
+    "Puntuadas {done, number} de {total, number} declaraciones",
+    "Pontuadas {done, number} de {total, number} declarações",
+    "{done, number} déclarations évaluées sur {total, number}",
+  ],
+  waitingForRates: [
+    "The node is still reading its control results. Scoring continues automatically.",
+    "El nodo aún está leyendo sus resultados de control. La puntuación continuará automáticamente.",
+    "O nó ainda está lendo os seus resultados de controle. A pontuação continuará automaticamente.",
+    "Le nœud lit encore ses résultats de contrôle. L’évaluation reprendra automatiquement.",
+  ],
+  sortBy: ["Sort by", "Ordenar por", "Ordenar por", "Trier par"],
+  atStake: ["Money at stake", "Importe en juego", "Montante em jogo", "Montant en jeu"],
+  stakeBasis: ["Basis of the amount", "Base del importe", "Base do montante", "Base du montant"],
+  reasonsFor: ["Reasons ({threat})", "Motivos ({threat})", "Motivos ({threat})", "Motifs ({threat})"],
+  otherReasons: [
+    "Reasons of the other scores",
+    "Motivos de las otras puntuaciones",
+    "Motivos das outras pontuações",
+    "Motifs des autres scores",
+  ],
+  absent: ["Not stated", "No consta", "Não consta", "Non déclaré"],
+  unchecked: ["Not comparable", "No comparable", "Não comparável", "Non comparable"],
+  laterResults: [
+    "The rates include later controls",
+    "Las tasas incluyen controles posteriores",
+    "As taxas incluem controles posteriores",
+    "Les taux incluent des contrôles ultérieurs",
+  ],
+  foundCodes: [
+    "HS codes found earlier",
+    "Códigos SA hallados antes",
+    "Códigos SH encontrados antes",
+    "Codes SH déjà constatés",
+  ],
+  foundCodesAre: [
+    "Under the declared code, earlier controls found goods of HS {codes}.",
+    "Bajo el código declarado, controles anteriores hallaron mercancías del SA {codes}.",
+    "Sob o código declarado, controles anteriores encontraram mercadorias do SH {codes}.",
+    "Sous le code déclaré, des contrôles antérieurs ont trouvé des marchandises du SH {codes}.",
+  ],
+  stakeHint: [
+    "The money at stake is the revenue score times the declared duties and taxes, or else the customs value.",
+    "El importe en juego es la puntuación de recaudación por los derechos e impuestos declarados o, en su defecto, por el valor en aduana.",
+    "O montante em jogo é a pontuação de arrecadação vezes os direitos e tributos declarados ou, na falta deles, o valor aduaneiro.",
+    "Le montant en jeu est le score des recettes multiplié par les droits et taxes déclarés ou, à défaut, par la valeur en douane.",
+  ],
+  unranked: [
+    "{count, plural, one {# declaration has} other {# declarations have}} no amount, or one of another currency or basis, and cannot be ranked in this order. They come last, by overall score.",
+    "{count, plural, one {# declaración no tiene importe, o lo tiene} other {# declaraciones no tienen importe, o lo tienen}} en otra moneda o base, y no caben en este orden. Van al final, por puntuación general.",
+    "{count, plural, one {# declaração não tem} other {# declarações não têm}} montante, ou o montante é de outra moeda ou base, e não entram nesta ordem. Ficam no fim, por pontuação geral.",
+    "{count, plural, one {# déclaration n’a} other {# déclarations n’ont}} pas de montant, ou un montant d’une autre devise ou base, et n’entrent pas dans ce classement. Elles viennent en dernier, par score global.",
+  ],
+  someAbsent: [
+    "{count, plural, one {# declaration lacks} other {# declarations lack}} fields that the model relies on. Such a score is less certain, and a low one does not clear the goods.",
+    "{count, plural, one {A # declaración le faltan} other {A # declaraciones les faltan}} campos en los que se basa el modelo. Esa puntuación es menos segura, y una baja no descarta el riesgo.",
+    "{count, plural, one {# declaração não tem} other {# declarações não têm}} campos em que o modelo se baseia. Essa pontuação é menos segura, e uma baixa não descarta o risco.",
+    "{count, plural, one {# déclaration omet} other {# déclarations omettent}} des champs sur lesquels le modèle s’appuie. Un tel score est moins sûr, et un score bas n’écarte pas le risque.",
+  ],
+  someUnchecked: [
+    "The value of {count, plural, one {# declaration} other {# declarations}} was not checked: the currency has no exchange rate and no earlier prices.",
+    "No se comprobó el valor de {count, plural, one {# declaración} other {# declaraciones}}: la moneda no tiene tipo de cambio ni precios anteriores.",
+    "O valor de {count, plural, one {# declaração} other {# declarações}} não foi verificado: a moeda não tem taxa de câmbio nem preços anteriores.",
+    "La valeur de {count, plural, one {# déclaration} other {# déclarations}} n’a pas été vérifiée : la devise n’a ni taux de change ni prix antérieurs.",
+  ],
+  someLater: [
+    "For {count, plural, one {# declaration} other {# declarations}}, the rates include controls of later days, perhaps the declaration’s own. These scores are not a fair test of the model. For a test, use “precinto score --backtest”.",
+    "Para {count, plural, one {# declaración} other {# declaraciones}}, las tasas incluyen controles de días posteriores, quizá el suyo propio. Estas puntuaciones no son una prueba válida del modelo. Para probarlo, use «precinto score --backtest».",
+    "Para {count, plural, one {# declaração} other {# declarações}}, as taxas incluem controles de dias posteriores, talvez o da própria declaração. Essas pontuações não são um teste válido do modelo. Para testá-lo, use “precinto score --backtest”.",
+    "Pour {count, plural, one {# déclaration} other {# déclarations}}, les taux incluent des contrôles de jours ultérieurs, peut-être celui de la déclaration même. Ces scores ne sont pas un test valable du modèle. Pour le tester, utilisez « precinto score --backtest ».",
+  ],
+  exportScores: [
+    "Export {count, plural, one {the score} other {all # scores}}",
+    "Exportar {count, plural, one {la puntuación} other {las # puntuaciones}}",
+    "Exportar {count, plural, one {a pontuação} other {as # pontuações}}",
+    "Exporter {count, plural, one {le score} other {les # scores}}",
+  ],
+  "why.noRate": [
+    "not checked, because there is no exchange rate to {currency}.",
+    "no se comprobó, porque no hay tipo de cambio a {currency}.",
+    "não foi verificado, porque não há taxa de câmbio para {currency}.",
+    "pas de vérification, faute de taux de change vers {currency}.",
+  ],
+  "why.usual": [
+    "That is no more than usual.",
+    "No es más de lo habitual.",
+    "Não é mais que o habitual.",
+    "Ce n’est pas plus que d’habitude.",
+  ],
+  "why.notRecently": [
+    "no recent control is known.",
+    "no se conoce ningún control reciente.",
+    "nenhum controle recente é conhecido.",
+    "aucun contrôle récent n’est connu.",
+  ],
+  "why.recent": [
+    "about {findings, number} of {controls, plural, one {# control} other {# controls}} had a finding{threat, select, true { of this threat} other {}}.",
+    "hallazgos{threat, select, true { de esta amenaza} other {}} en aproximadamente {findings, number} de {controls, plural, one {# control} other {# controles}}.",
+    "constatações{threat, select, true { desta ameaça} other {}} em cerca de {findings, number} de {controls, plural, one {# controle} other {# controles}}.",
+    "constatations{threat, select, true { de cette menace} other {}} dans environ {findings, number} sur {controls, plural, one {# contrôle} other {# contrôles}}.",
+  ],
+  missingFields: [
+    "No column supplies these fields: {list}. Choose a column for each, or a value for all rows.",
+    "Ninguna columna aporta estos campos: {list}. Elija para cada uno una columna o un valor para todas las filas.",
+    "Nenhuma coluna fornece estes campos: {list}. Escolha para cada um uma coluna ou um valor para todas as linhas.",
+    "Aucune colonne ne fournit ces champs : {list}. Choisissez pour chacun une colonne ou une valeur pour toutes les lignes.",
+  ],
+  defaults: [
+    "Values for all rows, where the file has no column",
+    "Valores para todas las filas, si el archivo no tiene la columna",
+    "Valores para todas as linhas, se o arquivo não tiver a coluna",
+    "Valeurs pour toutes les lignes, si le fichier n’a pas la colonne",
+  ],
+  zoneIs: [
+    "Times without a zone are read in {zone}.",
+    "Las horas sin zona se leen en {zone}.",
+    "As horas sem fuso são lidas em {zone}.",
+    "Les heures sans fuseau sont lues en {zone}.",
+  ],
+} satisfies Messages;
