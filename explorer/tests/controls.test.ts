@@ -7,7 +7,7 @@ import { messages } from "../src/pages/controls/messages";
 import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
 import { csv } from "../src/ui/files";
 import { fits } from "../src/ui/xlsx";
-import { inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { alter, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
 const reference = `UY-T-${unique().toUpperCase()}`;
 const word = `pallet${unique()}`;
@@ -102,6 +102,48 @@ story("a control result is entered, found at a partner, corrected, proven and wi
 
   assert(path, "the other steps need the result");
 
+  await step("an export has all matching rows, or writes no file", async () => {
+    const page = await open("br-rfb", "analyst", "/controls?member=uy-dna");
+    const [LIST, button] = [/records\/control-result\?.*limit=1000/, "Export all matching rows (CSV)"];
+    const files: string[] = [];
+    page.on("download", (it) => files.push(it.suggestedFilename()));
+    await page.getByRole("row").nth(50).waitFor();
+    // Pages of 30 rows make the export follow several cursors.
+    let next: "continue" | "abort" | "hold" = "hold";
+    await page.route(LIST, async (route) => {
+      const url = route.request().url().replace("limit=1000", "limit=30");
+      assert.match(url, /outline=true/, "an export reads no documents");
+      if (next === "continue" || !url.includes("cursor=")) await route.continue({ url });
+      else if (next === "abort") await route.abort();
+    });
+    await press(page, button);
+    await see(page, "Exporting: 30 rows read");
+    await inspect(page, "controls-exporting");
+    await press(page, "Cancel the export");
+    next = "abort";
+    await press(page, button);
+    await see(page, "No file was written.");
+    await inspect(page, "controls-export-failed");
+
+    next = "continue";
+    await page.getByLabel("Finding").selectOption("conforming");
+    const query = "outline=true&member=uy-dna&finding=conforming";
+    const lines = String(await downloaded(page, page.getByText(button)))
+      .trim()
+      .split("\r\n");
+    const all = await (await page.request.get(`/v1/records/control-result?${query}&limit=1000`)).json();
+    assert(!all.next && all.records.length > 50, `${all.records.length} records`);
+    assert.deepEqual(
+      lines.slice(1).map((it) => it.split('"')[1]),
+      all.records.map((it: { reference: string }) => it.reference),
+    );
+
+    await alter(page, LIST, ({ records }) => ({ records: Array(100_001).fill({ id: records[0].id }) }));
+    await press(page, button);
+    await see(page, "More than 100,000 rows match");
+    assert.deepEqual(files, ["control-results.csv"]);
+  });
+
   await step("a partner finds it in the list and by its container, without the withheld fields", async () => {
     await inspect(brazil, "controls-list");
     const [listed] = await Promise.all([brazil.waitForResponse(/records\/control-result\?/), brazil.reload()]);
@@ -114,9 +156,9 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await brazil.getByLabel("Words").fill(word);
     await brazil.keyboard.press("Enter");
     await see(brazil.getByRole("row", { name: reference }), "08 Fruit and nuts");
-    const exported = String(await downloaded(brazil, brazil.getByText("Export this row (CSV)")));
+    const exported = String(await downloaded(brazil, brazil.getByText("Export all matching rows (CSV)")));
     assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","08"`));
-    const parts = unzipSync(await downloaded(brazil, brazil.getByText("Export this row (XLSX)")));
+    const parts = unzipSync(await downloaded(brazil, brazil.getByText("Export all matching rows (XLSX)")));
     const sheet = new TextDecoder().decode(parts["xl/worksheets/sheet1.xml"]);
     assert.match(sheet, /<c r="F2" s="1" t="inlineStr"><is><t [^>]+>08</, "a code keeps its zero");
     assert.deepEqual(

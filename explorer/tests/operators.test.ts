@@ -154,6 +154,23 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     assert(exported.includes(`"'${name.replaceAll('"', '""')}","Revoked"`), exported);
   });
 
+  await step(
+    "an export has the authorizations that the page has not loaded, and says that names count as reads",
+    async () => {
+      await uruguay.goto("/operators");
+      await see(uruguay, "access report counts each of its operators’ names that you export.");
+      const exported = readFileSync(await saved(uruguay, /^Export.*CSV/, directory), "utf8");
+      let count = 0;
+      for (let query: string | undefined = ""; query !== undefined;) {
+        const page = await (await uruguay.request.get(`/v1/aeo/authorizations?limit=100${query}`)).json();
+        count += page.authorizations.length;
+        query = page.next ? `&cursor=${encodeURIComponent(page.next)}` : undefined;
+      }
+      assert(count > 50);
+      assert.equal(exported.trim().split("\r\n").length - 1, count);
+    },
+  );
+
   await step("supervisors conclude an arrangement", async () => {
     const id = `mra-${unique()}`;
     const chile = await open("cl-sna", "supervisor", "/operators/arrangements");

@@ -58,6 +58,7 @@ const SOURCES: Record<string, Source> = {
   "library/holders": { concerns: records("agreements"), follows: true },
   "controls/versions": { concerns: records(), follows: true },
   candidates: { concerns: events("models"), follows: true },
+  "model-health": { concerns: (event, query) => changesSharing(event) || events()(event, query), follows: true },
   authorizations: { concerns: records("aeo", "aeo-details") },
   cards: { concerns: events("models") },
   controls: { concerns: records("control-results") },
@@ -69,7 +70,7 @@ const SOURCES: Record<string, Source> = {
 
 /** Queries that poll, or whose results never change or are not on the ledger. */
 const UNRELATED = new Set([
-  ...["connection", "exchange", "nodes", "webhooks"],
+  ...["connection", "exchange", "nodes", "training", "webhooks"],
   ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
   ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
   ...["controls/has-proposals", "library/has-proposals", "library/choices"],

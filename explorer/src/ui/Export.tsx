@@ -1,39 +1,64 @@
-/** The buttons that download a table as XLSX or CSV. */
-import { useMutation } from "@tanstack/react-query";
-import type { ReactElement } from "react";
+/** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
+import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useText } from "../text";
 import { common } from "../text/common";
-import { ErrorNote } from "./feedback";
+import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
 import { type Cell, csv, download } from "./files";
+import css from "./ui.module.css";
 
 interface Props {
   label: string;
   /** Name of the file, without its extension. */
   name: string;
   /** Returns the headings and the rows. Codes and identifiers must be strings. */
-  rows: () => Cell[][];
+  rows: (signal: AbortSignal, onProgress: (count: number) => void) => Cell[][] | Promise<Cell[][]>;
 }
 
 export function Export({ label, name, rows }: Props): ReactElement {
-  const c = useText(common);
-  const workbook = useMutation({
-    async mutationFn() {
-      const [cells, { fits, LIMITS, xlsx }] = [rows(), await import("./xlsx")];
-      if (!fits(cells)) throw new Error(c("exceedsSheet", LIMITS));
-      const file = xlsx(cells);
-      download(`${name}.xlsx`, file, file.type);
-    },
-  });
+  const [c, running] = [useText(common), useRef<AbortController>(null)];
+  const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
+  useEffect(() => () => running.current?.abort(), [running]);
+
+  async function save(format: "xlsx" | "csv"): Promise<void> {
+    if (count !== undefined) return;
+    const { signal } = (running.current = new AbortController());
+    setState({});
+    try {
+      const cells = await rows(signal, (count) => signal.aborted || setState({ count }));
+      const sheets = format === "xlsx" && (await import("./xlsx"));
+      signal.throwIfAborted();
+      if (sheets && !sheets.fits(cells)) throw new Error(c("exceedsSheet", sheets.LIMITS));
+      const file = sheets ? sheets.xlsx(cells) : new Blob([csv(cells)], { type: "text/csv" });
+      download(`${name}.${format}`, file, file.type);
+      setState({});
+    } catch (error) {
+      if (!signal.aborted) setState({ error: error as Error });
+    }
+  }
+  function cancel(): void {
+    running.current?.abort();
+    setState({});
+  }
   return (
     <>
-      <Button kind="link" onClick={() => workbook.mutate()}>
-        {label} (XLSX)
-      </Button>
-      <Button kind="link" onClick={() => download(`${name}.csv`, csv(rows()), "text/csv")}>
-        {label} (CSV)
-      </Button>
-      {workbook.error && <ErrorNote error={workbook.error} />}
+      {(["xlsx", "csv"] as const).map((format) => (
+        <Button key={format} kind="link" aria-disabled={count !== undefined} onClick={() => save(format)}>
+          {label} ({format.toUpperCase()})
+        </Button>
+      ))}
+      {count !== undefined && (
+        <>
+          <Progress label={c("exporting", { count })} />
+          <Button onClick={cancel}>{c("cancelExport")}</Button>
+        </>
+      )}
+      {error && (
+        <div className={css.line}>
+          <p>{c("notExported")}</p>
+          <ErrorNote error={error} />
+        </div>
+      )}
     </>
   );
 }

@@ -25,7 +25,8 @@ export function Loading(): ReactElement {
   );
 }
 
-export function Progress({ label, done, total }: { label: string; done: number; total: number }): ReactElement {
+/** Without `done`, the bar shows only that work is in progress. */
+export function Progress({ label, done, total }: { label: string; done?: number; total?: number }): ReactElement {
   return (
     <label className={css.progress}>
       {label}

@@ -1,5 +1,5 @@
 /** Tables, and lists that follow the API's cursors. */
-import { type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
+import { hashKey, type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { useText } from "../text";
 import { common } from "../text/common";
@@ -9,7 +9,10 @@ import { Button } from "./fields";
 import type { Cell } from "./files";
 import { Actions } from "./layout";
 import { Outdated } from "./Outdated";
+import { pagesOf, type Rows } from "./paging";
 import css from "./ui.module.css";
+
+export type { Rows };
 
 export interface Column<T> {
   title: string;
@@ -80,23 +83,24 @@ export function Table<T>({
   );
 }
 
-export interface Rows<T> {
-  rows: T[];
-  next?: string | null;
-}
-
 /** The API may return an empty page although more follow. One click skips at most this many. */
 const MAX_EMPTY_PAGES = 20;
+
+/** An export holds its rows in memory. A page may be short or empty, so the pages have a limit too. */
+const EXPORT = { rows: 100_000, pages: 10_000, pageSize: 100 };
 
 interface ListProps<T> extends TableProps<T> {
   /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
   queryKey: QueryKey;
-  load: (cursor: string | undefined) => Promise<Rows<T>>;
-  /** Name of the exported file, without its extension. */
+  /** `limit` is the page size of an export. */
+  load: (cursor: string | undefined, limit?: number) => Promise<Rows<T>>;
+  /** Name of the exported file, without its extension. The export reads all matching rows from the node. */
   exportAs?: string;
+  /** Shown beside the export buttons. Needed if reading the rows is reported to their owners. */
+  exportHint?: string;
 }
 
-export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): ReactElement {
+export function List<T>({ queryKey, load, exportAs, exportHint, ...table }: ListProps<T>): ReactElement {
   const c = useText(common);
   const query = useInfiniteQuery({
     queryKey,
@@ -112,9 +116,18 @@ export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): R
     },
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  function cells(): Cell[][] {
+  const canExport = exportAs && (rows.length > 0 || query.hasNextPage);
+  async function cells(signal: AbortSignal, onProgress: (count: number) => void): Promise<Cell[][]> {
     const columns = table.columns.filter((it) => it !== false).filter((it) => it.text);
-    return [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.text?.(row)))];
+    const limits = { maxPages: EXPORT.pages, tooLong: c("exportTooSparse", EXPORT), signal };
+    const all: Cell[][] = [];
+    onProgress(0);
+    for await (const page of pagesOf((cursor) => load(cursor, EXPORT.pageSize), limits)) {
+      if (all.length + page.length > EXPORT.rows) throw new Error(c("exportTooLong", EXPORT));
+      all.push(...page.map((row) => columns.map((it) => it.text?.(row))));
+      onProgress(all.length);
+    }
+    return [columns.map((it) => it.title), ...all];
   }
   return (
     <div className={css.section}>
@@ -126,10 +139,10 @@ export function List<T>({ queryKey, load, exportAs, ...table }: ListProps<T>): R
             {c(query.isFetchingNextPage ? "loading" : "more")}
           </Button>
         )}
-        {exportAs && rows.length > 0 && (
-          <Export label={c("exportRows", { count: rows.length })} name={exportAs} rows={cells} />
-        )}
+        {/* A change of the filters cancels a running export. */}
+        {canExport && <Export key={hashKey(queryKey)} label={c("exportAll")} name={exportAs} rows={cells} />}
       </Actions>
+      {canExport && query.hasNextPage && <small>{[c("exportLimit", EXPORT), exportHint].join(" ")}</small>}
     </div>
   );
 }
@@ -138,9 +151,8 @@ const MAX_PAGES = 100;
 
 /** Reads a list that is short by nature to its end. */
 export async function allPages<T>(load: (cursor: string | undefined) => Promise<Rows<T>>): Promise<T[]> {
-  const pages = [await load(undefined)];
-  for (let next; (next = pages.at(-1)?.next); pages.push(await load(next))) {
-    if (pages.length === MAX_PAGES) throw new Error(`The list has more than ${MAX_PAGES} pages. Use the command line.`);
-  }
-  return pages.flatMap((page) => page.rows);
+  const tooLong = `The list has more than ${MAX_PAGES} pages. Use the command line.`;
+  const all: T[] = [];
+  for await (const rows of pagesOf(load, { maxPages: MAX_PAGES, tooLong })) all.push(...rows);
+  return all;
 }

@@ -85,8 +85,8 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         queryKey={["trail", kind, query]}
         exportAs={`audit-${kind}`}
         empty={t("empty")}
-        load={async (after) => {
-          const page = await ok(api.GET(`/v1/audit/${kind}`, { params: { query: { ...query, after } } }));
+        load={async (after, limit) => {
+          const page = await ok(api.GET(`/v1/audit/${kind}`, { params: { query: { ...query, after, limit } } }));
           setHead({ seq: page.head_seq, hash: page.head_hash });
           return { rows: page.entries, next: page.next };
         }}

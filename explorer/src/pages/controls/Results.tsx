@@ -20,6 +20,8 @@ import { useWords } from "./words";
 
 const FILTERS = ["text", "identifier", "operator", "hs", "member", "finding", "category", "from", "until"] as const;
 const PAGE = 50;
+/** The largest page of outlines. */
+const MAX_PAGE = 1000;
 
 /** Adds the scheme that an identifier's shape implies. */
 function withScheme(typed: string): string {
@@ -112,8 +114,9 @@ export function ResultList({
       queryKey={["controls", "list", query]}
       exportAs="control-results"
       empty={empty}
-      load={async (cursor) => {
-        const params = { path: { type }, query: { limit: PAGE, ...query, cursor, outline: true } };
+      load={async (cursor, forExport) => {
+        const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
+        const params = { path: { type }, query: { ...query, limit, cursor, outline: true } };
         const page = await ok(api.GET("/v1/records/{type}", { params }));
         return { rows: page.records, next: page.next };
       }}

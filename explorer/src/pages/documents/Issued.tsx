@@ -43,8 +43,8 @@ export function Issued(): ReactElement {
         queryKey={["issued-documents", query]}
         exportAs="documents"
         empty={t("none")}
-        load={async (cursor) => {
-          const page = await ok(api.GET("/v1/documents", { params: { query: { ...query, cursor } } }));
+        load={async (cursor, limit) => {
+          const page = await ok(api.GET("/v1/documents", { params: { query: { ...query, cursor, limit } } }));
           return { rows: page.documents, next: page.next };
         }}
         columns={[

@@ -60,8 +60,8 @@ export function Transactions(): ReactElement {
         queryKey={["transactions", query]}
         exportAs="transactions"
         empty={t("noTransactions")}
-        load={async (cursor) => {
-          const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor } } }));
+        load={async (cursor, limit) => {
+          const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit } } }));
           setHeldFrom(page.history_from ?? 0);
           return { rows: page.transactions, next: page.next };
         }}

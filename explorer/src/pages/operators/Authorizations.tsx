@@ -48,10 +48,13 @@ export function AuthorizationList({ filters, empty }: { filters: Filters; empty:
       label={t("authorizations")}
       queryKey={["authorizations", filters]}
       exportAs="authorizations"
+      exportHint={t("namesReported")}
       empty={empty}
-      load={async (cursor) => {
+      load={async (cursor, limit) => {
         const page = await ok(
-          api.GET("/v1/aeo/authorizations", { params: { query: { ...filters, names: true, changes: true, cursor } } }),
+          api.GET("/v1/aeo/authorizations", {
+            params: { query: { ...filters, names: true, changes: true, cursor, limit } },
+          }),
         );
         return { rows: page.authorizations, next: page.next, changes_ms: page.changes_ms };
       }}

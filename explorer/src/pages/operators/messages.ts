@@ -33,6 +33,12 @@ export const messages = {
   expiring: ["Expiry", "Vencimiento", "Vencimento", "Échéance"],
   within: ["Within {days} days", "En {days} días", "Em {days} dias", "Sous {days} jours"],
   asOf: ["Status on (UTC)", "Estado al (UTC)", "Situação em (UTC)", "Statut au (UTC)"],
+  namesReported: [
+    "A partner’s access report counts each of its operators’ names that you export.",
+    "El informe de accesos de un socio cuenta cada nombre de sus operadores que usted exporte.",
+    "O relatório de acessos de um parceiro conta cada nome de seus operadores que você exportar.",
+    "Le rapport d’accès d’un partenaire compte chaque nom de ses opérateurs que vous exportez.",
+  ],
   noAuthorizations: [
     "No authorization matches these filters.",
     "Ninguna autorización coincide con estos filtros.",

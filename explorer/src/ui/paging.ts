@@ -1,0 +1,34 @@
+/** Reads a list of the API to its end. */
+import { ApiError } from "../api/client";
+
+export interface Rows<T> {
+  rows: T[];
+  next?: string | null;
+}
+
+const ATTEMPTS = 3;
+const RETRY_MS = 1_000;
+
+/** Yields the rows of each page, and throws `tooLong` instead of requesting more than `maxPages`. */
+export async function* pagesOf<T>(
+  load: (cursor: string | undefined) => Promise<Rows<T>>,
+  { maxPages, tooLong, signal }: { maxPages: number; tooLong: string; signal?: AbortSignal },
+): AsyncGenerator<T[]> {
+  async function read(cursor: string | undefined, attempt = 1): Promise<Rows<T>> {
+    signal?.throwIfAborted();
+    try {
+      return await load(cursor);
+    } catch (error) {
+      if (attempt === ATTEMPTS || !(error instanceof ApiError && error.retryable)) throw error;
+      await new Promise((resolve) => setTimeout(resolve, attempt * RETRY_MS));
+      return read(cursor, attempt + 1);
+    }
+  }
+  for (let count = 0, cursor: string | undefined; count < maxPages; count++) {
+    const { rows, next } = await read(cursor);
+    yield rows;
+    if (!next) return;
+    cursor = next;
+  }
+  throw new Error(tooLong);
+}
