@@ -8,7 +8,7 @@ import type { Locator, Page } from "playwright-core";
 import type { Schemas } from "../src/api/client";
 import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
 
-const NARROW = { width: 420, height: 800 };
+const NARROW = { width: 360, height: 800 };
 const sha256 = (bytes: Buffer): string => createHash("sha256").update(bytes).digest("hex");
 const file = (name: string, buffer: Buffer) => ({ name, buffer, mimeType: "application/octet-stream" });
 const tiles = (page: Page): Locator => page.getByRole("list", { name: "Scans" }).getByRole("listitem");
@@ -50,7 +50,7 @@ async function addRawFile(page: Page, name: string): Promise<void> {
   await page.getByLabel("Format").selectOption("uff");
   await page.getByLabel("Width in pixels").fill("2000");
   await page.getByLabel("Height in pixels").fill("900");
-  await page.getByLabel("Bit depth").fill("16");
+  await page.getByLabel("Bit depth", { exact: true }).fill("16");
 }
 
 /** Waits until the first image within the element has been decoded, and returns its width. */
@@ -118,6 +118,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await chooser.setInputFiles([file("<b>side.png", side), file("top.tif", top)]);
     await see(brazil, "PNG, 640 × 256 pixels, 16-bit");
     await see(brazil, "TIFF, 30 × 20 pixels, 8-bit");
+    await brazil.getByLabel("Bit depth of the data").selectOption("14");
     await addRawFile(brazil, reference);
     await fill(brazil, "SAMPLE-1/XR-000001");
     await brazil.getByLabel("Container no.").fill("CSQU3054384");
@@ -140,10 +141,14 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await see(brazil, "[unreachable]");
     await press(brazil, "File the scan");
     await brazil.getByRole("heading", { name: reference }).waitFor();
+    // The noise fills all 16 bits.
+    await see(brazil, "The record states 14 bits, but the file has higher values.");
+    await see(brazil, "Window 0 to 65,535");
+    await inspect(brazil, "scan-wrong-depth");
     const path = new URL(brazil.url()).pathname;
     const { record } = await json(brazil, `/v1/records/reference-data/${path.split("/").at(-1)}`);
     assert.deepEqual(record.images, [
-      { sha256: sha256(side), bytes: side.length, format: "png", width: 640, height: 256, bit_depth: 16 },
+      { sha256: sha256(side), bytes: side.length, format: "png", width: 640, height: 256, bit_depth: 14 },
       { sha256: sha256(top), bytes: top.length, format: "tiff", width: 30, height: 20, bit_depth: 8 },
       {
         sha256: sha256(Buffer.from(reference)),
@@ -222,6 +227,219 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     assert.equal(await supervisor.locator(`a[href$="${id}"]`).count(), 0);
     await supervisor.goto("/analytics/score");
     await see(supervisor, "Your administration has no risk model yet.");
+  });
+});
+
+/** A 16-bit file with 12-bit data: a dark object on a grey ground, and one saturated pixel. */
+function twelveBit(text: string): Buffer {
+  const [width, height] = [200, 100];
+  const data = Uint16Array.from({ length: width * height }, (_, at) => (at % width < 50 ? 1_024 : 3_072)).fill(
+    65_535,
+    0,
+    1,
+  );
+  return Buffer.from(encode({ width, height, depth: 16, channels: 1, data, text: { Comment: text } }));
+}
+
+/** A JPEG image of 120 x 40 stored pixels, whose orientation tag turns it upright. */
+async function jpeg(page: Page, text: string): Promise<Buffer> {
+  const plain = await page.screenshot({ type: "jpeg", clip: { x: 0, y: 0, width: 120, height: 40 } });
+  const exif = Buffer.from("ffe100224578696600004d4d002a00000008000101120003000000010006000000000000", "hex");
+  const comment = Buffer.concat([Buffer.of(0xff, 0xfe, 0, text.length + 2), Buffer.from(text)]);
+  return Buffer.concat([plain.subarray(0, 2), exif, comment, plain.subarray(2)]);
+}
+
+story("a collection is uploaded as a batch, and two people annotate it in turn", async ({ open, step }) => {
+  const prefix = `B${unique()}/`;
+  const page = await open("br-rfb", "annotator", "/images");
+  const row = (name: string): Locator => page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
+  const listed = async (query = ""): Promise<Schemas["ScanOutline"][]> =>
+    (await json(page, `/v1/library/scans?reference=${prefix}${query}`)).scans;
+  async function stored(name: string) {
+    return (await json(page, `/v1/records/reference-data?reference=${prefix}${name}`)).records[0].record;
+  }
+  const good = ["a", "b", "c", "d", "e", "f", "Cámara 2 (g)"].map((it) => file(`${it}.png`, twelveBit(prefix + it)));
+
+  await step("a batch beyond the limit is refused whole, and a wrong common fact stops it", async () => {
+    await page.getByRole("link", { name: "Upload many scans" }).click();
+    await fill(page, prefix);
+    await page.getByLabel("Bit depth of the data").selectOption("12");
+    await page.getByLabel("Image files").setInputFiles(Array(1_001).fill(file("x.png", Buffer.of(0))));
+    await see(page, "No file was added: the batch would have 1,001 files, and the limit is 1,000.");
+    await page
+      .getByLabel("Image files")
+      .setInputFiles([
+        ...good,
+        file("cut.png", good[0].buffer.subarray(0, 100)),
+        file("notes.txt", Buffer.from("notes")),
+        file("copy.png", good[0].buffer),
+        file("a.tif.png", twelveBit(prefix)),
+      ]);
+    await page.getByLabel("Reference: a.tif.png").fill(`${prefix}a`);
+    await page.getByLabel("Captured at").fill("2999-01-01T00:00");
+    await press(page, "File 11 scans");
+    await see(page.getByRole("alert"), "The upload has stopped.");
+    assert.equal(await page.getByText("Waiting", { exact: true }).count(), 11);
+    await page.getByLabel("Captured at").fill("2026-03-14T09:30");
+  });
+
+  await step("failed files do not lose the others, and a stopped batch continues", async () => {
+    await page.route(`**/v1/files/${sha256(good[1].buffer)}/0?*`, (route) => route.abort(), { times: 1 });
+    await page.route(`**/v1/files/${sha256(good[2].buffer)}/0?*`, () => undefined, { times: 1 });
+    await press(page, "File 11 scans");
+    await see(row("c.png"), "Uploading");
+    await see(page, "2 of 11 files processed.");
+    await inspect(page, "images-batch-running");
+    await press(page, "Stop");
+    await see(page, "1 scan was filed. 1 file failed. 9 files are still waiting.");
+    await see(row("b.png"), "[unreachable]");
+    await press(page, "File 10 scans");
+    await see(page, "7 scans were filed. 1 image was there already, and keeps its earlier facts. 3 files failed.");
+    await see(row("cut.png"), "The file is damaged");
+    await see(row("notes.txt"), "cannot read an image’s size");
+    await see(row("a.tif.png"), "A record with this reference exists already.");
+    await row("copy.png")
+      .getByRole("link", { name: `${prefix}a` })
+      .waitFor();
+    await inspect(page, "images-batch");
+    await page.setViewportSize(NARROW);
+    await inspect(page, "images-batch-narrow");
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.getByLabel("Reference: a.tif.png").fill(`${prefix}h`);
+    await press(page, "File 3 scans");
+    await see(page, "8 scans were filed.");
+    const { images, device } = await stored("Camara-2-g");
+    assert.deepEqual([images[0].sha256, images[0].bit_depth, device.maker], [sha256(good[6].buffer), 12, MARKUP]);
+  });
+
+  await step("the same files are not filed again, also under another prefix", async () => {
+    for (const again of [prefix, `${prefix}again/`]) {
+      await page.reload();
+      await page.getByLabel("Reference prefix").fill(again);
+      await page.getByLabel("Image files").setInputFiles(good);
+      await press(page, "File 7 scans");
+      await see(page, /^7 images were there already/);
+    }
+    assert.deepEqual(
+      (await listed()).map((it) => it.version),
+      Array(8).fill(1),
+    );
+  });
+
+  await step("with four-eyes approval, a repeated batch proposes nothing twice", async () => {
+    const chile = await open("cl-sna", "annotator", "/favicon.svg");
+    for (const outcome of ["2 scans await a supervisor’s approval.", "2 images were there already"]) {
+      await chile.goto("/images/batch");
+      await fill(chile, prefix);
+      await chile.getByLabel("Use the time at which each file").check();
+      await chile.getByLabel("Image files").setInputFiles(good.slice(0, 2));
+      await press(chile, "File 2 scans");
+      await see(chile, outcome);
+      await chile.getByLabel("Use the time at which each file").uncheck();
+    }
+    const { pending } = await json(chile, "/v1/records/reference-data/pending");
+    const times = pending.flatMap(({ record }: { record: Record<string, string> }) =>
+      record.reference.startsWith(prefix) ? [record.captured.startsWith("2026-03-14")] : [],
+    );
+    assert.deepEqual(times, [false, false]);
+  });
+
+  const order = (await listed()).map((it) => it.reference ?? "");
+  const at = (page: Page, index: number): Promise<void> =>
+    page.getByRole("heading", { name: order[index], exact: true }).waitFor();
+  async function start(page: Page): Promise<void> {
+    await page.goto(`/images?reference=${prefix}&review=none`);
+    await tiles(page).first().getByRole("link").click();
+    await press(page, "Annotate");
+    await page.getByRole("application").waitFor();
+    for (const choice of await page.getByLabel("Label table").all()) await choice.selectOption("cargo-labels 2026-1");
+  }
+  async function draw(page: Page): Promise<void> {
+    await press(page, "Add a box");
+    await page.getByRole("group", { name: "Shape 1" }).getByLabel("Label").selectOption("weapon.pistol");
+  }
+
+  await step("white is the top of the recorded bit depth, whatever the brightest pixel", async () => {
+    await start(page);
+    await see(page, "Window 0 to 4,095");
+    const greys = `[10, 100].map((x) => document.querySelector("canvas").getContext("2d").getImageData(x, 9, 1, 1).data[0])`;
+    assert.deepEqual(await page.evaluate(greys), [64, 191]);
+    await press(page, "Auto");
+    const [object, ground] = await page.evaluate<number[]>(greys);
+    assert(object < 15 && ground > 240);
+  });
+
+  await step("two annotators who meet on a scan lose nothing, and then work on different scans", async () => {
+    const officer = await open("br-rfb", "officer", "/favicon.svg");
+    await start(officer);
+    for (const it of [page, officer]) await draw(it);
+    await inspect(page, "scan-queue");
+    await press(page, "Save and next");
+    await at(page, 1);
+    await press(officer, "Save and next");
+    await see(officer.getByRole("alert"), "Somebody saved a new version of this scan in the meantime.");
+    await press(officer, "Save and next");
+    await see(officer, "A colleague works on this part of the list, so you continue 3 scans further down.");
+    for (const index of [4, 5]) {
+      await at(officer, index);
+      await draw(officer);
+      await press(officer, "Save and next");
+    }
+    await at(officer, 6);
+    assert.deepEqual(
+      (await listed("&review=reviewed")).map((it) => it.reference),
+      [order[0]],
+    );
+  });
+
+  await step("the next scan is the next that still matches, and the list has an end", async () => {
+    await page.reload();
+    await draw(page);
+    await page.keyboard.press("Control+Enter");
+    await at(page, 2);
+    await press(page, "Skip this scan");
+    await at(page, 3);
+    await draw(page);
+    await page.route("**/v1/library/scans?*", (route) => route.abort(), { times: 1 });
+    await press(page, "Save and next");
+    await see(page, "The next scan could not be opened.");
+    await press(page, "Try again");
+    // A scan without shapes stays in the list, and does not come again.
+    await at(page, 6);
+    await see(page, "Window 0 to 4,095");
+    await page.keyboard.press("Control+Enter");
+    await at(page, 7);
+    await draw(page);
+    await press(page, "Save and next");
+    await see(page, "You have reached the end of the list.");
+    await see(page, /^2 scans$/);
+    await inspect(page, "images-end-of-list");
+    assert.deepEqual(
+      (await listed("&review=none")).map((it) => it.reference),
+      [order[2], order[6]],
+    );
+  });
+
+  await step("a JPEG file is filed with its stored size, and is shown", async () => {
+    const photo = await jpeg(page, prefix);
+    // The frame header of a 12-bit file, which the browser cannot decode.
+    const deep = Buffer.from(photo);
+    deep.set([0xc1, 0, 17, 12], photo.indexOf(Buffer.of(0xff, 0xc0, 0, 17)) + 1);
+    await page.goto("/images/batch");
+    await fill(page, `J${prefix}`);
+    await page
+      .getByLabel("Image files")
+      .setInputFiles([file("photo.jpg", photo), file("deep.jpg", deep), file("cut.jpg", photo.subarray(0, -100))]);
+    await press(page, "File 3 scans");
+    await see(page, "2 scans were filed. 1 file failed.");
+    await see(row("cut.jpg"), "The file is damaged");
+    await page.getByRole("link", { name: "Show the scans without annotations" }).click();
+    const tile = tiles(page).filter({ hasText: "photo" });
+    assert.equal(await shown(tile), 120);
+    await tile.getByRole("link").click();
+    await see(page, "JPEG, 120 × 40 · 8");
+    await see(page, "Window 0 to 255");
+    assert.equal(await page.getByText("The record states").count(), 0);
   });
 });
 

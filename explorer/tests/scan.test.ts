@@ -124,7 +124,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
   await step("contrast separates 16-bit values that 8 bits would merge", async () => {
     await first.goto(path);
     await see(first, "This scan has no annotations.");
-    await see(first, "Window 1,000 to 60,000");
+    await see(first, "Window 0 to 65,535");
     assert.equal(await grey(first, 500, 240), await grey(first, 600, 240));
     await first.mouse.move(...(await onScreen(first, 600, 240)));
     await first.mouse.wheel(0, -700);
@@ -136,8 +136,8 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     assert((await grey(first, 500, 240)) < 15 && (await grey(first, 600, 240)) > 240);
     await press(first, "Reset");
     // The sliders reach the same values.
-    await first.getByLabel("Brightness").press("End");
-    await first.getByLabel("Contrast").fill("90");
+    await first.getByLabel("Contrast").fill("95");
+    await first.getByLabel("Brightness").fill("96.875");
     assert((await grey(first, 500, 240)) - (await grey(first, 600, 240)) > 80);
     await press(first, "Reset");
   });
@@ -161,7 +161,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
 
   await step("a TIFF view keeps its 16 bits, and an RGB view its colours", async () => {
     await views.selectOption("View 5");
-    await see(first, "Window 1,000 to 60,000");
+    await see(first, "Window 0 to 65,535");
     await first.mouse.move(...(await onScreen(first, 600, 240)));
     await see(first, `: ${HIDDEN}`);
     await views.selectOption("View 6");

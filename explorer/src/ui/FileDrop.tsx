@@ -1,13 +1,14 @@
-/** An area on which a file is dropped, and which opens the file chooser. With `multiple`, `onFile` gets each file. */
+/** An area on which a file is dropped, and which opens the file chooser. `onFile` gets each file, and `onFiles` the whole choice. */
 import { type ComponentProps, type ReactElement, useState } from "react";
 import css from "./drop.module.css";
 
-type Props = ComponentProps<"input"> & { onFile: (file: File | undefined) => void };
+type Props = ComponentProps<"input"> & { onFile?: (file: File | undefined) => void; onFiles?: (files: File[]) => void };
 
-export function FileDrop({ onFile, children, ...input }: Props): ReactElement {
+export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactElement {
   const [over, setOver] = useState(false);
   function take(files: FileList | null): void {
-    for (const file of input.multiple ? (files ?? []) : [files?.[0]]) onFile(file);
+    for (const file of input.multiple ? (files ?? []) : [files?.[0]]) onFile?.(file);
+    onFiles?.([...(files ?? [])]);
   }
   return (
     <div

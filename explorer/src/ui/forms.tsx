@@ -1,6 +1,6 @@
 /** Forms and dialogs. */
 import { useMutation } from "@tanstack/react-query";
-import { type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
+import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef } from "react";
 import { useText } from "../text";
 import { common } from "../text/common";
 import { ErrorNote, Note } from "./feedback";
@@ -53,6 +53,8 @@ interface FormProps {
   secondary?: boolean;
   /** If this fails, the form shows the error and keeps its input. */
   onSubmit: () => Promise<unknown>;
+  /** A second way to submit the form, which then has the filled button. */
+  other?: { submit: string; onSubmit: () => Promise<unknown>; ref?: Ref<HTMLButtonElement> };
   onCancel?: () => void;
   /** The stored input of the form, which Cancel discards. */
   draft?: Pick<Draft<object>, "clear" | "isRestored">;
@@ -66,20 +68,23 @@ export function Form({
   danger,
   secondary,
   onSubmit,
+  other,
   onCancel,
   cancel,
   draft,
   children,
 }: FormProps): ReactElement {
   const c = useText(common);
-  const { mutate, isPending, error } = useMutation({ mutationFn: onSubmit });
+  const { mutate, isPending, error, variables } = useMutation({
+    mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
+  });
   return (
     <form
       className={css.stack}
       onSubmit={(event) => {
         event.preventDefault();
         event.stopPropagation();
-        if (!isPending) mutate();
+        if (!isPending) mutate((event.nativeEvent as SubmitEvent).submitter?.getAttribute("name") === "other");
       }}
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
@@ -90,9 +95,18 @@ export function Form({
         </div>
       )}
       <Actions>
-        <Button type="submit" kind={danger ? "danger" : secondary ? undefined : "primary"} aria-disabled={isPending}>
-          {isPending ? c("working") : submit}
+        <Button
+          type="submit"
+          kind={danger ? "danger" : secondary || other ? undefined : "primary"}
+          aria-disabled={isPending}
+        >
+          {isPending && !variables ? c("working") : submit}
         </Button>
+        {other && (
+          <Button ref={other.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
+            {isPending && variables ? c("working") : other.submit}
+          </Button>
+        )}
         {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
       </Actions>
     </form>

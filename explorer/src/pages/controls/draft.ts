@@ -74,8 +74,12 @@ export function zoneAt(time: Date): string {
   return (minutes < 0 ? "-" : "+") + new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
 }
 
+/** The minute of a time on the browser's clock, without a zone. */
+export const localTime = (time: Date): string =>
+  new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+
 /** The present minute on the browser's clock, with its zone. */
 export function now(): string {
   const time = new Date();
-  return `${new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)}:00${zoneAt(time)}`;
+  return `${localTime(time)}:00${zoneAt(time)}`;
 }

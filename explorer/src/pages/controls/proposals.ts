@@ -16,12 +16,12 @@ export interface Subject {
 export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
   ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
 
+export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> =>
+  allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
+
 /** Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend. */
 export async function isProposed(type: string, reference: string): Promise<boolean> {
-  const proposals = await allPages((cursor) =>
-    pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })),
-  );
-  return proposals.some((it) => it.record?.reference === reference);
+  return (await allPending(type)).some((it) => it.record?.reference === reference);
 }
 
 /** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */

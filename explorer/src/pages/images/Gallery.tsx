@@ -15,6 +15,7 @@ import css from "./images.module.css";
 import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
 import { messages } from "./messages";
 import { Preview } from "./Preview";
+import { listedPath } from "./queue";
 
 const PAGE = 50;
 const PREVIEW_WIDTH = 320;
@@ -37,6 +38,15 @@ export function Gallery(): ReactElement {
   const filtered = Object.keys(selection).length > 0;
   return (
     <Stack>
+      {(history.state as { ended?: boolean } | null)?.ended && (
+        <div role="status">
+          <Note tone="valid">
+            <p>
+              <strong>{t("endOfList")}</strong> {Boolean(query.data?.total) && t("stillListed")}
+            </p>
+          </Note>
+        </div>
+      )}
       <Filters selection={selection} onChange={(changed) => filters.set({ ...changed, cursor: "" })} />
       <Actions>
         <p role="status">
@@ -54,7 +64,7 @@ export function Gallery(): ReactElement {
             {scans.length > 0 && (
               <ul className={css.table} aria-label={t("scans")} data-light-table>
                 {scans.map((it) => (
-                  <Tile key={scanPath(it)} scan={it} />
+                  <Tile key={scanPath(it)} scan={it} selection={selection} />
                 ))}
               </ul>
             )}
@@ -113,7 +123,7 @@ function Filters({
   );
 }
 
-function Tile({ scan }: { scan: Schemas["ScanOutline"] }): ReactElement {
+function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Selection }): ReactElement {
   const [t, format] = [useText(messages), useFormat()];
   const { member, id, cover, threats, images, captured } = scan;
   const details = [
@@ -123,7 +133,7 @@ function Tile({ scan }: { scan: Schemas["ScanOutline"] }): ReactElement {
   ];
   return (
     <li>
-      <Link href={scanPath(scan)}>
+      <Link href={listedPath(scan, selection)}>
         {cover ? (
           <Preview key={cover.sha256} member={member} id={id} image={cover} width={PREVIEW_WIDTH} />
         ) : (

@@ -4,7 +4,7 @@ import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, baseUrl, ok } from "../../api/client";
 import { useText } from "../../text";
 import css from "./images.module.css";
-import { type } from "./library";
+import { hasPreview, type } from "./library";
 import { messages } from "./messages";
 
 interface Props {
@@ -31,7 +31,7 @@ export function Preview({ member, id, image: { sha256, format }, width, children
     },
   });
   function absence(): string | undefined {
-    if (format !== "png" && format !== "tiff") return t("otherFormat", { format: format.toUpperCase() });
+    if (!hasPreview(format)) return t("otherFormat", { format: format.toUpperCase() });
     if (failures === 0) return undefined;
     if (isPending) return "…";
     const code = error instanceof ApiError ? error.code : "";

@@ -13,6 +13,7 @@ import { messages } from "./messages";
 import { Report } from "./Report";
 
 const Approvals = lazy(() => import("./Approvals"));
+const Batch = lazy(() => import("./upload/Batch"));
 const Scan = lazy(() => import("./scan/Scan"));
 const Upload = lazy(() => import("./upload/Upload"));
 
@@ -40,7 +41,14 @@ export default function Images(): ReactElement {
           {can(...SCANS.authors) ? <Upload /> : <ErrorNote error={new ApiError("role-required")} />}
         </Page>
       </Route>
-      <Route path="/images/:member/:id">{({ member, id }) => <Scan member={member} id={id} />}</Route>
+      <Route path="/images/batch">
+        <Page title={t("uploadMany")}>
+          {can(...SCANS.authors) ? <Batch /> : <ErrorNote error={new ApiError("role-required")} />}
+        </Page>
+      </Route>
+      <Route path="/images/:member/:id">
+        {({ member, id }) => <Scan key={`${member}/${id}`} member={member} id={id} />}
+      </Route>
       <Route component={NotFound} />
     </Switch>
   );
@@ -54,9 +62,12 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
   ];
   if (useHasProposals(SCANS) || path === "/images/approvals") tabs.push(["/images/approvals", t("approvals")]);
   const upload = (
-    <LinkButton kind="primary" href="/images/new">
-      {t("upload")}
-    </LinkButton>
+    <>
+      <LinkButton href="/images/batch">{t("uploadMany")}</LinkButton>
+      <LinkButton kind="primary" href="/images/new">
+        {t("upload")}
+      </LinkButton>
+    </>
   );
   return (
     <Page title={t("title")} actions={can(...SCANS.authors) && upload}>

@@ -12,6 +12,9 @@ export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;
 export const galleryPath = (selection: Selection): string => `/images?${new URLSearchParams(selection)}`;
 export const scanPath = ({ member, id }: { member: string; id: string }): string => `/images/${member}/${id}`;
 
+/** Whether the node renders previews of a file format. */
+export const hasPreview = (format: string): boolean => ["png", "jpeg", "tiff"].includes(format);
+
 const TONES: Record<string, Tone> = { contested: "suspended", reviewed: "valid", adjudicated: "valid" };
 export const toneOf = (review: string): Tone => TONES[review] ?? "neutral";
 

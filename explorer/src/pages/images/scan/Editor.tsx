@@ -1,13 +1,15 @@
 /** Annotation of an own scan. The editor shows only the user's shapes, so that annotators work independently. */
-import { useQuery } from "@tanstack/react-query";
-import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { type KeyboardEvent as ReactKeyboardEvent, type ReactElement, useEffect, useRef, useState } from "react";
+import { Link } from "wouter";
 import { api, filed, ok, type Schemas, WAIT } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { useText } from "../../../text";
-import { Loaded, Note } from "../../../ui/feedback";
+import { announce, ErrorNote, Loaded, Note } from "../../../ui/feedback";
 import { Button, Select } from "../../../ui/fields";
 import { Form } from "../../../ui/forms";
-import { Section } from "../../../ui/layout";
+import { Actions, Section } from "../../../ui/layout";
+import { useQueue } from "../queue";
 import { markOf, useMarks } from "./draft";
 import { Drawing, type Tool } from "./Drawing";
 import { type Point, polygonThrough, problemOf, type Shape } from "./geometry";
@@ -16,7 +18,7 @@ import { Losses } from "./Losses";
 import { MarkList } from "./MarkList";
 import { messages } from "./messages";
 import { objectsOf, standing } from "./Objects";
-import { type ScanData, useConflicts } from "./record";
+import { reload, type ScanData, useConflicts } from "./record";
 import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
@@ -52,7 +54,15 @@ export function Editor(props: Props): ReactElement {
 const nameOf = (it: { table: string; version: string }): string => `${it.table} ${it.version}`;
 
 function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["LabelTables"]): ReactElement {
-  const [t, { account }, marks, conflict] = [useText(messages), useSession(), useMarks(scan), useConflicts()];
+  const [t, { account }, marks] = [useText(messages), useSession(), useMarks(scan)];
+  const [queue, contended] = [useQueue(scan.record, scan.content?.captured), useRef(false)];
+  const conflict = useConflicts(() => (contended.current = true));
+  const [nextButton, mounted] = [useRef<HTMLButtonElement>(null), useRef(new AbortController())];
+  useEffect(() => {
+    const controller = (mounted.current = new AbortController());
+    return () => controller.abort();
+  }, [mounted]);
+  const advance = useMutation({ mutationFn: async () => queue?.advance(contended.current, mounted.current.signal) });
   const [tool, setTool] = useState<Tool>("box");
   const [label, setLabel] = useState("");
   const [open, setOpen] = useState({ image: 0, corners: [] as Point[] });
@@ -66,6 +76,7 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
   );
   const labels = table?.labels ?? (fixed ? undefined : []);
   const others = scan.annotations.some((it) => it.author !== account.pseudonym);
+  const seesNothing = others && marks.all.length === 0;
   const current = marks.selected === undefined ? label : marks.all[marks.selected]?.label;
 
   /** A shape without a label stays selected, so that the next number key labels it. */
@@ -99,7 +110,7 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
   const remove = selected === undefined ? undefined : () => marks.remove(selected);
   const undo = corners.length > 0 ? () => setCorners(corners.slice(0, -1)) : marks.undo;
 
-  function actionFor(event: KeyboardEvent): (() => void) | undefined {
+  function actionFor(event: KeyboardEvent | ReactKeyboardEvent): (() => void) | undefined {
     const key = event.key.toLowerCase();
     if (event.ctrlKey || event.metaKey) return { z: event.shiftKey ? marks.redo : undo, y: marks.redo }[key];
     if (/^\d$/.test(key)) return () => typeDigit(Number(key), event.timeStamp);
@@ -109,14 +120,28 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
     const tool = TOOLS[key];
     return tool && (() => pickTool(tool));
   }
-  function press(event: KeyboardEvent): void {
+  function press(event: KeyboardEvent | ReactKeyboardEvent): void {
+    if (queue && event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
+      event.preventDefault();
+      // A key that is held down or pressed twice must not save the following scans unseen.
+      if (!event.repeat && (!viewer.pixels || viewer.pixels.data)) nextButton.current?.click();
+      return;
+    }
     const typing = (event.target as Element).matches("select, input:not([type=range], [type=checkbox])");
     const action = typing || event.altKey ? undefined : actionFor(event);
     if (action) event.preventDefault();
     action?.();
   }
+  useEffect(() => {
+    // The next scan of a list opens with the focus on its title. A click beside the editor leaves it on the body.
+    function pressOutside(event: KeyboardEvent): void {
+      if ((event.target as Element).matches(event.ctrlKey || event.metaKey ? "h1, body" : "h1")) press(event);
+    }
+    addEventListener("keydown", pressOutside);
+    return () => removeEventListener("keydown", pressOutside);
+  });
 
-  async function save(): Promise<void> {
+  async function save(): Promise<string> {
     if (corners.length > 0) throw new Error(t("openPolygon"));
     const { id, version } = scan.record;
     const taxonomy = fixed ?? (table && { table: table.table, version: table.version });
@@ -129,7 +154,12 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
       .catch(conflict);
     // A supervisor may still decline a proposal.
     if (outcome !== "proposed") marks.clear();
-    await onSaved(outcome);
+    return outcome;
+  }
+  async function saveAndNext(): Promise<void> {
+    announce(t.code("outcome", await save()));
+    // If the editor stays, it must show the saved version.
+    await advance.mutateAsync().catch(reload);
   }
   function discard(): void {
     if (marks.changed && !confirm(t("discardQuestion"))) return;
@@ -211,14 +241,36 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
       )}
       <Section title={t("yourShapes")} actions={marks.changed && <small>{t("unsaved")}</small>}>
         <Form
-          submit={t(others && marks.all.length === 0 ? "saveNothing" : "save")}
-          onSubmit={save}
+          submit={t(seesNothing ? "saveNothing" : "save")}
+          onSubmit={() => save().then(onSaved)}
+          other={
+            queue && {
+              submit: t(seesNothing ? "saveNothingAndNext" : "saveAndNext"),
+              onSubmit: saveAndNext,
+              ref: nextButton,
+            }
+          }
           cancel={marks.changed ? t("discard") : undefined}
           onCancel={discard}
         >
           <MarkList {...{ viewer, marks, labels }} onAdd={add} />
           <Losses scan={scan} />
         </Form>
+        {queue && (
+          <Actions>
+            <Button kind="link" aria-disabled={advance.isPending} onClick={() => advance.isPending || advance.mutate()}>
+              {t("skip")}
+            </Button>
+            <Link href={queue.path}>{t("backToList")}</Link>
+            <small>{t("nextKeys")}</small>
+          </Actions>
+        )}
+        {advance.error && (
+          <>
+            <p>{t("noNext")}</p>
+            <ErrorNote error={advance.error} retry={() => advance.mutate()} />
+          </>
+        )}
       </Section>
     </div>
   );

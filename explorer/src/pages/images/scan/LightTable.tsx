@@ -47,6 +47,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
           })}
         </Note>
       )}
+      {pixels?.exceedsDepth && <Note tone="ended">{t("exceedsDepth", { bits: view.bit_depth ?? 16 })}</Note>}
       <section id={TABLE_ID} className={css.table} aria-label={t("lightTable")}>
         <div className={css.bar}>
           {views.length > 1 && (

@@ -18,7 +18,7 @@ export interface Marks {
   redo?: () => void;
   selected?: number;
   select: (at: number | undefined) => void;
-  /** The label table that the user chose for a record without one. */
+  /** The label table that the user chose for a record without one. The choice holds for the next scans too. */
   table: { value: string; onChange: (value: string) => void };
   clear: () => void;
 }
@@ -28,7 +28,8 @@ export const markOf = ({ image, label, shape }: Mark): Mark => ({ image, label, 
 export function useMarks({ record, annotations }: ScanData): Marks {
   const { pseudonym } = useSession().account;
   const saved = annotations.filter((it) => it.author === pseudonym).map(markOf);
-  const draft = useDraft(`annotate:${record.id}`, { marks: saved, table: "" });
+  const draft = useDraft(`annotate:${record.id}`, { marks: saved });
+  const choice = useDraft("label-table", { table: "" });
   const [{ past, future, step: last }, setHistory] = useState<{ past: Mark[][]; future: Mark[][]; step?: string }>({
     past: [],
     future: [],
@@ -60,6 +61,6 @@ export function useMarks({ record, annotations }: ScanData): Marks {
     },
     undo: before && (() => restore(before, past.slice(0, -1), [...future, all])),
     redo: after && (() => restore(after, [...past, all], future.slice(0, -1))),
-    table: draft.bind("table"),
+    table: choice.bind("table"),
   };
 }

@@ -9,11 +9,18 @@ import { type Id, type View } from "./record";
 /** The node's widest preview, and the largest canvas that every browser draws. */
 const MAX_WIDTH = 8192;
 const MAX_PIXELS = 16_000_000;
+const WHITE = 65_535;
+/** The share of the pixels that may exceed the recorded bit depth, such as those of defective detector cells. */
+const OUTLIERS = 0.01;
+/** The share of the darkest, and of the brightest pixels that automatic levels ignore. */
+const TRIMMED = 0.0001;
 
 export interface Pixels extends DecodedPng {
   /** The values that are black and white before any adjustment. */
   low: number;
   high: number;
+  /** Whether the values need more bits than the record states. */
+  exceedsDepth: boolean;
   /** Whether the file's size or proportions differ from those in the record. */
   contradicts: boolean;
 }
@@ -33,24 +40,50 @@ export async function loadPixels({ member, id }: Id, view: View): Promise<Pixels
   const width = clamp(Math.floor(Math.sqrt((MAX_PIXELS * view.width) / view.height)), 16, MAX_WIDTH);
   const params = { path: { type, id, sha256: view.sha256 }, query: { member, width, depth: 16 } };
   const png = decode(await ok(api.GET("/v1/records/{type}/{id}/files/{sha256}", { params, parseAs: "arrayBuffer" })));
-  const [low, high] = png.depth === 16 ? extremes(png, { x: 0, y: 0, width: png.width, height: png.height }) : [0, 255];
   // The node never enlarges a file, and rounds the height of a reduced one.
   const contradicts =
     png.width !== Math.min(width, view.width) || Math.abs(png.height - (png.width * view.height) / view.width) >= 1;
-  return { ...png, low, high: Math.max(high, low + 1), contradicts };
+  return { ...png, ...rangeOf(png, view.bit_depth), contradicts };
 }
 
-function extremes({ data, width, channels }: DecodedPng, area: Bounds): [low: number, high: number] {
-  let [low, high] = [65_535, 0];
+/** Counts the samples of an area by their value. */
+function histogram({ data, width, channels, depth }: DecodedPng, area: Bounds): Uint32Array {
+  const counts = new Uint32Array(2 ** depth);
   for (let row = area.y; row < area.y + area.height; row++) {
     const start = (row * width + area.x) * channels;
     for (let at = start, end = start + area.width * channels; at < end; at++) {
       const value = data[at] ?? 0;
-      if (value < low) low = value;
-      if (value > high) high = value;
+      counts[value] = (counts[value] ?? 0) + 1;
     }
   }
-  return [low, high];
+  return counts;
+}
+
+const sum = (counts: Uint32Array): number => counts.reduce((total, it) => total + it, 0);
+
+/** Returns the lowest and the highest value, without the few samples at either end that a detector's faults cause. */
+function extremes(counts: Uint32Array): [low: number, high: number] {
+  const total = sum(counts);
+  const ignored = total > 100 ? Math.ceil(total * TRIMMED) : 0;
+  let [below, above] = [0, 0];
+  return [counts.findIndex((it) => (below += it) > ignored), counts.findLastIndex((it) => (above += it) > ignored)];
+}
+
+/** The recorded bit depth decides black and white, unless the values contradict it. The node's thumbnails do the same. */
+function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
+  if (png.depth < 16) return { low: 0, high: 255, exceedsDepth: false };
+  const counts = histogram(png, { x: 0, y: 0, width: png.width, height: png.height });
+  // Saturated pixels agree with every depth.
+  counts[0] = counts[WHITE] = 0;
+  const fits = ({ low, high }: { low: number; high: number }): boolean =>
+    sum(counts) - sum(counts.subarray(low, high + 1)) <= OUTLIERS * png.data.length;
+  const lower = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
+  // The node inverts a TIFF file in which zero is white within 16 bits.
+  const stated =
+    recorded > 0 && recorded < 16 ? [lower(recorded), { low: WHITE + 1 - 2 ** recorded, high: WHITE }] : [];
+  // Many records state the 16 bits of the file, although the detector has 12.
+  const range = [...stated, lower(12), ...(recorded === 16 ? [] : [lower(14)])].find(fits) ?? lower(16);
+  return { ...range, exceedsDepth: stated.length > 0 && !stated.includes(range) };
 }
 
 /** Returns the preview's pixel at a point of the record. */
@@ -69,7 +102,9 @@ export function valuesAt(pixels: Pixels, image: Size, point: Point): number[] {
 /** Returns the levels that spread the values between two corners from black to white. */
 export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRight: Point): Omit<Levels, "invert"> {
   const [from, to] = [locate(pixels, image, topLeft), locate(pixels, image, bottomRight)];
-  const [low, high] = extremes(pixels, { ...from, width: to.x - from.x + 1, height: to.y - from.y + 1 });
+  const counts = histogram(pixels, { ...from, width: to.x - from.x + 1, height: to.y - from.y + 1 });
+  const [low, high] = extremes(counts.fill(0, 0, pixels.low).fill(0, pixels.high + 1));
+  if (low < 0) return { centre: NEUTRAL.centre, contrast: NEUTRAL.contrast };
   const range = pixels.high - pixels.low;
   return {
     centre: ((low + high) / 2 - pixels.low) / range,

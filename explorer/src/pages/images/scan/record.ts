@@ -99,11 +99,12 @@ export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined
 }
 
 /** Returns a handler for a failed save. It explains a conflict with another person, and loads that person's version. */
-export function useConflicts(): (error: unknown) => Promise<never> {
+export function useConflicts(onConflict?: () => void): (error: unknown) => Promise<never> {
   const t = useText(messages);
   return async (error) => {
     const code = error instanceof ApiError && error.code;
     if (code !== "not-newest" && code !== "pending-exists") throw error;
+    onConflict?.();
     await reload();
     throw new Error(t(`conflict.${code}`));
   };

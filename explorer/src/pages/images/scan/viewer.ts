@@ -2,6 +2,7 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { useState } from "react";
 import { useFilters } from "../../../ui/state";
+import { hasPreview } from "../library";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Levels, levelsFor, loadPixels, NEUTRAL, type Pixels } from "./pixels";
 import type { Id, Stored, View } from "./record";
@@ -49,10 +50,10 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
   const [camera, setCamera] = useState(WHOLE);
   const [levels, setLevels] = useState(NEUTRAL);
   const [overlay, setOverlay] = useState(true);
-  const enabled = view.format === "png" || view.format === "tiff";
+  const enabled = hasPreview(view.format);
   // Each request is reported to the owner as a read of the file.
   const pixels = useQuery({
-    queryKey: ["pixels", id.member, id.id, view.sha256, id.withdrawn],
+    queryKey: ["pixels", id.member, id.id, view.sha256, view.bit_depth, id.withdrawn],
     queryFn: () => loadPixels(id, view),
     enabled,
     staleTime: Infinity,

@@ -1,27 +1,21 @@
 /** The form that files a new scan. The node checks the record before any file is sent. */
-import { type ComponentProps, type ReactElement, useEffect, useRef, useState } from "react";
-import { flushSync } from "react-dom";
-import { Link, useLocation } from "wouter";
-import { api, ApiError, filed, ok, queries, type Schemas, WAIT } from "../../../api/client";
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { useLocation } from "wouter";
+import { api, ApiError, filed, ok, queries } from "../../../api/client";
 import { upload } from "../../../api/files";
 import { useSession } from "../../../api/session";
-import { useLanguage, useText } from "../../../text";
-import { announce, Note, Progress } from "../../../ui/feedback";
-import { Button, Input, type Options, Select } from "../../../ui/fields";
+import { useText } from "../../../text";
+import { announce, Progress } from "../../../ui/feedback";
 import { Form } from "../../../ui/forms";
-import { Actions, Section } from "../../../ui/layout";
 import { useDraft } from "../../../ui/state";
-import { zoneAt } from "../../controls/draft";
-import { isWithin } from "../../controls/json";
 import { isProposed } from "../../controls/proposals";
 import css from "../images.module.css";
 import { scanPath, SCANS, type } from "../library";
-import { BLANK, documentOf, type Entry, type Field, type View } from "./document";
+import { BLANK, documentOf, type Entry, send, type View } from "./document";
+import { type Fault, FaultList, useFaults } from "./Faults";
+import { Facts } from "./Facts";
 import { messages } from "./messages";
 import { Views } from "./Views";
-
-/** `href` leads to the scan or proposal that has the reference already. */
-type Fault = Schemas["FaultAnswer"] & { href?: string };
 
 /** Finds the scan or proposal that has the reference, so that the user need not upload the files in vain. */
 async function conflicts(member: string, reference: string): Promise<Fault[]> {
@@ -32,34 +26,15 @@ async function conflicts(member: string, reference: string): Promise<Fault[]> {
   return proposed ? [{ pointer: "/reference", code: "proposed", hint: "", href: "/images/approvals" }] : [];
 }
 
-async function send(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
-  const body = { records: [record as never], follows: [0], mode };
-  return (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))).results[0];
-}
-
 export default function Upload(): ReactElement {
-  const [t, language, { member, account }, [, navigate]] = [
-    useText(messages),
-    useLanguage(),
-    useSession(),
-    useLocation(),
-  ];
+  const [t, { member, account }, [, navigate]] = [useText(messages), useSession(), useLocation()];
   const draft = useDraft<Entry>("scan", { ...BLANK, threats: [""] });
   const [views, setViews] = useState<View[]>([]);
-  const [faults, setFaults] = useState<Fault[]>([]);
+  const faults = useFaults();
+  const { refused } = faults;
   const [progress, setProgress] = useState<{ done: number; total: number }>();
-  const [frame, running] = [useRef<HTMLDivElement>(null), useRef<AbortController>(null)];
+  const running = useRef<AbortController>(null);
   useEffect(() => () => running.current?.abort(), [running]);
-
-  /** Shows the faults, and returns whether there are any. */
-  function refused(found: Fault[] = []): boolean {
-    flushSync(() => {
-      setFaults(found);
-      if (found.length > 0) setProgress(undefined);
-    });
-    if (found.length > 0) frame.current?.querySelector<HTMLElement>("[data-faults]")?.focus();
-    return found.length > 0;
-  }
 
   async function submit(): Promise<void> {
     const { signal } = (running.current = new AbortController());
@@ -84,132 +59,22 @@ export default function Upload(): ReactElement {
     void queries.invalidateQueries({ queryKey: [SCANS.section] });
   }
 
-  const faultText = ({ code }: Fault): string => t.code("fault", `fault.${code}` in messages ? code : "invalid");
-  function errorAt(pointer: string): string | undefined {
-    const fault = faults.find((it) => it.pointer === pointer);
-    return fault && faultText(fault);
-  }
-  const edit = (pointer: string): void => setFaults((all) => all.filter((it) => !isWithin(it.pointer, pointer)));
-  const bind = (name: Field): Pick<ComponentProps<typeof Input>, "label" | "value" | "error" | "onChange"> => ({
-    label: t(`field.${name}`),
-    value: draft.value[name],
-    error: errorAt(name),
-    onChange(value) {
-      edit(name);
-      draft.set({ [name]: value });
-    },
-  });
-  function place(pointer: string): string {
-    const view = views[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
-    return view?.file.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
-  }
-
-  const { threats, "/captured": captured } = draft.value;
-  const sorted = (prefix: string): Options => t.options(prefix).sort((a, b) => a[1].localeCompare(b[1], language));
-  function setThreats(changed: string[]): void {
-    edit("/goods/irregularities");
-    draft.set({ threats: changed[0] === "none" ? ["none"] : changed });
-  }
-  const irregular = !["", "none"].includes(threats[0] ?? "");
   return (
-    <div ref={frame} className={css.form}>
+    <div className={css.form}>
       <Form
         submit={t("file")}
         onSubmit={() => submit().finally(() => setProgress(undefined))}
         draft={draft}
         onCancel={() => navigate("/images")}
       >
-        {faults.length > 0 && (
-          <div role="alert" tabIndex={-1} data-faults>
-            <Note tone="ended">
-              <p>{t("faults", { count: faults.length })}</p>
-              <ul>
-                {faults.map((it, at) => (
-                  <li key={at}>
-                    {place(it.pointer)}: {faultText(it)} <small lang="en">{it.hint}</small>
-                    {it.href && <Link href={it.href}>{t("openExisting")}</Link>}
-                  </li>
-                ))}
-              </ul>
-            </Note>
-          </div>
-        )}
+        <FaultList
+          faults={faults}
+          title={t("faults", { count: faults.all.length })}
+          files={views.map((it) => it.file)}
+        />
         <fieldset className={css.fields} disabled={Boolean(progress)}>
-          <Views views={views} setViews={setViews} errorAt={errorAt} onEdit={() => edit("/images")} />
-          <Section title={t("scan")}>
-            <div className={css.grid}>
-              <Input {...bind("/reference")} hint={t("referenceHint")} required />
-              <Select {...bind("/nature")} options={t.options("nature")} hint={t("natureHint")} required />
-              <Input
-                {...bind("/captured")}
-                type="datetime-local"
-                max="9999-12-31T23:59"
-                hint={`UTC${zoneAt(new Date(captured || Date.now()))}`}
-                required
-              />
-              <Input {...bind("/identifiers/0/value")} optional />
-              <Input {...bind("/device/maker")} required />
-              <Input {...bind("/device/model")} required />
-            </div>
-          </Section>
-          <Section title={t("cargo")}>
-            {threats.map((threat, at) => (
-              <div key={at} className={css.grid}>
-                <div className={css.wide}>
-                  <Select
-                    label={at === 0 ? t("threat") : `${t("threat")} ${at + 1}`}
-                    options={[
-                      ...(at === 0 ? [["none", t("category.none")] as const] : []),
-                      ...sorted("irregularity-types"),
-                    ]}
-                    error={errorAt(`/goods/irregularities/${at}`)}
-                    value={threat}
-                    onChange={(it) => setThreats(threats.with(at, it))}
-                    required
-                  />
-                </div>
-              </div>
-            ))}
-            {irregular && (
-              <Actions>
-                <Button kind="link" onClick={() => setThreats([...threats, ""])}>
-                  {t("addThreat")}
-                </Button>
-                {threats.length > 1 && (
-                  <Button kind="link" onClick={() => setThreats(threats.slice(0, -1))}>
-                    {t("removeThreat")}
-                  </Button>
-                )}
-              </Actions>
-            )}
-            <div className={css.grid}>
-              <div className={css.wide}>
-                <Input {...bind("/goods/declared/0/description")} optional />
-              </div>
-              <Select {...bind("/goods/confirmed")} options={t.options("confirmed")} optional />
-              {irregular && <Select {...bind("/goods/concealment")} options={sorted("concealment-methods")} optional />}
-            </div>
-          </Section>
-          <Section title={t("attestation")}>
-            <p>{t("attestationHint")}</p>
-            <div className={css.grid}>
-              <Select
-                {...bind("/anonymization/images")}
-                options={t.options("anonymization")}
-                hint={t("inImagesHint")}
-                required
-              />
-              <Select
-                {...bind("/anonymization/metadata")}
-                options={t.options("anonymization")}
-                hint={t("inMetadataHint")}
-                required
-              />
-              <div className={css.wide}>
-                <Select {...bind("/licence/use")} options={t.options("licence")} hint={t("licenceHint")} required />
-              </div>
-            </div>
-          </Section>
+          <Views views={views} setViews={setViews} errorAt={faults.errorAt} onEdit={() => faults.edit("/images")} />
+          <Facts {...{ draft, faults }} />
         </fieldset>
         {progress && <Progress label={t("uploading")} {...progress} />}
       </Form>

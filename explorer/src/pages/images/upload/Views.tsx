@@ -8,12 +8,9 @@ import { FileDrop } from "../../../ui/FileDrop";
 import { Actions } from "../../../ui/layout";
 import { Hash } from "../../../ui/marks";
 import css from "../images.module.css";
-import type { View } from "./document";
+import { MAX_FILE_GIB, type View } from "./document";
 import { readHeader, UNKNOWN } from "./header";
 import { messages } from "./messages";
-
-/** The node's limit. */
-const MAX_FILE_GIB = 16;
 
 interface Props {
   views: View[];
@@ -124,7 +121,7 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
       </Actions>
       {errorAt("sha256") && <Note tone="ended">{errorAt("sha256")}</Note>}
       {!sha256 && <Progress label={t("reading")} done={view.share} total={1} />}
-      {format === "png" && <Thumbnail file={file} />}
+      {(format === "png" || format === "jpeg") && <Thumbnail file={file} />}
       {typed && <small>{t(format === "tiff" ? "typeSize" : "typeFormat")}</small>}
       <div className={css.grid}>
         {typed && (
@@ -135,9 +132,29 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
             <Input {...bind("bit_depth")} {...number} />
           </>
         )}
+        {!typed && bit_depth === "16" && <UsedDepth value={view.used ?? ""} onChange={(used) => onChange({ used })} />}
         <Select {...bind("view")} options={t.options("view")} optional />
       </div>
     </fieldset>
+  );
+}
+
+/** Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so. */
+export function UsedDepth(props: { value: string; onChange: (value: string) => void }): ReactElement {
+  const t = useText(messages);
+  const options = ["14", "12", "10", "8"].map(
+    (bits) => [bits, t("usedBits", { bits, white: 2 ** Number(bits) - 1 })] as const,
+  );
+  return (
+    <div className={css.wide}>
+      <Select
+        {...props}
+        label={t("usedDepth")}
+        hint={t("usedDepthHint")}
+        blank={t("usedBits", { bits: 16, white: 65_535 })}
+        options={options}
+      />
+    </div>
   );
 }
 

@@ -1,5 +1,7 @@
-/** Builds the record of a new scan from the form. */
+/** Builds the record of a new scan from the form, and sends it. */
+import { api, ok, type Schemas, WAIT } from "../../../api/client";
 import { now, zoneAt } from "../../controls/draft";
+import { type } from "../library";
 import type { Header } from "./header";
 
 /** The form's fields, named by their JSON pointers in the record. */
@@ -20,6 +22,12 @@ export const BLANK = {
 };
 export type Field = keyof typeof BLANK;
 
+/** The characters of a reference, as the content of a character class. */
+export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
+
+/** The node's limit. */
+export const MAX_FILE_GIB = 16;
+
 /** The first threat is `none` if the scan shows nothing irregular. */
 export type Entry = typeof BLANK & { threats: string[] };
 
@@ -34,9 +42,13 @@ export interface View extends Header {
   /** Whether the user types the size, because the browser cannot read it. */
   typed: boolean;
   view: string;
+  /** The number of bits that the scanner uses of a 16-bit file, if the user has stated it. */
+  used?: string;
 }
 
-export function documentOf(entry: Entry, views: View[], pseudonym: string): object {
+type Described = Omit<View, "key" | "share" | "typed">;
+
+export function documentOf(entry: Entry, views: Described[], pseudonym: string): object {
   const text = (field: Field): string | undefined => entry[field].trim() || undefined;
   const [captured, container, description] = [
     text("/captured"),
@@ -55,7 +67,7 @@ export function documentOf(entry: Entry, views: View[], pseudonym: string): obje
       format: it.format,
       width: Number(it.width),
       height: Number(it.height),
-      bit_depth: Number(it.bit_depth),
+      bit_depth: Number((it.bit_depth === "16" && it.used) || it.bit_depth),
       view: it.view || undefined,
     })),
     device: { maker: text("/device/maker"), model: text("/device/model") },
@@ -70,4 +82,10 @@ export function documentOf(entry: Entry, views: View[], pseudonym: string): obje
     licence: { use: text("/licence/use") },
     author: pseudonym,
   };
+}
+
+/** Checks or files a record, which must be new. */
+export async function send(record: object, mode?: "check"): Promise<Schemas["FilingAnswer"] | undefined> {
+  const body = { records: [record as never], follows: [0], mode };
+  return (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))).results[0];
 }

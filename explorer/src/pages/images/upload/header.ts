@@ -13,7 +13,7 @@ export const UNKNOWN: Header = { format: "", width: "", height: "", bit_depth: "
 
 /** A TIFF file's directory can be anywhere, so the whole file is read. */
 const MAX_TIFF_BYTES = 256 << 20;
-/** Larger PNG files are not decoded. This is also the limit of the node's previews. */
+/** Larger PNG and JPEG files are not decoded. This is also the limit of the node's previews. */
 const MAX_PIXELS = 64_000_000;
 const PNG_HEADER_BYTES = 25;
 
@@ -23,7 +23,29 @@ function header(format: string, ...figures: [width: number, height: number, dept
   return { format, width, height, bit_depth };
 }
 
-/** Goes by the file's content, not its name. Throws if a PNG or TIFF file is damaged. */
+/** Segments before the frame header of a JPEG file: metadata, colour profiles and tables. */
+const MAX_JPEG_SEGMENTS = 1_000;
+/** The markers of frame headers: C0 to CF, without those of tables and the reserved one. */
+const isFrame = (marker: number): boolean => marker >> 4 === 0xc && ![0xc4, 0xc8, 0xcc].includes(marker);
+
+/** The last marker of the frames that browsers decode: baseline, extended and progressive. */
+const PROGRESSIVE = 0xc2;
+
+/** Reads the stored size, to which annotations refer. A browser's decoder would apply the orientation tag. */
+async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "height" | "depth", number>> {
+  for (let at = 2, count = 0; count < MAX_JPEG_SEGMENTS; count++) {
+    const segment = new DataView(await file.slice(at, at + 9).arrayBuffer());
+    const marker = segment.getUint8(1);
+    if (segment.getUint8(0) !== 0xff) break;
+    if (isFrame(marker))
+      return { marker, width: segment.getUint16(7), height: segment.getUint16(5), depth: segment.getUint8(4) };
+    // A marker can be padded with FF.
+    at += marker === 0xff ? 1 : 2 + segment.getUint16(2);
+  }
+  throw new RangeError("the file has no frame header");
+}
+
+/** Goes by the file's content, not its name. Throws if a PNG, JPEG or TIFF file is damaged. */
 export async function readHeader(file: File): Promise<Header> {
   const start = new Uint8Array(await file.slice(0, PNG_HEADER_BYTES).arrayBuffer());
   const text = String.fromCharCode(...start);
@@ -34,6 +56,12 @@ export async function readHeader(file: File): Promise<Header> {
     const [width, height] = [fields.getUint32(16), fields.getUint32(20)];
     if (width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
     return header("png", width, height, fields.getUint8(24));
+  }
+  if (text.startsWith("\xff\xd8\xff")) {
+    const { marker, width, height, depth } = await jpegFrame(file);
+    // Scanners also write 12-bit and lossless JPEG files, which are valid although no browser decodes them.
+    if (marker <= PROGRESSIVE && depth === 8 && width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
+    return header("jpeg", width, height, depth);
   }
   const [classic, big] = [
     ["II*\0", "MM\0*"],

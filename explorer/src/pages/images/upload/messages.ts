@@ -3,12 +3,14 @@ import { codes } from "../../controls/text/codes";
 import { entry } from "../../controls/text/entry";
 import { irregularities } from "../../controls/text/irregularities";
 import { messages as library } from "../messages";
+import { batch } from "./text/batch";
 
 export const messages = {
   ...codes,
   ...entry,
   ...irregularities,
   ...library,
+  ...batch,
   files: ["Image files", "Archivos de imagen", "Arquivos de imagem", "Fichiers d’image"],
   filesHint: [
     "One file for each view of the same cargo.",
@@ -60,10 +62,10 @@ export const messages = {
     "{format}, {width} × {height} pixels, {depth} bits",
   ],
   typeFormat: [
-    "This file is not a PNG or TIFF image, so it gets no preview. Enter its format and size.",
-    "Este archivo no es una imagen PNG o TIFF, por lo que no tendrá vista previa. Indique su formato y tamaño.",
-    "Este arquivo não é uma imagem PNG ou TIFF, por isso não terá prévia. Informe o formato e o tamanho.",
-    "Ce fichier n’est pas une image PNG ou TIFF et n’aura donc pas d’aperçu. Indiquez son format et sa taille.",
+    "This file is not a PNG, JPEG or TIFF image, so it gets no preview. Enter its format and size.",
+    "Este archivo no es una imagen PNG, JPEG o TIFF, por lo que no tendrá vista previa. Indique su formato y tamaño.",
+    "Este arquivo não é uma imagem PNG, JPEG ou TIFF, por isso não terá prévia. Informe o formato e o tamanho.",
+    "Ce fichier n’est pas une image PNG, JPEG ou TIFF et n’aura donc pas d’aperçu. Indiquez son format et sa taille.",
   ],
   typeSize: [
     "The browser cannot read the size of this TIFF image. Enter the size.",
@@ -75,6 +77,24 @@ export const messages = {
   "image.width": ["Width in pixels", "Ancho en píxeles", "Largura em pixels", "Largeur en pixels"],
   "image.height": ["Height in pixels", "Alto en píxeles", "Altura em pixels", "Hauteur en pixels"],
   "image.bit_depth": ["Bit depth", "Profundidad de bits", "Profundidade de bits", "Profondeur en bits"],
+  usedDepth: [
+    "Bit depth of the data in a 16-bit file",
+    "Profundidad de los datos en un archivo de 16 bits",
+    "Profundidade dos dados em um arquivo de 16 bits",
+    "Profondeur des données d’un fichier de 16 bits",
+  ],
+  usedDepthHint: [
+    "Many scanners store 12 or 14 bits in a 16-bit file. The depth decides which value is white, also in training.",
+    "Muchos escáneres guardan 12 o 14 bits en un archivo de 16. La profundidad decide qué valor es blanco, también al entrenar.",
+    "Muitos escâneres gravam 12 ou 14 bits em um arquivo de 16. A profundidade define qual valor é branco, também no treinamento.",
+    "Beaucoup de scanners stockent 12 ou 14 bits dans un fichier de 16. La profondeur fixe la valeur du blanc, y compris à l’entraînement.",
+  ],
+  usedBits: [
+    "{bits} bits: values up to {white, number}",
+    "{bits} bits: valores hasta {white, number}",
+    "{bits} bits: valores até {white, number}",
+    "{bits} bits : valeurs jusqu’à {white, number}",
+  ],
   "image.view": ["View", "Vista", "Vista", "Vue"],
   "format.uff": ["UFF (WCO)", "UFF (OMA)", "UFF (OMA)", "UFF (OMD)"],
   "format.dicos": ["DICOS", "DICOS", "DICOS", "DICOS"],

@@ -118,6 +118,27 @@ export const editing = {
     "Salvar “Não vejo nada”",
     "Enregistrer « Je ne vois rien »",
   ],
+  saveAndNext: ["Save and next", "Guardar y siguiente", "Salvar e próximo", "Enregistrer et suivant"],
+  saveNothingAndNext: [
+    "Save “I see nothing” and next",
+    "Guardar «No veo nada» y siguiente",
+    "Salvar “Não vejo nada” e próximo",
+    "Enregistrer « Je ne vois rien » et suivant",
+  ],
+  skip: ["Skip this scan", "Omitir este escaneo", "Pular este escaneamento", "Passer ce scan"],
+  backToList: ["Back to the list", "Volver a la lista", "Voltar à lista", "Retour à la liste"],
+  nextKeys: [
+    "Ctrl+Enter saves and opens the next scan.",
+    "Ctrl+Intro guarda y abre el siguiente escaneo.",
+    "Ctrl+Enter salva e abre o próximo escaneamento.",
+    "Ctrl+Entrée enregistre et ouvre le scan suivant.",
+  ],
+  noNext: [
+    "The next scan could not be opened.",
+    "No se pudo abrir el siguiente escaneo.",
+    "Não foi possível abrir o próximo escaneamento.",
+    "Le scan suivant n’a pas pu être ouvert.",
+  ],
   discard: ["Discard the draft", "Descartar el borrador", "Descartar o rascunho", "Abandonner le brouillon"],
   discardQuestion: [
     "Discard your unsaved changes?",

@@ -39,6 +39,12 @@ export const viewing = {
     "A prévia foi reduzida para {size} pixels. Baixe o original para ver todos os pixels.",
     "L’aperçu est réduit à {size} pixels. Téléchargez l’original pour voir tous les pixels.",
   ],
+  exceedsDepth: [
+    "The record states {bits} bits, but the file has higher values. The image is shown with the range that they need. The owner should correct the record.",
+    "El registro indica {bits} bits, pero el archivo tiene valores más altos. La imagen se muestra con el rango que estos necesitan. El titular debería corregir el registro.",
+    "O registro indica {bits} bits, mas o arquivo tem valores mais altos. A imagem é exibida com a faixa de que eles precisam. O titular deve corrigir o registro.",
+    "L’enregistrement indique {bits} bits, mais le fichier contient des valeurs plus élevées. L’image est affichée avec la plage nécessaire. Le propriétaire devrait corriger l’enregistrement.",
+  ],
   contradicts: [
     "The record states {recorded} pixels, but the file’s preview has {found}. The image is stretched to the recorded size, and shapes may be misplaced. The owner should correct the record.",
     "El registro indica {recorded} píxeles, pero la vista previa del archivo tiene {found}. La imagen se estira al tamaño registrado y las formas pueden quedar desplazadas. El titular debería corregir el registro.",

@@ -1,0 +1,253 @@
+/** The form that files many scans with the same facts, one for each file. A file's failure does not stop the others. */
+import { memo, type ReactElement, useCallback, useEffect, useRef, useState } from "react";
+import { Link, useLocation } from "wouter";
+import { ApiError, queries } from "../../../api/client";
+import { useSession } from "../../../api/session";
+import { useText } from "../../../text";
+import { common as words } from "../../../text/common";
+import { ErrorNote, Note, Progress } from "../../../ui/feedback";
+import { Button, Field } from "../../../ui/fields";
+import { FileDrop } from "../../../ui/FileDrop";
+import { Form } from "../../../ui/forms";
+import { Actions, Section } from "../../../ui/layout";
+import { Status } from "../../../ui/marks";
+import { useDraft } from "../../../ui/state";
+import { Table } from "../../../ui/tables";
+import css from "../images.module.css";
+import { galleryPath, SCANS } from "../library";
+import { BLANK, MAX_FILE_GIB } from "./document";
+import { Facts } from "./Facts";
+import { FaultLine, FaultList, NewTab, useFaults } from "./Faults";
+import { type Common, isCommon, type Item, referenceOf, startRun, type State } from "./filing";
+import { messages } from "./messages";
+import { UsedDepth } from "./Views";
+
+const MAX_FILES = 1_000;
+const WAITING: State = { is: "waiting" };
+
+const isDone = ({ state }: Item): boolean => "href" in state;
+
+export default function Batch(): ReactElement {
+  const [t, c, { member, account }, [, navigate]] = [useText(messages), useText(words), useSession(), useLocation()];
+  const draft = useDraft<Common>("scans", { ...BLANK, threats: [""], fileTimes: false, used: "" });
+  const [faults, running, keys] = [useFaults(), useRef<AbortController>(null), useRef(0)];
+  const [items, setItems] = useState<Item[]>([]);
+  const [excess, setExcess] = useState(0);
+  const [progress, setProgress] = useState<{ done: number; total: number }>();
+  const isRunning = Boolean(progress);
+  useEffect(() => () => running.current?.abort(), [running]);
+  useEffect(() => {
+    const warn = (event: Event): void => event.preventDefault();
+    if (isRunning) addEventListener("beforeunload", warn);
+    return () => removeEventListener("beforeunload", warn);
+  }, [isRunning]);
+
+  const change = useCallback(
+    (key: number, changes: Partial<Item>): void =>
+      setItems((all) => all.map((it) => (it.key === key ? { ...it, ...changes } : it))),
+    [],
+  );
+  const remove = useCallback((key: number): void => setItems((all) => all.filter((it) => it.key !== key)), []);
+  /** A choice of files replaces the finished ones, and is refused whole if it exceeds the limit. */
+  function add(files: File[]): void {
+    if (isRunning || files.length === 0) return;
+    const kept = items.filter((it) => !isDone(it));
+    const count = kept.length + files.length;
+    setExcess(count > MAX_FILES ? count : 0);
+    if (count <= MAX_FILES)
+      setItems([...kept, ...files.map((file) => ({ key: keys.current++, file, state: WAITING }))]);
+  }
+
+  async function submit(): Promise<void> {
+    const [{ signal }, { pseudonym }, common] = [(running.current = new AbortController()), account, draft.value];
+    if (!pseudonym) throw new ApiError("role-required");
+    const open = items.filter((it) => !isDone(it));
+    faults.refused([]);
+    setProgress({ done: 0, total: open.length });
+    setItems((all) => all.map((it) => (isDone(it) ? it : { ...it, state: WAITING })));
+    const file = await startRun({ common, member, pseudonym, signal, tooLarge: t("libraryTooLarge") });
+    for (const [at, item] of open.entries()) {
+      const report = (state: State): void => change(item.key, { state });
+      const state = await file(item, report).catch((error: Error): State => {
+        // The files wait for a new login.
+        if (error instanceof ApiError && error.code === "unauthorized") running.current?.abort();
+        return signal.aborted ? WAITING : { is: "failed", error };
+      });
+      const shared = state.is === "failed" ? (state.faults?.filter((it) => isCommon(it, common)) ?? []) : [];
+      report(shared.length > 0 ? WAITING : state);
+      if (signal.aborted || (shared.length > 0 && faults.refused(shared))) return;
+      setProgress({ done: at + 1, total: open.length });
+    }
+  }
+  function finish(): void {
+    setProgress(undefined);
+    setItems((all) => all.toSorted((a, b) => Number(b.state.is === "failed") - Number(a.state.is === "failed")));
+    void queries.invalidateQueries({ queryKey: [SCANS.section] });
+  }
+
+  const prefix = draft.value["/reference"];
+  const open = items.filter((it) => !isDone(it)).length;
+  const failed = items.filter((it) => it.state.is === "failed").length;
+  const current = items.find((it) => "share" in it.state);
+  const batch = { fileTimes: draft.value.fileTimes, setFileTimes: draft.bind("fileTimes").onChange };
+  return (
+    <div className={css.form}>
+      <Form
+        submit={open > 0 ? t("fileScans", { count: open }) : t("fileAll")}
+        onSubmit={() => submit().finally(finish)}
+        // The facts stay for the next batch, so the draft is not input that was never submitted.
+        draft={{ ...draft, isRestored: false }}
+        cancel={open === 0 && items.length > 0 ? c("close") : undefined}
+        onCancel={() => navigate("/images")}
+      >
+        <p>{t("batchLead")}</p>
+        {draft.isRestored && <Note>{t("factsKept")}</Note>}
+        <FaultList faults={faults} title={t("commonFaults", { count: faults.all.length })} />
+        <fieldset className={css.fields} disabled={isRunning}>
+          <Facts {...{ draft, faults, batch }} />
+        </fieldset>
+        <Section title={t("images")}>
+          <fieldset className={css.fields} disabled={isRunning}>
+            <div className={css.grid}>
+              <UsedDepth {...draft.bind("used")} />
+            </div>
+            <Field
+              label={t("files")}
+              hint={t("batchFilesHint", { files: MAX_FILES, limit: MAX_FILE_GIB })}
+              error={excess > 0 ? t("tooManyFiles", { count: excess, files: MAX_FILES }) : undefined}
+            >
+              {(control) => (
+                <FileDrop
+                  {...control}
+                  multiple
+                  onFiles={add}
+                  ref={(input) => input?.setCustomValidity(open === 0 ? t("chooseFile") : "")}
+                >
+                  <span>{t("drop")}</span>
+                </FileDrop>
+              )}
+            </Field>
+          </fieldset>
+          {items.length > 0 && (
+            <div className={css.files}>
+              <Table<Item>
+                label={t("chosenFiles")}
+                empty=""
+                rows={items}
+                rowKey={(it) => String(it.key)}
+                columns={[
+                  { title: t("fileName"), text: (it) => it.file.name },
+                  { title: t("reference"), cell: (item) => <Reference {...{ item, prefix, isRunning, change }} /> },
+                  { title: c("status"), cell: (it) => <Outcome state={it.state} /> },
+                  {
+                    title: c("actions"),
+                    cell: (it) =>
+                      !isRunning &&
+                      !isDone(it) && (
+                        <Button kind="link" onClick={() => remove(it.key)}>
+                          {t("remove")}
+                        </Button>
+                      ),
+                  },
+                ]}
+              />
+            </div>
+          )}
+        </Section>
+        {progress && (
+          <>
+            <Progress label={t("batchProgress", progress)} {...progress} />
+            <Actions>
+              <Button onClick={() => running.current?.abort()}>{t("stop")}</Button>
+              {/* The file's row can be outside the visible part of the list. */}
+              {current && <span className={css.current}>{current.file.name}</span>}
+              {current && <Outcome state={current.state} />}
+            </Actions>
+          </>
+        )}
+        {!isRunning && (open < items.length || failed > 0) && (
+          <div role="status">
+            <Summary {...{ items, failed, prefix }} waiting={open - failed} />
+          </div>
+        )}
+      </Form>
+    </div>
+  );
+}
+
+function Summary(props: { items: Item[]; failed: number; waiting: number; prefix: string }): ReactElement {
+  const [t, { member }, { items, failed, waiting, prefix }] = [useText(messages), useSession(), props];
+  const count = (...states: string[]): number => items.filter((it) => states.includes(it.state.is)).length;
+  const counts = {
+    filed: count("filed"),
+    proposed: count("proposed"),
+    known: count("known", "knownProposed"),
+    failed,
+    waiting,
+  };
+  const hasPrefix = prefix && items.every((it) => !("href" in it.state) || it.state.reference.startsWith(prefix));
+  return (
+    <Note tone={failed + waiting > 0 ? "suspended" : "valid"}>
+      <p>
+        {Object.entries(counts)
+          .filter(([, count]) => count > 0)
+          .map(([name, count]) => t(`count.${name as keyof typeof counts}`, { count }))
+          .join(" ")}
+      </p>
+      {failed > 0 && <p>{t("failedHint")}</p>}
+      {count("filed", "known") > 0 && (
+        <Link href={galleryPath({ member, review: "none", ...(hasPrefix && { reference: prefix }) })}>
+          {t("toAnnotate")}
+        </Link>
+      )}
+    </Note>
+  );
+}
+
+interface ReferenceProps {
+  item: Item;
+  prefix: string;
+  isRunning: boolean;
+  change: (key: number, changes: Partial<Item>) => void;
+}
+
+// The cells are memoized, because each step of one file's progress renders the whole table.
+const Reference = memo(function Reference({ item, prefix, isRunning, change }: ReferenceProps): ReactElement {
+  const [t, { state }] = [useText(messages), item];
+  if ("href" in state) return <NewTab href={state.href}>{state.reference}</NewTab>;
+  return (
+    <input
+      aria-label={`${t("reference")}: ${item.file.name}`}
+      autoComplete="off"
+      readOnly={isRunning}
+      value={referenceOf(item, prefix)}
+      onChange={(it) => change(item.key, { typed: it.target.value })}
+    />
+  );
+});
+
+const Outcome = memo(function Outcome({ state }: { state: State }): ReactElement {
+  const t = useText(messages);
+  const text = t(`state.${state.is}`);
+  if ("share" in state) {
+    return (
+      <label>
+        {text}
+        <progress className={css.share} value={state.share} />
+      </label>
+    );
+  }
+  if (state.is !== "failed") return <Status tone={state.is === "filed" ? "valid" : "neutral"}>{text}</Status>;
+  return (
+    <>
+      <Status tone="ended">{text}</Status>
+      {state.why && <p>{t(`why.${state.why}`, { limit: MAX_FILE_GIB })}</p>}
+      {state.faults?.map((fault, at) => (
+        <p key={at}>
+          <FaultLine fault={fault} />
+        </p>
+      ))}
+      {state.error && <ErrorNote error={state.error} />}
+    </>
+  );
+});

@@ -1,0 +1,86 @@
+/** The node's validation errors of a new scan. */
+import { type ReactElement, type RefObject, useRef, useState } from "react";
+import { flushSync } from "react-dom";
+import { useRouter } from "wouter";
+import type { Schemas } from "../../../api/client";
+import { type Text, useText } from "../../../text";
+import { Note } from "../../../ui/feedback";
+import { isWithin } from "../../controls/json";
+import { messages } from "./messages";
+
+/** `href` leads to the scan or proposal that has the reference already. */
+export type Fault = Schemas["FaultAnswer"] & { href?: string };
+
+export interface Faults {
+  all: Fault[];
+  /** Shows the errors, and returns whether there are any. */
+  refused: (found?: Fault[]) => boolean;
+  /** Returns the error of a field, by its pointer. */
+  errorAt: (pointer: string) => string | undefined;
+  /** Drops the errors of a field that the user has changed. */
+  edit: (pointer: string) => void;
+  list: RefObject<HTMLDivElement | null>;
+}
+
+const textOf = (t: Text<typeof messages>, { code }: Fault): string =>
+  t.code("fault", `fault.${code}` in messages ? code : "invalid");
+
+export function useFaults(): Faults {
+  const [t, list] = [useText(messages), useRef<HTMLDivElement>(null)];
+  const [all, setAll] = useState<Fault[]>([]);
+  return {
+    ...{ all, list },
+    refused(found = []) {
+      flushSync(() => setAll(found));
+      list.current?.focus();
+      return found.length > 0;
+    },
+    errorAt(pointer) {
+      const fault = all.find((it) => it.pointer === pointer);
+      return fault && textOf(t, fault);
+    },
+    edit: (pointer) => setAll((before) => before.filter((it) => !isWithin(it.pointer, pointer))),
+  };
+}
+
+/** A link that opens a new tab. Leaving the form would forget the chosen files. */
+export function NewTab({ href, children }: { href: string; children: string }): ReactElement {
+  return (
+    <a href={useRouter().base + href} target="_blank">
+      {children}
+    </a>
+  );
+}
+
+/** One error with its field. `files` are the scan's views. */
+export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
+  const [t, { pointer, hint, href }] = [useText(messages), fault];
+  const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
+  const place = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
+  return (
+    <>
+      {place}: {textOf(t, fault)} <small lang="en">{hint}</small>
+      {href && <NewTab href={href}>{t("openExisting")}</NewTab>}
+    </>
+  );
+}
+
+export function FaultList(props: { faults: Faults; title: string; files?: File[] }): ReactElement | false {
+  const { faults, title, files } = props;
+  return (
+    faults.all.length > 0 && (
+      <div ref={faults.list} role="alert" tabIndex={-1}>
+        <Note tone="ended">
+          <p>{title}</p>
+          <ul>
+            {faults.all.map((fault, at) => (
+              <li key={at}>
+                <FaultLine {...{ fault, files }} />
+              </li>
+            ))}
+          </ul>
+        </Note>
+      </div>
+    )
+  );
+}

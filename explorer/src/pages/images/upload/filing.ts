@@ -1,0 +1,139 @@
+/** Files the scans of a batch, one file each. A file that is in the library or proposed is never filed again. */
+import { api, ApiError, filed, ok } from "../../../api/client";
+import { digestOf, upload } from "../../../api/files";
+import { pagesOf } from "../../../ui/paging";
+import { localTime } from "../../controls/draft";
+import { isWithin } from "../../controls/json";
+import { allPending } from "../../controls/proposals";
+import { scanPath, type } from "../library";
+import { scansOf } from "../queue";
+import type { Content } from "../scan/record";
+import { documentOf, type Entry, MAX_FILE_GIB, REFERENCE_CHARACTERS, send } from "./document";
+import type { Fault } from "./Faults";
+import { readHeader } from "./header";
+
+/** The facts that all scans share. `/reference` is the prefix of their references. */
+export type Common = Entry & { fileTimes: boolean; used: string };
+
+/** A scan or a proposal. */
+type Found = { reference: string; href: string };
+
+export type State =
+  | { is: "waiting" }
+  | { is: "reading" | "uploading"; share: number }
+  | ({ is: "filed" | "proposed" | "known" | "knownProposed" } & Found)
+  | { is: "failed"; why?: "empty" | "tooLarge" | "damaged" | "otherFormat"; faults?: Fault[]; error?: Error };
+
+export interface Item {
+  key: number;
+  file: File;
+  /** The reference that the user typed instead of the file's name. */
+  typed?: string;
+  state: State;
+}
+
+const APPROVALS = "/images/approvals";
+/** The search for an image reads the gallery's pages of 100 scans. */
+const MAX_SEARCHED_PAGES = 1_000;
+
+/** The prefix and the file's name, without its extension and its accents. Other characters become hyphens. */
+export function referenceOf({ file, typed }: Item, prefix: string): string {
+  const name = file.name
+    .replace(/(?<=.)\.[^.]*$/, "")
+    .normalize("NFKD")
+    .replace(/\p{M}/gu, "");
+  const words = name.match(new RegExp(`[${REFERENCE_CHARACTERS}]+`, "g")) ?? [];
+  return typed ?? prefix + words.join("-");
+}
+
+/** Whether an error is in a fact that all scans share, so that every other file would fail too. */
+export const isCommon = ({ pointer }: Fault, { fileTimes }: Common): boolean =>
+  !["/reference", "/images", ...(fileTimes ? ["/captured", "/entered"] : [])].some((it) => isWithin(pointer, it));
+
+interface Run {
+  common: Common;
+  member: string;
+  pseudonym: string;
+  signal: AbortSignal;
+  /** The error of a library that is too large to search. */
+  tooLarge: string;
+}
+
+/** Starts a run, and returns the function that files one item. */
+export async function startRun({ common, member, pseudonym, signal, tooLarge }: Run) {
+  const proposals = (await allPending(type)).filter((it) => !it.withdrawal).map((it) => (it.record ?? {}) as Content);
+  let covers: Map<string, Found> | undefined;
+
+  /** The own scans by the digest of their cover, which for a scan of a batch is its only image. */
+  async function readCovers(): Promise<Map<string, Found>> {
+    const all = new Map<string, Found>();
+    const limits = { maxPages: MAX_SEARCHED_PAGES, tooLong: tooLarge, signal };
+    for await (const scans of pagesOf((cursor) => scansOf({ member, cursor }), limits))
+      for (const it of scans)
+        if (it.cover) all.set(it.cover.sha256, { reference: it.reference ?? "", href: scanPath(it) });
+    return all;
+  }
+
+  /** Returns the final state of an item whose image or reference is in use. */
+  async function lookUp(reference: string, sha256: string): Promise<State | undefined> {
+    const hasImage = (it?: Content): boolean => Boolean(it?.images?.some((image) => image.sha256 === sha256));
+    const params = { path: { type }, query: { member, reference } };
+    const [scan] = (await ok(api.GET("/v1/records/{type}", { params }))).records;
+    if (scan && !scan.withdrawn && hasImage(scan.record as Content))
+      return { is: "known", reference, href: scanPath(scan) };
+    // The image can be in the library under another reference only if the node has its file.
+    if (!covers && (await isStored(sha256))) covers = await readCovers();
+    const [copy, proposal] = [covers?.get(sha256), proposals.find(hasImage)];
+    if (copy) return { is: "known", ...copy };
+    if (proposal) return { is: "knownProposed", reference: proposal.reference ?? "", href: APPROVALS };
+    if (scan) return taken("exists", scanPath(scan));
+    return proposals.some((it) => it.reference === reference) ? taken("proposed", APPROVALS) : undefined;
+  }
+
+  return async (item: Item, report: (state: State) => void): Promise<State> => {
+    const [{ file }, reference] = [item, referenceOf(item, common["/reference"]).trim()];
+    if (file.size === 0) return { is: "failed", why: "empty" };
+    if (file.size > MAX_FILE_GIB * 2 ** 30) return { is: "failed", why: "tooLarge" };
+    report({ is: "reading", share: 0 });
+    const header = await readHeader(file).catch(() => undefined);
+    if (!header?.width) return { is: "failed", why: header ? "otherFormat" : "damaged" };
+    const sha256 = await digestOf(file, signal, (share) => report({ is: "reading", share }));
+    const captured = common.fileTimes ? localTime(new Date(file.lastModified)) : common["/captured"];
+    const entry = { ...common, "/reference": reference, "/captured": captured };
+    const record = documentOf(entry, [{ ...header, file, sha256, view: "", used: common.used }], pseudonym);
+    const { faults } = (await send(record, "check")) ?? {};
+    if (faults?.length) return { is: "failed", faults };
+    const known = await lookUp(reference, sha256);
+    if (known) return known;
+
+    report({ is: "uploading", share: 0 });
+    await upload(file, sha256, (sent) => report({ is: "uploading", share: sent / file.size }), signal);
+    signal.throwIfAborted();
+    const answer = await send(record);
+    // A colleague may have filed the reference during the upload.
+    const overtaken = answer?.error && (await lookUp(reference, sha256));
+    if (overtaken) return overtaken;
+    const { outcome, id } = filed(answer);
+    if (outcome === "proposed" || !id) {
+      proposals.push(record);
+      return { is: "proposed", reference, href: APPROVALS };
+    }
+    const found = { reference, href: scanPath({ member, id }) };
+    covers?.set(sha256, found);
+    return { is: outcome === "unchanged" ? "known" : "filed", ...found };
+  };
+}
+
+const taken = (code: string, href: string): State => ({
+  is: "failed",
+  faults: [{ pointer: "/reference", code, hint: "", href }],
+});
+
+async function isStored(sha256: string): Promise<boolean> {
+  try {
+    return (await ok(api.GET("/v1/files/{sha256}", { params: { path: { sha256 } } }))).complete;
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "unknown-file") return false;
+    throw error;
+  }
+}
