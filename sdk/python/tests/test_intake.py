@@ -207,6 +207,58 @@ def test_a_rerun_keeps_the_work_of_colleagues(file: File, labelled: Network, tmp
     assert (run.status, file(*options).status) == (0, 0)
 
 
+def test_a_correction_never_undoes_a_review(file: File, labelled: Network, tmp_path: Path) -> None:
+    names = ("accepted", "relabelled", "second", "threat", "agreed", "untouched", "clean")
+    for name in names:
+        save(tmp_path, f"{name}.png")
+
+    def listing(label: str) -> tuple[str | Path, ...]:
+        rows = "".join(f"{it}.png,{'' if it == 'clean' else label}\n" for it in names)
+        options = ("--without-annotations", "clean", "--irregularity", f"{PISTOL}=firearms")
+        return (*CAPTURED, *options, "--list", write(tmp_path, "list.csv", f"file,label\n{rows}"))
+
+    def unchanged(run: Run) -> set[str]:
+        return {it for it in names if run.records[f"{it}.png"] == edited.records[f"{it}.png"]}
+
+    agree(labelled, "review", ["uy-dna", "pe-sunat"], "--purpose", "risk-model-training")
+    first = file(*listing(PISTOL))
+    accepted, relabelled, _, threat, _, _, clean = (first.records[f"{it}.png"] for it in names)
+    accepted["annotations"][0]["review"] = "accepted"
+    relabelled["annotations"][0]["label"] = BRICKS
+    threat["goods"] = clean["goods"] = {"irregularities": ["drugs"]}
+    with labelled.client(1) as officer, labelled.client(3, "annotator") as partner:
+        officer.reference_data.file([accepted, relabelled, threat, clean])
+        same = Annotation("", 0, PISTOL, Box(*map(Decimal, (0, 0, 40, 30))))
+        officer.library.annotate(first.ids["second.png"], 1, [same])
+        settle(labelled)
+        path = ("v1", "records", "reference-data", first.ids["agreed.png"], "agree")
+        partner._transport.post(*path, form={"member": "uy-dna"}, query={"wait": "committed"})
+    settle(labelled)
+    edited = file(*listing(PISTOL))
+    assert (edited.status, set(edited.outcomes.values())) == (0, {"present"})
+    assert (edited.err.count("keeps the labels"), "clean.png: keeps the labels" in edited.err) == (1, True)
+    assert unchanged(file(*listing(PISTOL), "--correct")) == set(names)
+
+    # A colleague reviews with the command itself, and the first person repeats the first command.
+    reviewed = file(*listing(PISTOL), "--reviewed", "--correct", account="officer")
+    assert unchanged(reviewed) == set(names) - {"untouched"}
+    (drawn,) = reviewed.records["untouched.png"]["annotations"]
+    assert (drawn["review"], drawn["author"]) == ("accepted", first.records["untouched.png"]["author"])
+    run = file(*listing(PISTOL), "--correct")
+    assert (run.status, run.records) == (0, reviewed.records)
+
+    run = file(*listing(PALLET), "--correct")
+    assert (run.status, run.records, "only with --reviewed" in run.err) == (1, reviewed.records, True)
+    run = file(*listing(PALLET), "--correct", "--reviewed")
+    assert (run.status, unchanged(run)) == (0, set(names) - {"untouched"})
+    assert (run.shapes("untouched.png")[0][0], run.records["untouched.png"]["goods"]) == (PALLET, {})
+    assert "accepted.png: keeps the labels" in run.err
+
+    run = file(*listing(PALLET), "--correct", "--licence", "open")
+    assert (run.status, unchanged(run), "the agreement of pe-sunat" in run.err) == (1, {"agreed"}, True)
+    assert run.records["second.png"] == edited.records["second.png"] | {"licence": {"use": "open"}}
+
+
 def test_a_list_is_checked_against_the_files(file: File, tmp_path: Path) -> None:
     paths = [
         save(tmp_path, it)
@@ -232,6 +284,23 @@ def test_a_list_is_checked_against_the_files(file: File, tmp_path: Path) -> None
     assert run.shapes("copy.png") == [(PISTOL, box(0, 0, 40, 30)), (BRICKS, box(0, 0, 40, 30))]
     assert run.records["copy.png"]["identifiers"] == [{"scheme": "container", "value": "CSQU 305438-3"}]
     for problem in ("several images have this name", "has no row", "check digit", "are the same file"):
+        assert problem in run.err
+
+
+def test_a_list_is_read_as_spreadsheets_save_it(file: File, tmp_path: Path) -> None:
+    cells = {
+        "good": "2026-03-01 10:00:00-0300;NZ1",
+        "zoneless": "2026-03-01 10:00;NZ1",
+        "word": f"{CAPTURED[1]};n/a",
+        "float": f"{CAPTURED[1]};1234.0",
+        "exponent": f"{CAPTURED[1]};1,23E+17",
+    }
+    rows = ["sep=;", "Scans of March, port of Montevideo", "", "File;Captured;UCR"]
+    rows += [f"{save(tmp_path, f'{name}.png').name};{it}" for name, it in cells.items()]
+    options = ("--without-annotations", "unknown", "--skip-invalid")
+    run = file("--list", write(tmp_path, "list.csv", "\n".join(rows)), *options)
+    assert {name: it["captured"] for name, it in run.records.items()} == {"good.png": CAPTURED[1]}
+    for problem in ("expected a time with its zone", "'n/a', which has no digit", "saved as a number"):
         assert problem in run.err
 
 

@@ -67,8 +67,16 @@ class Item:
     identifiers: dict[str, list[str]] = field(default_factory=dict)
     """Identifiers of the consignment, by scheme."""
     follows: int = 0
-    """The version that the document replaces; 0 for a new record."""
+    """The version that the correction replaces; 0 for a new record."""
     document: dict[str, Any] = field(default_factory=dict)
+    """The scan as the input states it."""
+    correction: dict[str, Any] | None = None
+    """The version to file instead of `document`, if the scan is on record."""
+
+    def note(self, remark: str) -> None:
+        """Warns of a part of the input that is not applied, and repeats the warning in the report."""
+        LOG.warning(remark, extra={"item": self.name})
+        self.details.append(remark)
 
     def end(self, result: Result, *details: str) -> None:
         """Sets the outcome. An invalid file stays invalid."""

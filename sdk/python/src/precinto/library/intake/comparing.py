@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
+from argparse import Namespace
 from dataclasses import dataclass
-from typing import Any
 
 from precinto import Client
+from precinto.library.intake import merging
 from precinto.library.intake.collection import Item, Result
-from precinto.library.intake.documents import Document, annotation_ids, derived_reference
+from precinto.library.intake.documents import derived_reference
+from precinto.library.intake.merging import Document
 from precinto.records.progress import status_line
-
-_ANNOTATED = ("taxonomy", "annotations")
-_PERSONAL = ("entered", "author", "by")
-"""Fields that differ between two runs on the same input."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +21,8 @@ class Stored:
     version: int
     result: Result
     """The outcome for a file that this scan has."""
+    endorsed_by: tuple[str, ...] = ()
+    """The partners that agree with this version's annotations."""
 
 
 class OnRecord:
@@ -40,7 +40,7 @@ class OnRecord:
         for record in sorted(records, key=lambda it: not it.withdrawn):
             if record.document:
                 result = Result.WITHDRAWN if record.withdrawn else Result.PRESENT
-                self._add(Stored(record.document, record.version, result))
+                self._add(Stored(record.document, record.version, result, record.endorsed_by))
         for document in proposals:
             self._add(Stored(document, 0, Result.PROPOSED))
 
@@ -48,7 +48,7 @@ class OnRecord:
         self.by_reference[stored.document["reference"]] = stored
         self.by_digest.update((it["sha256"], stored) for it in stored.document.get("images", ()))
 
-    def compare(self, item: Item, *, correct: bool) -> None:
+    def compare(self, item: Item, asked: Namespace) -> None:
         """Decides on an item whose file or reference is on record."""
         digest = item.file["sha256"]
         named = self.by_reference.get(str(item.reference))
@@ -61,7 +61,7 @@ class OnRecord:
         ):
             stored = None  # A reference of the user's own files a withdrawn image again.
         if stored:
-            compare(item, stored, correct=correct)
+            compare(item, stored, asked, correct=asked.correct)
         elif named:
             item.refuse(f"the record {item.reference} exists, with another image")
 
@@ -71,49 +71,36 @@ def has_file(document: Document, digest: str) -> bool:
     return any(it["sha256"] == digest for it in document.get("images", ()))
 
 
-def compare(item: Item, stored: Stored, *, correct: bool) -> None:
+def compare(item: Item, stored: Stored, asked: Namespace, *, correct: bool) -> None:
     """Sets the outcome of an item whose file is in a scan, or prepares the scan's correction."""
-    old = stored.document
-    if old["reference"] != item.reference or len(old["images"]) > 1:
-        item.reference = old["reference"]
-        item.end(stored.result, "is part of a scan that was filed in another way, and was not compared")
-        return
-    new = _merged(old, item.document)
-    changed = [it for it in {**old, **new} if _impersonal(old.get(it)) != _impersonal(new.get(it))]
-    changed = [it for it in changed if it not in _PERSONAL]
-    if not changed or stored.result is Result.WITHDRAWN:
-        item.end(stored.result)
-    elif correct and stored.result is Result.PRESENT:
-        item.document = {name: it if name in changed else old[name] for name, it in new.items()}
-        item.follows = stored.version
-    else:
-        remedy = "see --correct" if stored.result is Result.PRESENT else "it awaits approval"
-        item.end(Result.DIFFERS, f"the record differs in {', '.join(changed)}; {remedy}")
-
-
-def _merged(old: Document, stated: Document) -> Document:
-    """Returns a scan with the stated fields. Other fields, and the work of annotators, are kept."""
-    new = {**old, **stated}
-    for name in ("device", "goods", "anonymization", "licence"):
-        new[name] = {**old[name], **stated[name]}
-    new["images"] = [{**old["images"][0], **stated["images"][0]}]
-    ids = [it["id"] for it in old.get("annotations", ())]
-    is_edited = ids != annotation_ids(len(ids)) or "consensus" in old or ("taxonomy" in old and not ids)
-    if is_edited:
-        for name in (*_ANNOTATED, "goods"):
-            new.pop(name, None)
-            new |= {name: old[name]} if name in old else {}
-    elif stated["goods"].get("irregularities") == []:
-        new = {name: it for name, it in new.items() if name not in _ANNOTATED}
-    elif "annotations" in stated and new["goods"].get("irregularities") == []:
-        new["goods"] = {name: it for name, it in new["goods"].items() if name != "irregularities"}
-    # A newer version of the label table alone is no difference.
-    if ids and "annotations" in new and _impersonal(new["annotations"]) == _impersonal(old["annotations"]):
-        new["taxonomy"] = old["taxonomy"]
-    return new
-
-
-def _impersonal(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {name: _impersonal(it) for name, it in value.items() if name not in _PERSONAL}
-    return [_impersonal(it) for it in value] if isinstance(value, list) else value
+    old, stated = stored.document, item.document
+    is_foreign = old["reference"] != item.reference or len(old["images"]) > 1
+    item.reference = old["reference"]
+    if stored.result is Result.WITHDRAWN:
+        return item.end(stored.result)
+    if is_foreign:
+        item.note("is part of a scan that was filed in another way; this input was not applied to it")
+        return item.end(stored.result)
+    new, obstacle = merging.with_facts(old, stated), None
+    is_relabelled = merging.states_other_labels(old, stated)
+    if not (merging.is_edited(old) or stored.endorsed_by):
+        new = merging.with_labels(new, stated, asked)
+        if is_relabelled and merging.is_reviewed(old) and not asked.reviewed:
+            obstacle = "its labels are reviewed, so --correct replaces them only with --reviewed"
+    elif is_relabelled or (merging.is_reviewed(stated) and not merging.is_reviewed(old)):
+        item.note("keeps the labels that were edited or reviewed at the node; the input differs")
+    if stored.endorsed_by:
+        partners = ", ".join(stored.endorsed_by)
+        obstacle = f"a new version drops the agreement of {partners}, so use `precinto record file`"
+    if stored.result is Result.PROPOSED:
+        obstacle = "it awaits approval"
+    if not (changed := merging.changed_fields(old, new)):
+        return item.end(stored.result)
+    if obstacle or not correct:
+        remedy = obstacle or "see --correct"
+        return item.end(Result.DIFFERS, f"the record differs in {', '.join(changed)}; {remedy}")
+    # The ids of the annotations change with the irregularities.
+    replaced = (*changed, "annotations")
+    item.correction = {name: it if name in replaced else old[name] for name, it in new.items()}
+    item.follows = stored.version
+    return None

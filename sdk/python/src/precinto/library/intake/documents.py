@@ -7,21 +7,14 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from datetime import UTC, datetime
 from difflib import get_close_matches
-from typing import Any
 
 from precinto.annotations import Annotation, Review
 from precinto.annotations.records import annotation_json
 from precinto.annotations.taxonomy import label_form
 from precinto.library.intake.collection import Collection, Item, Result
+from precinto.library.intake.merging import Document, with_import_ids
 from precinto.library.labels import LabelTable
 from precinto.library.plan import BuildError
-
-Document = dict[str, Any]
-
-
-def annotation_ids(count: int) -> list[str]:
-    """Returns the ids of a scan's imported annotations. They reveal a later addition or removal."""
-    return [f"import:{it}/{count}" for it in range(1, count + 1)]
 
 
 def derived_reference(item: Item) -> str:
@@ -112,6 +105,7 @@ def write_documents(
         if table and item.annotations:
             item.document["taxonomy"] = {"table": table.name, "version": table.version.label}
             item.document["annotations"] = _annotations(item.annotations, person, reviewed=asked.reviewed)
+            item.document = with_import_ids(item.document)
     _find_repetitions(collection)
 
 
@@ -123,9 +117,9 @@ def _goods(item: Item, irregularities: list[tuple[str, str]]) -> Document:
 
 def _annotations(drawn: list[Annotation], person: str, *, reviewed: bool) -> list[Document]:
     entries = []
-    for own, it in zip(annotation_ids(len(drawn)), drawn, strict=True):
+    for it in drawn:
         review = Review.ACCEPTED if reviewed and it.review is Review.PROPOSED else it.review
-        entries.append(annotation_json(replace(it, id=own, author=it.author or person, review=review)))
+        entries.append(annotation_json(replace(it, author=it.author or person, review=review)))
     return entries
 
 

@@ -39,7 +39,7 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
         summary.unknown_labels = documents.translate_labels(collection, table, asked)
     documents.write_documents(collection, table, asked, person)
     for item in collection.having(Result.NEW):
-        on_record.compare(item, correct=asked.correct)
+        on_record.compare(item, asked)
     _check(client, collection.having(Result.NEW))
     summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
     if not summary.is_refused:
@@ -49,13 +49,14 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
         present = collection.having(Result.PRESENT, Result.PROPOSED)
         for_each("files checked", present, lambda it: _attach(client, it))
         new = collection.having(Result.NEW)
-        for _ in shown("scans filed", _file_each(client, member, new), len(new)):
+        for _ in shown("scans filed", _file_each(client, member, new, asked), len(new)):
             pass
     return summary
 
 
 def _check(client: Client, items: Sequence[Item]) -> None:
-    checked = client.reference_data.file_each((it.document for it in items), mode=BatchMode.CHECK)
+    filed = (it.correction or it.document for it in items)
+    checked = client.reference_data.file_each(filed, mode=BatchMode.CHECK)
     for item, filing in shown("records validated", zip(items, checked, strict=True), len(items)):
         if filing.outcome is Outcome.REFUSED:
             item.refuse(*_problems(filing))
@@ -73,9 +74,10 @@ def _problems(filing: Filing) -> Iterator[str]:
 
 
 def _warn(items: Sequence[Item]) -> None:
-    if count := sum(bool(it.annotations) and not it.document["goods"] for it in items):
+    filed = [it.correction or it.document for it in items]
+    if count := sum("annotations" in it and not it["goods"] for it in filed):
         LOG.warning("%d annotated scans state no threat; --irregularity assigns one to a label", count)
-    if count := sum("identifiers" not in it.document for it in items):
+    if count := sum("identifiers" not in it for it in filed):
         LOG.warning("%d scans name no consignment, so views of one cargo can fall into both splits", count)
 
 
@@ -90,20 +92,24 @@ def _attach(client: Client, item: Item) -> None:
         item.end(Result.FAILED, error.strerror or str(error))
 
 
-def _file_each(client: Client, member: str, items: Sequence[Item]) -> Iterator[Item]:
+def _file_each(client: Client, member: str, items: Sequence[Item], asked: Namespace) -> Iterator[Item]:
     """Uploads first, so that no partner sees a record without its file."""
     rest = iter(items)
     while batch := list(islice(rest, BATCH)):
         yield from in_parallel(batch, lambda it: _attach(client, it))
         batch = [it for it in batch if it.result is Result.NEW]
         filings = client.reference_data.file(
-            [it.document for it in batch], mode=BatchMode.SKIP_BAD, follows=[it.follows for it in batch]
+            [it.correction or it.document for it in batch],
+            mode=BatchMode.SKIP_BAD,
+            follows=[it.follows for it in batch],
         )
         deadline = time.monotonic() + _CONFLICT_SECONDS
         for item, filing in zip(batch, filings, strict=True):
             code = filing.error.code if filing.error else None
             if code == "not-newest":
-                _compare_with_winner(client, member, item, deadline)
+                _compare_with_winner(client, member, item, asked, deadline)
+            elif code == "pending-exists" and item.correction:
+                item.end(Result.FAILED, "another change of the record awaits approval")
             elif code == "pending-exists" or filing.outcome is Outcome.PROPOSED:
                 item.end(Result.PROPOSED)
             elif filing.outcome is Outcome.REFUSED:
@@ -116,7 +122,9 @@ def _file_each(client: Client, member: str, items: Sequence[Item]) -> Iterator[I
                 item.end(Result.CORRECTED if item.follows else Result.FILED)
 
 
-def _compare_with_winner(client: Client, member: str, item: Item, deadline: float) -> None:
+def _compare_with_winner(
+    client: Client, member: str, item: Item, asked: Namespace, deadline: float
+) -> None:
     """Sets the outcome of an item whose record another person wrote since the listing."""
     while True:
         for it in client.reference_data.find(member=member, reference=str(item.reference)):
@@ -126,7 +134,8 @@ def _compare_with_winner(client: Client, member: str, item: Item, deadline: floa
                         Result.FAILED, f"the record {item.reference} exists, with another image"
                     )
                 result = Result.WITHDRAWN if it.withdrawn else Result.PRESENT
-                return compare(item, Stored(it.document, it.version, result), correct=False)
+                stored = Stored(it.document, it.version, result, it.endorsed_by)
+                return compare(item, stored, asked, correct=False)
         if time.monotonic() > deadline:
             return item.end(Result.FAILED, f"another person is filing {item.reference}")
         time.sleep(0.2)

@@ -2,19 +2,32 @@
 
 from __future__ import annotations
 
-import csv
-import io
+import re
 from collections import defaultdict
+from contextlib import suppress
+from datetime import datetime
 from pathlib import Path
 
+from precinto import PrecintoError
 from precinto.annotations.reading import LOG, read_file
-from precinto.delimited import separator_of
 from precinto.library.intake.collection import Collection, Item, Result
 from precinto.library.plan import BuildError
+from precinto.table_text import fold, read_lines
 
 SCHEMES = ("container", "mrn", "parcel", "ucr")
 """The schemes of consignment identifiers, which are also the headings of their columns."""
 _COLUMNS = ("file", "label", "captured", "reference", *SCHEMES)
+_REWRITTEN = re.compile(r"\d+[.,]0|\d([.,]\d+)?[eE]\+\d+")
+"""An identifier that a data frame or a spreadsheet took for a number."""
+TIME_EXAMPLE = "a time with its zone, such as 2026-03-14T09:30:00-03:00"
+
+
+def record_time(text: str) -> str | None:
+    """Returns an ISO 8601 time as records write it; `None` if the text is no time with a zone."""
+    with suppress(ValueError):
+        if (time := datetime.fromisoformat(text)).tzinfo:
+            return time.isoformat(timespec="seconds")
+    return None
 
 
 def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | None:
@@ -39,23 +52,32 @@ def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | Non
         if item not in values:
             item.refuse(f"has no row in {path}")
     for item, own in values.items():
-        for name in ("captured", "reference"):
-            if len(own[name]) > 1:
-                item.refuse(f"has different values of {name} in {path}")
-        item.captured, item.reference = (next(iter(own[it]), None) for it in ("captured", "reference"))
-        item.identifiers = {it: own[it] for it in SCHEMES if own[it]}
+        _store_facts(item, own, path)
     return {item: own["label"] for item, own in values.items()} if "label" in headings else None
+
+
+def _store_facts(item: Item, own: dict[str, list[str]], path: Path) -> None:
+    for name in ("captured", "reference"):
+        if len(own[name]) > 1:
+            item.refuse(f"has different values of {name} in {path}")
+    for name in ("reference", *SCHEMES):
+        if any(map(_REWRITTEN.fullmatch, own[name])):
+            item.refuse(f"has a {name} in {path} that was saved as a number; save the column as text")
+    captured, item.reference = (next(iter(own[it]), None) for it in ("captured", "reference"))
+    item.captured = captured and record_time(captured)
+    if captured and not item.captured:
+        item.refuse(f"has the value {captured!r} of captured in {path}; expected {TIME_EXAMPLE}")
+    item.identifiers = {it: own[it] for it in SCHEMES if own[it]}
 
 
 def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:
     """Returns the headings, and each row that is not blank with its line number."""
     text = read_file(path, str)
-    reader = csv.reader(io.StringIO(text), delimiter=separator_of(text), strict=True)
     try:
-        rows = [(reader.line_num, cells) for row in reader if any(cells := [it.strip() for it in row])]
-    except csv.Error as error:
-        raise BuildError(f"{path}, line {reader.line_num}: invalid CSV: {error}") from None
-    headings = [it.lower() for it in rows[0][1]] if rows else []
+        head, rows = read_lines(text.encode(), "utf-8", lambda it, _: "file" in map(fold, it.cells))
+    except PrecintoError as error:
+        raise BuildError(f"{path}: is not a valid CSV file: {error.detail}") from None
+    headings = list(map(fold, head.cells))
     if "file" not in headings or any(headings.count(it) > 1 for it in _COLUMNS):
         raise BuildError(
             f"{path}: needs the heading file, and can have each of {', '.join(_COLUMNS[1:])} once"
@@ -64,4 +86,4 @@ def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:
         raise BuildError(f"{path}: name the column consignment after its scheme: {', '.join(SCHEMES)}")
     if ignored := [it for it in headings if it and it not in _COLUMNS]:
         LOG.warning("%s: ignored the columns %s", path, ", ".join(ignored))
-    return headings, rows[1:]
+    return headings, [(it.number, [cell.strip() for cell in it.cells]) for it in rows]

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import argparse
-from contextlib import suppress
-from datetime import datetime
 from pathlib import Path
 
 from precinto.annotations.yolo import COLUMNS
-from precinto.library.intake.listing import SCHEMES
+from precinto.library.intake.listing import SCHEMES, TIME_EXAMPLE, record_time
 from precinto.records import Licence, Nature
 from precinto.records.options import add_node
 
@@ -138,9 +136,6 @@ def _add_pairs(group: argparse._ArgumentGroup, name: str, shown: str, text: str)
 
 
 def _time(text: str) -> str:
-    with suppress(ValueError):
-        if (time := datetime.fromisoformat(text)).tzinfo:
-            return time.isoformat(timespec="seconds")
-    raise argparse.ArgumentTypeError(
-        f"{text}: expected a time with its zone, such as 2026-03-14T09:30:00-03:00"
-    )
+    if time := record_time(text):
+        return time
+    raise argparse.ArgumentTypeError(f"{text}: expected {TIME_EXAMPLE}")

@@ -59,6 +59,10 @@ def read_annotations(collection: Collection, asked: Namespace) -> None:
                 item.refuse("is in no subdirectory, which --consignment-directories requires")
             elif item.path.parent.name not in (known := item.identifiers.setdefault(scheme, [])):
                 known.append(item.path.parent.name)
+    # A word such as `n/a` or `train` is a valid UCR, and would join unrelated scans of all members.
+    for item in collection.having(Result.NEW):
+        for word in (it for it in item.identifiers.get("ucr", ()) if not any(map(str.isdigit, it))):
+            item.refuse(f"has the ucr {word!r}, which has no digit and so identifies no consignment")
 
 
 def _read_coco(path: Path, collection: Collection, asked: Namespace) -> None:

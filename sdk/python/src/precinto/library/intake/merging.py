@@ -1,0 +1,112 @@
+"""Merges the input into a scan on record, without losing the work that was done at the node."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from argparse import Namespace
+from typing import Any
+
+from precinto.annotations import Review
+
+Document = dict[str, Any]
+
+_PERSONAL = ("entered", "author", "by", "id")
+"""Fields that can differ between two runs on the same input."""
+_LABELS = ("taxonomy", "annotations")
+
+
+def with_import_ids(document: Document) -> Document:
+    """Returns a scan whose annotation ids hold a digest of its labels, reviews and irregularities.
+
+    The ids reveal any later edit of these, by whatever client. They reveal the imported labels too.
+    """
+    if not (drawn := document.get("annotations")):
+        return document
+    state = _digest([_impersonal(drawn), document["goods"].get("irregularities")])
+    numbered = [{**it, "id": f"{_prefix(drawn)}{state}:{n}"} for n, it in enumerate(drawn, 1)]
+    return {**document, "annotations": numbered}
+
+
+def is_edited(scan: Document) -> bool:
+    """Whether a scan has labels, reviews or irregularities that this command did not write."""
+    if "annotations" not in scan:
+        return "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
+    return "agreement" in scan or "consensus" in scan or with_import_ids(scan) != scan
+
+
+def states_other_labels(old: Document, stated: Document) -> bool:
+    """Whether the input has labels, or calls a scan clean, other than when the scan was filed."""
+    before = old.get("annotations", [])
+    if drawn := stated.get("annotations"):
+        prefix = _prefix(drawn)
+        return _prefix(before) != prefix and not any(it["id"].startswith(prefix) for it in before)
+    return _is_clean(stated) and bool(before or old["goods"].get("irregularities"))
+
+
+def is_reviewed(scan: Document) -> bool:
+    """Whether a second person has accepted or rejected an annotation."""
+    return any(it["review"] != Review.PROPOSED for it in scan.get("annotations", ()))
+
+
+def with_facts(old: Document, stated: Document) -> Document:
+    """Returns a scan with the stated facts. The labels, the goods and all other fields are kept."""
+    new = {**old, **{name: it for name, it in stated.items() if name not in (*_LABELS, "goods")}}
+    for name in ("device", "anonymization", "licence"):
+        new[name] = {**old[name], **stated[name]}
+    new["images"] = [{**old["images"][0], **stated["images"][0]}]
+    if schemes := {it["scheme"] for it in stated.get("identifiers", ())}:
+        before = old.get("identifiers", [])
+        after = [*(it for it in before if it["scheme"] not in schemes), *stated["identifiers"]]
+        new["identifiers"] = (
+            before if sorted(map(_digest, after)) == sorted(map(_digest, before)) else after
+        )
+    return new
+
+
+def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
+    """Returns an unedited scan with the stated labels. Unchanged labels keep their author and review."""
+    if "annotations" not in stated and not _is_clean(stated):
+        return old
+    goods = dict(old["goods"])
+    if asked.irregularity or _is_clean(old):
+        goods.pop("irregularities", None)
+    new = {**old, "goods": goods | stated["goods"]}
+    if states_other_labels(old, stated):
+        new = {name: it for name, it in new.items() if name not in _LABELS}
+        new |= {name: stated[name] for name in _LABELS if name in stated}
+    elif "annotations" in stated:
+        reviews = {_drawing(it): it["review"] for it in stated["annotations"]}
+        new["annotations"] = [
+            {**it, "review": reviews[_drawing(it)]} if it["review"] == Review.PROPOSED else it
+            for it in old["annotations"]
+        ]
+    return with_import_ids(new)
+
+
+def changed_fields(old: Document, new: Document) -> list[str]:
+    """Returns the fields in which two scans differ, apart from persons, ids and the time of entry."""
+    before, after = _impersonal(old), _impersonal(new)
+    return [it for it in {**before, **after} if before.get(it) != after.get(it)]
+
+
+def _impersonal(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {name: _impersonal(it) for name, it in value.items() if name not in _PERSONAL}
+    return [_impersonal(it) for it in value] if isinstance(value, list) else value
+
+
+def _is_clean(scan: Document) -> bool:
+    return bool(scan["goods"].get("irregularities") == [])
+
+
+def _prefix(drawn: list[Document]) -> str:
+    return f"import:{_digest(sorted(map(_drawing, drawn)))}:"
+
+
+def _drawing(annotation: Document) -> str:
+    return _digest({**_impersonal(annotation), "review": None})
+
+
+def _digest(value: object) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:12]
